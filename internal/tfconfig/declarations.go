@@ -14,7 +14,7 @@ import (
 // A parser adds the declarations of one file to its module.
 type parser struct {
 	module *module
-	key    string // of the module
+	key    string // the module's key, as in [Sources]
 	file   string
 	text   []byte
 }

@@ -15,14 +15,15 @@ import (
 
 // A Feed is the code from which some attributes of a resource get their values.
 type Feed struct {
-	Declarations []*Declaration // sorted by name; empty for an attribute that the block does not set
-	Variables    []string       // of the root module, sorted
-	ReadsFiles   bool           // it also depends on files other than configuration, such as a template or a script
+	Declarations []*Declaration // sorted by name; empty if the block does not set the attribute
+	Variables    []string       // the sorted names of the root module's variables that the code reads
+	ReadsFiles   bool           // the code also depends on files other than configuration, such as a template or a script
 }
 
-// Feeds returns the declarations that feed the arguments of a block, directly or not: its own, and those of locals,
-// variables, module calls, outputs, data sources and other resources. Without arguments, it covers the whole block.
-// address has no instance keys, as in module.app.aws_iam_policy.this or output.id.
+// Feeds returns the declarations from which the arguments of a block get their values, directly or indirectly. These include
+// the arguments themselves, locals, variables, module calls, outputs, data sources and other resources.
+// Without arguments, it covers the whole block. address has no instance keys, as in
+// module.app.aws_iam_policy.this or output.id.
 //
 // traced is false if the block is missing, or if a module on the way is missing or cannot be parsed.
 func (g *Graph) Feeds(address string, arguments ...string) (f Feed, traced bool) {
@@ -44,8 +45,8 @@ func (g *Graph) Feeds(address string, arguments ...string) (f Feed, traced bool)
 	return t.feed, t.traced && found
 }
 
-// OwnFeed is the feed of one argument without the code of other managed resources, whose changes a plan
-// shows on their own. It has the declarations that it can trace, unsorted.
+// OwnFeed is [Graph.Feeds] for one argument, but leaves out the code of other managed resources, because a plan shows their
+// changes separately. It skips whatever it cannot trace, and does not sort the declarations.
 func (g *Graph) OwnFeed(address, argument string) Feed {
 	t := tracer{graph: g, seen: map[*Declaration]bool{}, skipsResources: true}
 	moduleKey, block := splitAddress(address)
@@ -55,7 +56,7 @@ func (g *Graph) OwnFeed(address, argument string) Feed {
 	return t.feed
 }
 
-// A tracer collects one feed.
+// A tracer follows references to collect the declarations of one [Feed].
 type tracer struct {
 	skipsResources bool
 
@@ -100,7 +101,8 @@ func (t *tracer) addMatching(moduleKey, block string, matches func(*Declaration)
 	}
 }
 
-// noteFiles adds the version of a module that reads files, because they may be part of its package.
+// noteFiles records that a module's code reads files. It adds the source and version of the calls that lead to the module,
+// because the files may be part of a downloaded package.
 func (t *tracer) noteFiles(moduleKey string) {
 	t.feed.ReadsFiles = true
 	for moduleKey != "" {
@@ -117,7 +119,7 @@ func (t *tracer) follow(from *Declaration, r Reference) {
 	block, rest := r.Target()
 	switch kind, name, _ := strings.Cut(block, "."); kind {
 	case "each":
-		if name != "key" { // the key is part of the address
+		if name != "key" { // each.key is part of the instance's address, so it does not depend on the code of for_each
 			t.addArguments(from.Module, from.Block, "for_each")
 		}
 	case "var":
@@ -134,7 +136,8 @@ func (t *tracer) follow(from *Declaration, r Reference) {
 		if t.skipsResources {
 			return
 		}
-		// An ID names an object, whatever its arguments are. Changes to the object itself are reviewed on their own.
+		// An id or arn identifies an object whatever its arguments are, so those arguments are not followed. Changes to the
+		// object itself are reviewed separately.
 		if attribute := t.graph.Attribute(from.Module, r); attribute == "id" || attribute == "arn" {
 			t.addInstances(from.Module, block, r)
 		} else {
@@ -143,7 +146,8 @@ func (t *tracer) follow(from *Declaration, r Reference) {
 	}
 }
 
-// addInstances adds what decides which instances a reference gets. A key selects one, whatever others there are.
+// addInstances adds the count and for_each arguments that decide which instances of a block a reference reads. A reference to
+// one instance by its key does not depend on for_each.
 func (t *tracer) addInstances(moduleKey, block string, r Reference) {
 	t.addArguments(moduleKey, block, "count")
 	if r.splat || t.graph.Attribute(moduleKey, r) == "" {
@@ -152,7 +156,7 @@ func (t *tracer) addInstances(moduleKey, block string, r Reference) {
 }
 
 func (t *tracer) addVariable(moduleKey, name string) {
-	if moduleKey == "" { // a plan has its value, which may be the default
+	if moduleKey == "" { // a plan records the value of a root variable, even if that value is the default
 		t.feed.Variables = append(t.feed.Variables, name)
 		t.addArguments(moduleKey, "var."+name, "type")
 		return
@@ -162,7 +166,7 @@ func (t *tracer) addVariable(moduleKey, name string) {
 	t.addArguments(parent, call, name)
 }
 
-// addOutputs adds one output of a module, or all if name is "".
+// addOutputs adds the value of a module's named output, or the values of all its outputs if name is "".
 func (t *tracer) addOutputs(moduleKey, name string) {
 	if name != "" || t.graph.modules[moduleKey] == nil {
 		t.addArguments(moduleKey, "output."+name, "value")

@@ -45,7 +45,7 @@ func IsOverride(name string) bool {
 	return stem == "override" || strings.HasSuffix(stem, "_override")
 }
 
-// Counterpart returns main.tofu for main.tf and main.tf for main.tofu, and likewise for their JSON forms.
+// Counterpart returns main.tofu for main.tf and main.tf for main.tofu. It maps .tf.json and .tofu.json files in the same way.
 // If a module has both files, OpenTofu loads only the .tofu file, and Terraform only the .tf file.
 func Counterpart(name string) string {
 	stem, language, syntax := splitName(name)

@@ -31,22 +31,22 @@ type module struct {
 // A Declaration is one argument or nested block of a top-level block, or one local value.
 // A local value that is an object literal has a declaration for each key.
 type Declaration struct {
-	Module string // its key
+	Module string // the key of the declaring module, as in [Sources]
 	// Block is the name by which the module refers to the block: aws_vpc.main, data.aws_region.this,
 	// module.vpc, var.name or local.tags. Other blocks are named by type and labels, as in output.id.
 	Block string
-	// Argument is the name of the argument, of the nested block or of the key. For a dynamic
-	// block it is the label. It is "" for a whole local value.
+	// Argument is the name of the argument, of the nested block, or of the key in a local value's object literal. For a
+	// dynamic block it is the block's label. It is "" for a whole local value.
 	Argument string
 
-	File string // without a directory
+	File string // the file's base name
 	Line int
 	Text string // the source, from the argument's name to the end of its value
 
 	References []Reference
-	readsFiles bool     // it calls a function such as templatefile
-	code       string   // the result of [Declaration.Code], once it is known
-	ignored    []string // for a lifecycle block: see [Graph.IgnoredChanges]
+	readsFiles bool     // the declaration calls a function that reads files, such as templatefile
+	code       string   // the cached result of [Declaration.Code]
+	ignored    []string // the entries of a lifecycle block's ignore_changes; see [Graph.IgnoredChanges]
 }
 
 // Name identifies the declaration in every version of a configuration, as in module.app.local.tags.
@@ -59,7 +59,8 @@ func (d *Declaration) Name() string {
 	return name
 }
 
-// New parses a configuration. An override file only adds declarations.
+// New parses a configuration into a graph. It does not merge override files: their declarations are added beside the
+// declarations that they override.
 func New(sources Sources) *Graph {
 	g := &Graph{modules: map[string]*module{}}
 	for key, files := range sources {
@@ -122,8 +123,8 @@ func (g *Graph) isRepeated(moduleKey, block string) bool {
 	return slices.ContainsFunc(declarations, func(d *Declaration) bool { return d.Argument == "count" || d.Argument == "for_each" })
 }
 
-// IgnoredChanges returns the attributes and nested blocks that the resource at an address without instance keys
-// lists in ignore_changes, or "*" for all. An entry for a part of one, such as tags.owner, is left out.
+// IgnoredChanges returns the attributes and nested blocks that a resource lists in ignore_changes, or "*" for all. The address
+// has no instance keys. An entry for only part of an attribute, such as tags.owner, is left out.
 func (g *Graph) IgnoredChanges(address string) (paths []string) {
 	declarations, _ := g.Declarations(splitAddress(address))
 	for _, d := range declarations {

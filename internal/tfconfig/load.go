@@ -9,7 +9,7 @@ import (
 // A File is one configuration file of a module. It is parsed only on request, so that
 // a caller can skip a file whose text lacks the word that the caller looks for.
 type File struct {
-	Name string // without a directory
+	Name string // the file's base name
 	Text []byte
 	Err  error // the reason why the file could not be read
 }

@@ -38,7 +38,7 @@ func textTooDeep(data []byte, name string) (hcl.Range, bool) {
 // mayBeTooDeep counts brackets and operators without regard to the syntax. A closing bracket in a string or
 // a comment lowers the counted depth, so the total of the opening brackets has a limit too.
 func mayBeTooDeep(data []byte) bool {
-	const openedMax = 10 * nestingMax // the stack can still hold this many levels
+	const openedMax = 10 * nestingMax // the parser's stack can still hold this many levels of nesting
 	var depth, opened, operators int
 	for _, c := range data {
 		switch c {

@@ -9,7 +9,7 @@ import (
 // A StateRead identifies an instance of terraform_remote_state or tfe_outputs.
 type StateRead struct {
 	Module, Type, Name string
-	Key                any // its count or for_each key; nil for none
+	Key                any // the instance's count or for_each key; nil if the block has neither
 }
 
 // An alias is a name under which a module refers to a value.
@@ -18,11 +18,12 @@ type alias struct {
 	steps  []string
 }
 
-// aliasesMax bounds the aliases followed per query, which may be cyclic.
+// aliasesMax limits the aliases that one query follows, because aliases can form a cycle.
 const aliasesMax = 2000
 
-// UsedOutputs returns the sorted names of the upstream outputs that are referred to. It follows locals,
-// module inputs and outputs, and for expressions. After a use that it cannot follow, all is true.
+// UsedOutputs returns the sorted names of the upstream outputs that the configuration reads through one remote state data
+// source. It follows locals, module inputs and outputs, and for expressions. If it cannot follow some use of the data source,
+// all is true, and any output may be used.
 func (g *Graph) UsedOutputs(read StateRead) (names []string, all bool) {
 	start := []string{"data", read.Type, read.Name}
 	if read.Key != nil {
@@ -44,7 +45,8 @@ func (g *Graph) UsedOutputs(read StateRead) (names []string, all bool) {
 	return slices.Compact(names), false
 }
 
-// followAlias returns the keys that a module selects from an object, and the further aliases of that object.
+// followAlias returns the keys that a module selects from the object behind an alias, and the further aliases to which the
+// module passes the object. followed is false if the module may use the object in another way.
 func (g *Graph) followAlias(object alias) (keys []string, passedOn []alias, followed bool) {
 	m := g.modules[object.module]
 	if m == nil {
@@ -78,7 +80,8 @@ func (d *Declaration) IsOrdering() bool {
 	return d.Argument == "depends_on" && !strings.HasPrefix(d.Block, "local.")
 }
 
-// aliasesOf returns the names under which a declaration passes on the value of a reference, or nil if it uses the value.
+// aliasesOf returns the names under which a declaration passes on the unchanged value of a reference. It returns nil if the
+// declaration uses the value in any other way.
 func (d *Declaration) aliasesOf(r Reference) []alias {
 	kind, label, _ := strings.Cut(d.Block, ".")
 	switch {
@@ -98,7 +101,7 @@ func (d *Declaration) aliasesOf(r Reference) []alias {
 	return nil
 }
 
-// UsedOutputsOfBlocks is [Graph.UsedOutputs] for every instance of the blocks with these labels, in any module.
+// UsedOutputsOfBlocks is [Graph.UsedOutputs] for every instance of the data sources with this type and label, in any module.
 func (g *Graph) UsedOutputsOfBlocks(kind, label string) (names []string, all bool) {
 	for module := range g.modules {
 		for _, key := range []any{nil, wildcard} {
@@ -107,7 +110,8 @@ func (g *Graph) UsedOutputsOfBlocks(kind, label string) (names []string, all boo
 			all = all || usesAll
 		}
 	}
-	// Without a key, the index in data.a.b[0].outputs is taken for the attribute, and that for an output.
+	// The query without a key misreads data.a.b[0].outputs: it takes the index for the attribute, and "outputs" for the name
+	// of an output. Remove that false name.
 	return slices.DeleteFunc(names, func(name string) bool { return name == "outputs" }), all
 }
 

@@ -11,13 +11,13 @@ import (
 
 // A Reference is one use of a value, such as local.network.id.
 type Reference struct {
-	Steps []string // a number, a splat or a computed key is "*"
+	Steps []string // the names along the reference; a number, a splat or a computed key is "*"
 
-	passed   bool   // the value becomes that of the declaration, unchanged
-	iterator string // a for expression binds the value to this name
+	passed   bool   // the referenced value becomes the declaration's value, unchanged
+	iterator string // the name to which a for expression binds the referenced value, or ""
 	splat    bool
-	single   bool // a second reading of a splat, for a source that is a single object
-	bare     bool // a JSON string that reads like a reference, which it is only in a meta-argument
+	single   bool // this is the second reading of a splat, in which its source is a single object
+	bare     bool // a JSON string that looks like a reference, but counts as one only in a meta-argument
 }
 
 const wildcard = "*"
@@ -57,7 +57,8 @@ func withoutPassing(references []Reference) []Reference {
 	return references
 }
 
-// findReferences returns the longest reference at each position in root.
+// findReferences returns the references in an expression. For a chain such as local.a.b, it returns only the whole
+// chain, and not its prefixes.
 func findReferences(root hclsyntax.Expression) (found []Reference) {
 	passed := map[hclsyntax.Expression]bool{root: true}
 	seen := map[hclsyntax.Expression]bool{}

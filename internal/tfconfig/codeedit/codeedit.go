@@ -1,5 +1,6 @@
-// Package codeedit finds a change's own edits of the code behind documents, such as a policy, that one
-// unknown value hides from a plan (docs/concepts/review.md#documents-that-are-known-after-apply). It does no I/O.
+// Package codeedit finds the code edits behind documents, such as an IAM policy, whose changes a plan cannot show
+// because one unknown value makes the whole document unknown
+// (docs/concepts/review.md#documents-that-are-known-after-apply). It does no I/O.
 package codeedit
 
 import (
@@ -11,14 +12,14 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// Former holds the base's content of each file that a change edits, by its path from the
-// repository's root. It is nil for a file that the change adds.
+// Former holds the content that each edited file has in the base commit of a change, by the file's path from the repository's
+// root. The content is nil for a file that the change adds.
 type Former map[string][]byte
 
 // otherExtensions are the extensions of variable files, templates and configuration in JSON syntax.
 var otherExtensions = []string{".tfvars", ".json", ".yaml", ".yml", ".sh", ".tftpl", ".tpl", ".tmpl"}
 
-// IsSource reports whether [Former] needs a file.
+// IsSource reports whether a file can hold code or values behind a document, so that [Former] needs its base version.
 func IsSource(name string) bool {
 	return tfconfig.IsNative(name) || slices.Contains(otherExtensions, path.Ext(name))
 }
@@ -26,23 +27,23 @@ func IsSource(name string) bool {
 // A Stack is the configuration that was planned. Its paths start at the repository's root.
 type Stack struct {
 	Sources tfconfig.Sources
-	Dirs    map[string]string // by module key; a downloaded module has none
+	Dirs    map[string]string // the directory of each local module, by module key; a downloaded module has no entry
 	// Read returns the current content of a file, or nil.
 	Read func(name string) []byte
 	// IsVarFile reports whether the plan has read variables from a path.
 	IsVarFile func(name string) bool
 }
 
-// An Edit is the changed code behind one argument of a resource. It is not masked; see [Show].
+// An Edit is the changed code behind one argument of a resource. Secrets in the code are not masked until [Show] renders it.
 type Edit struct {
 	block, argument string
 	revisions       []revision
 }
 
-// A revision is one declaration or file, in the base and in the planned configuration.
+// A revision is a changed declaration or file, with its lines in the base commit and in the planned configuration.
 type revision struct {
 	before, after []line
-	withheld      bool // it is declared sensitive, or named like a secret
+	withheld      bool // the lines are not shown, because the value is declared sensitive or is named like a secret
 }
 
 type line struct {
@@ -50,7 +51,8 @@ type line struct {
 	number     int
 }
 
-// Find returns the edits behind the arguments that are built as documents, whether or not they are unknown.
+// Find returns the code edits behind each resource argument that is built as a document, such as with jsonencode. It does not
+// check whether the argument is unknown in the plan; [Show] does.
 func Find(s Stack, former Former) (edits []Edit) {
 	baseSources, differs := s.revert(former)
 	f := finder{Stack: s, former: former, files: s.listOtherFiles(former)}
@@ -76,7 +78,8 @@ func Find(s Stack, former Former) (edits []Edit) {
 	return edits
 }
 
-// revert returns the sources with the base's files. Downloaded modules stay at their planned versions.
+// revert returns the stack's configuration as it was in the base commit, and whether the change edits any of its files.
+// Downloaded modules stay at their planned versions.
 func (s Stack) revert(former Former) (base tfconfig.Sources, differs bool) {
 	base = maps.Clone(s.Sources)
 	for key, dir := range s.Dirs {

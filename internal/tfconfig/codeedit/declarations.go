@@ -8,11 +8,11 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// A finder compares two versions of a configuration.
+// A finder compares the planned configuration (head) with its version in the base commit.
 type finder struct {
 	Stack
 	former     Former
-	files      []string // see [Stack.listOtherFiles]
+	files      []string // the edited variable files and templates; see [Stack.listOtherFiles]
 	base, head *tfconfig.Graph
 }
 
@@ -45,7 +45,7 @@ func buildsDocument(d *tfconfig.Declaration) bool {
 	return encodingCall().MatchString(d.Text) || documentSource().MatchString(d.Block)
 }
 
-// A name identifies the declarations of one argument in both versions.
+// A name identifies the declarations of one argument in both the base and the planned configuration.
 type name struct{ module, block, argument string }
 
 func (f finder) findRevisions(address, argument string) (found []revision) {
@@ -53,11 +53,12 @@ func (f finder) findRevisions(address, argument string) (found []revision) {
 	if !slices.ContainsFunc(feed.Declarations, buildsDocument) {
 		return nil
 	}
-	// The base's feed has the declarations that the change removes.
+	// Trace the argument in the base commit too, because only that version has the declarations that the change removes.
 	var names []name
 	for _, d := range slices.Concat(feed.Declarations, f.base.OwnFeed(address, argument).Declarations) {
 		names = append(names, name{d.Module, d.Block, d.Argument})
-		// The base's version of a downloaded module is not at hand, so only its call shows that it differs.
+		// The base's version of a downloaded module is not available, so only the source and version
+		// of its call show a change.
 		parent, call := tfconfig.FindCall(d.Module)
 		if _, wasCalled := f.base.Declarations(parent, call); wasCalled {
 			names = append(names, name{parent, call, "source"}, name{parent, call, "version"})
@@ -86,7 +87,8 @@ func hasSameCode(before, after []*tfconfig.Declaration) bool {
 	return slices.EqualFunc(before, after, func(a, b *tfconfig.Declaration) bool { return a.Code() == b.Code() })
 }
 
-// compareDeclarations returns one revision, or none if only comments or formatting have changed.
+// compareDeclarations returns a revision if the named declarations differ between the base and the planned configuration.
+// Changes to comments or formatting do not count.
 func (f finder) compareDeclarations(n name) []revision {
 	before, after := selectDeclarations(f.base, n), selectDeclarations(f.head, n)
 	if hasSameCode(before, after) {
@@ -110,7 +112,7 @@ var sensitiveCall = lazy.Regexp(`\bsensitive\(`)
 
 func marksSensitive(d *tfconfig.Declaration) bool { return sensitiveCall().MatchString(d.Text) }
 
-// isSensitive reports whether either version declares a variable sensitive or ephemeral.
+// isSensitive reports whether the base or the planned configuration declares a variable sensitive or ephemeral.
 func (f finder) isSensitive(moduleKey, variable string) bool {
 	for _, g := range []*tfconfig.Graph{f.base, f.head} {
 		for _, argument := range []string{"sensitive", "ephemeral"} {

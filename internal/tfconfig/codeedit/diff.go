@@ -18,19 +18,19 @@ type Diff struct {
 	Argument string `json:"argument"`
 	// Rows start with '+', '-', ' ' for context, or '#' for the file and line of the next rows.
 	Rows    []string `json:"rows,omitempty"`
-	Omitted int      `json:"omitted,omitempty"` // changed lines beyond the limits
+	Omitted int      `json:"omitted,omitempty"` // the number of changed lines that the size limits leave out of Rows
 }
 
-// The limits of a stack's diffs. Together they fit into a runner's result, beside its report.
+// These constants limit the size of a stack's diffs, so that all of them fit into a runner's result beside its report.
 const (
 	contextLines = 2
-	rowsMax      = 40  // of one diff
-	rowMax       = 300 // bytes
+	rowsMax      = 40  // rows in one diff
+	rowMax       = 300 // bytes in one row
 	textMax      = 10 << 10
 	diffsMax     = 50
 )
 
-// Limit returns as many diffs as a run stores. It trusts nothing in them.
+// Limit prepares untrusted diffs for storage with a run. It keeps at most [diffsMax] diffs, and replaces NUL bytes.
 func Limit(diffs []Diff) (kept []Diff) {
 	storable := func(text string) string { return strings.ReplaceAll(text, "\x00", "\ufffd") }
 	for _, d := range diffs[:min(len(diffs), diffsMax)] {
@@ -48,8 +48,8 @@ func jsonSize(text string) int {
 	return len(data) + 1
 }
 
-// IsHiddenIn reports whether a change has the diff's argument, and its value is unknown. One that is sensitive
-// does not count, because its code may spell the secret out.
+// IsHiddenIn reports whether a planned change belongs to the diff's resource block, and has an unknown value in the diff's
+// argument. A sensitive argument does not count, because its code may contain the secret.
 func (d Diff) IsHiddenIn(c *plan.Change) bool {
 	isMarked := func(marks any) bool {
 		members, _ := marks.(map[string]any)
@@ -61,7 +61,8 @@ func (d Diff) IsHiddenIn(c *plan.Change) bool {
 	return c.BlockAddress() == d.Block
 }
 
-// Show returns the diffs of the edits that a plan hides. mask removes the secrets that the plan does not know.
+// Show returns a masked diff for each edit whose argument is unknown in the plan. The plan's own secrets are masked first, and
+// the function mask removes any other secrets.
 func Show(edits []Edit, p *plan.Plan, mask func(string) string) (diffs []Diff) {
 	maskKnown := func(text string) string { return mask(p.RedactEncoded(p.Redact(text))) }
 	room := textMax
@@ -94,7 +95,7 @@ func (r revision) toRows(maskKnown func(string) string) (rows []string) {
 	}
 	before, after := maskLines(r.before), maskLines(r.after)
 	hunks := lcs.DiffLines(withoutSpace(r.before), withoutSpace(r.after))
-	shown := 0 // lines of after that are behind the last row
+	shown := 0 // the index of the first line of after that no row shows yet
 	for i, h := range hunks {
 		start := max(shown, h.ReplStart-contextLines)
 		switch {
@@ -106,7 +107,7 @@ func (r revision) toRows(maskKnown func(string) string) (rows []string) {
 		}
 
 		removed, added := before[h.Start:h.End], after[h.ReplStart:h.ReplEnd]
-		// A line that gives way to a secret may hold an earlier one, which no plan knows.
+		// If an added line holds a secret, the removed lines may hold its earlier value, which the plan cannot mask.
 		maskRemoved := maskKnown
 		if slices.ContainsFunc(added, func(text string) bool { return maskKnown(text) != text }) {
 			maskRemoved = func(text string) string { return text[:indentation(text)] + masked }
@@ -132,7 +133,8 @@ func withoutSpace(lines []line) (texts []string) {
 	return texts
 }
 
-// appendRows never cuts a line, because a later mask would not find the start of a secret.
+// appendRows adds a masked row for each line, with op as its prefix. A line that is too long is left out rather than cut,
+// because later masking would not recognise part of a secret.
 func appendRows(rows []string, op string, lines []string, mask func(string) string) []string {
 	for _, text := range lines {
 		if text = mask(text); len(text) > rowMax {

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// This file masks the secrets that code spells out. A plan knows none of them while their document is unknown.
+// This file masks the secrets that are written literally in code. A plan cannot mask them, because it contains no
+// part of an unknown document.
 
 const masked = "(sensitive)"
 
@@ -23,9 +24,9 @@ var (
 	// entryName matches the name in a list of names and values, as in a container's environment.
 	entryName = lazy.Regexp(`(?i)\b(?:name|key)"?\s*[=:]\s*"?([\w.-]+)`)
 	heredoc   = lazy.Regexp(`<<-?(\w+)$`)
-	// reference matches a text that only says where a secret is.
+	// reference matches a quoted string that holds no secret itself: an ARN, a single interpolation or an empty string.
 	reference = lazy.Regexp(`^"(arn:.*|\$\{[^}"]*\}|)"$`)
-	// assignedReference matches a line that only passes another value on.
+	// assignedReference matches a line that assigns only a reference, such as password = var.password.
 	assignedReference = lazy.Regexp(`^\s*"?[\w.-]+"?\s*=\s*(var|local|module|data|each|[a-z]+_\w+)(\.[\w-]+|\[("[\w./-]*"|[\w.*]+)\])+,?$`)
 	// option matches a command's option, and its value in the same string or in the next element of a list.
 	option     = lazy.Regexp(`(?:^|["\s])--?([A-Za-z][\w-]*)(?:",\s*"([^"]+)|[= ]([^\s"-][^\s"]*))`)
@@ -43,7 +44,7 @@ func namesSecrets(name string) bool { return redact.Group.IsSecret(name) && name
 // maskLines returns the text of each line, without the values that are named or formed like a credential.
 func maskLines(lines []line) []string {
 	texts := make([]string, len(lines))
-	var ends func(text string) bool // of the secret that an earlier line has begun
+	var ends func(text string) bool // while set, the lines belong to a multi-line secret, until this test finds its end
 	for i, l := range lines {
 		if ends != nil && !ends(l.text) {
 			texts[i] = l.text[:indentation(l.text)] + masked
@@ -80,7 +81,8 @@ func maskOptions(text string) string {
 	})
 }
 
-// maskEntries is [maskValues] for a line that may have several entries, each with a name of its own.
+// maskEntries is [maskValues] for a line that may hold several objects with a name and a value, as in a container's
+// environment. It decides for each object by that object's name.
 func maskEntries(text string, isSecretEntry bool) string {
 	if !isSecretEntry {
 		return maskValues(text, false)
@@ -94,7 +96,8 @@ func maskEntries(text string, isSecretEntry bool) string {
 	return strings.Join(entries, "")
 }
 
-// findEntryNames returns the names on a line, or else those of the lines beside it.
+// findEntryNames returns the values of the "name" or "key" members on line i. If that line has none, it looks at the
+// previous and the next line.
 func findEntryNames(lines []line, i int) (names []string) {
 	near := lines[i : i+1]
 	if !entryName().MatchString(lines[i].text) {
@@ -141,7 +144,8 @@ func maskLiterals(text string) string {
 	})
 }
 
-// findSecretEnd returns a test for the end of a secret that continues below a line, or nil.
+// findSecretEnd checks whether a line starts a secret that continues on later lines, such as a heredoc or a private key. If
+// so, it returns a function that recognises the first line after the secret; otherwise it returns nil.
 func findSecretEnd(text string, isSecretEntry bool) func(string) bool {
 	if strings.Contains(text, "-----BEGIN") && strings.Contains(text, "PRIVATE KEY") && !strings.Contains(text, "-----END") {
 		return func(next string) bool { return strings.Contains(next, "-----END") }

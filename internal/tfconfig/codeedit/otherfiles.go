@@ -21,7 +21,7 @@ func (s Stack) listOtherFiles(former Former) (names []string) {
 	return names
 }
 
-// isText is false for the committed form of a file that a Git filter encrypts.
+// isText reports whether content has no NUL byte. It is false for the committed form of a file that a Git filter encrypts.
 func isText(content []byte) bool { return !slices.Contains(content, 0) }
 
 // compareVariables returns the edited assignments in the stack's variable files.
@@ -44,7 +44,8 @@ func (f finder) compareVariables(variables []string) (found []revision) {
 
 const assignmentsBlock = "module.values"
 
-// parseAssignments reads a variable file as the body of a block, which starts one line earlier.
+// parseAssignments parses a variable file by wrapping its content in a module block. The wrapper adds one line, so the line
+// numbers in the result are one too high.
 func parseAssignments(file string, content []byte) *tfconfig.Graph {
 	text := "module \"values\" {\n" + string(content) + "\n}\n"
 	if path.Ext(file) == ".json" {
@@ -53,7 +54,7 @@ func parseAssignments(file string, content []byte) *tfconfig.Graph {
 	return tfconfig.New(tfconfig.Sources{"": {path.Base(file): []byte(text)}})
 }
 
-// compareTemplates returns the edited files that a feed names.
+// compareTemplates returns a revision for each edited file, such as a template, whose path appears in a feed's code.
 func (f finder) compareTemplates(feed tfconfig.Feed) (found []revision) {
 	for _, file := range f.files {
 		readers := slices.DeleteFunc(slices.Clone(feed.Declarations), func(d *tfconfig.Declaration) bool { return !f.namesFile(d, file) })

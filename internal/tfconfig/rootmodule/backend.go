@@ -87,8 +87,9 @@ func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
 	return len(arguments) == 0 && !diags.HasErrors()
 }
 
-// StateConfiguration returns a file with nothing but the block that says where the module in dir keeps
-// its state. The file is nil if the block could mean another state in another directory.
+// StateConfiguration returns a configuration file that has only the backend, cloud or state_store block of the module
+// in dir. content is nil if the block refers to a variable, a local value or a path, because it could then mean
+// another state in another directory.
 func StateConfiguration(dir, tool string) (name string, content []byte, declared bool) {
 	for _, file := range loadFiles(dir, tool) { // the block of the last file overrides the others
 		blocks, _ := findStateBlocks(file) // the tool reports an unreadable or invalid file
@@ -116,7 +117,8 @@ func isolateStateBlock(block *hcl.Block, source []byte) (name string, content []
 	return "main.tf.json", text
 }
 
-// WithoutBackend returns the text of a file without its backend block, for comparison. It may not be valid syntax.
+// WithoutBackend returns the text of a file without its backend block. The result is only for comparison,
+// and may have invalid syntax.
 func WithoutBackend(name string, data []byte) []byte {
 	if !bytes.Contains(data, []byte("backend")) {
 		return data
@@ -130,7 +132,8 @@ func WithoutBackend(name string, data []byte) []byte {
 	return data
 }
 
-// removeStateBlocks leaves a file with invalid syntax as it is, for the tool to report.
+// removeStateBlocks returns a file without its backend, cloud and state_store blocks. It leaves a file with invalid syntax
+// unchanged, so that the tool reports the error.
 func removeStateBlocks(name string, data []byte) (_ []byte, removed bool) {
 	if tfconfig.IsJSON(name) {
 		return removeJSONStateBlocks(data)
@@ -160,8 +163,8 @@ func blankRange(data []byte, r hcl.Range) {
 	}
 }
 
-// removeJSONStateBlocks renames the blocks to "//", which marks a comment. Decoding and
-// encoding the file would lose duplicate keys and the order of provisioners.
+// removeJSONStateBlocks disables the backend, cloud and state_store blocks of a JSON file by renaming them to "//", which
+// marks a comment. Decoding and encoding the file would lose duplicate keys and the order of provisioners.
 func removeJSONStateBlocks(data []byte) (_ []byte, removed bool) {
 	body, diags := tfconfig.Parse(data, "configuration.json")
 	if diags.HasErrors() {
@@ -198,7 +201,7 @@ func addCloud(name string, data []byte, organisation, workspace string) ([]byte,
 func appendJSONBody(body, object []byte) []byte {
 	body = bytes.TrimRight(body, " \t\r\n")
 	if len(body) < 2 {
-		return body // invalid, and reported by the tool
+		return body // the body is invalid, which the tool reports
 	}
 	start, end := bytes.TrimRight(body[:len(body)-1], " \t\r\n"), body[len(body)-1]
 	if end == '}' {

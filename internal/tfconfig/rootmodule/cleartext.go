@@ -16,15 +16,15 @@ import (
 // clearModulesMax limits the modules that are read. The text of any further module stays masked.
 const clearModulesMax = 1000
 
-// ClearText is the text that a configuration shows to anyone who can read it.
+// ClearText is the text that is written openly in a configuration, so that anyone who can read the code already knows it.
 type ClearText struct {
-	Names    []string // of resources and modules, as the tools print them
+	Names    []string // the names of resources and modules, as the tools print them
 	Literals []string // labels, attribute names, strings and numbers
 }
 
-// ReadClearText reads the module in dir, its local modules and those that init has
-// installed. It omits the values that the configuration marks as sensitive or names like
-// a credential (docs/reference/plans.md#sensitive-values).
+// ReadClearText returns the openly written text of the module in dir, of its local modules and of the modules that init has
+// installed. It omits the values that the configuration marks as sensitive or names like a credential
+// (docs/reference/plans.md#sensitive-values).
 func ReadClearText(dir, tool string) ClearText {
 	r := clearReader{tool: tool, modules: map[string]*Module{}, installed: installedModules(dir, filepath.Join(dir, ".terraform"))}
 	r.readModule(dir, "")
@@ -131,12 +131,12 @@ func (r *clearReader) readBody(body hcl.Body) {
 
 func (r *clearReader) readExpression(e hcl.Expression) {
 	native, ok := e.(hclsyntax.Expression)
-	if !ok { // JSON, in which a template stays a string
+	if !ok { // the expression is in JSON syntax, where a template stays a string
 		value, _ := e.Value(nil)
 		r.readValue(value)
 		return
 	}
-	var hidden []hcl.Range // a node is visited before its children
+	var hidden []hcl.Range // the ranges of secret values; this works because a node is visited before its children
 	_ = hclsyntax.VisitAll(native, func(node hclsyntax.Node) hcl.Diagnostics {
 		for _, h := range hidden {
 			if h.ContainsOffset(node.Range().Start.Byte) {

@@ -27,14 +27,15 @@ var declarationSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "locals"},
 }}
 
-// Declarations are the resources of a module and of its local modules, as far as the files tell without variables.
+// Declarations are the resources of a module and of its local modules, as far as the files show them
+// without the values of variables.
 type Declarations struct {
 	files     fs.FS
 	dir, tool string
 	complete  bool                      // the module has files, and all of them could be parsed
 	blocks    map[string]hcl.Attributes // by TYPE.NAME or module.NAME
 	renamed   map[string]string         // the new addresses that moved blocks give, by old address
-	positions map[string]hcl.Range      // where each block starts, by the keys of blocks
+	positions map[string]hcl.Range      // where each block starts, by TYPE.NAME or module.NAME
 	locals    map[string]cty.Value
 	modules   map[string]*Declarations // the local modules that have been read so far, by source
 }
@@ -85,7 +86,8 @@ func (d *Declarations) addBlock(block *hcl.Block) {
 	}
 }
 
-// Find looks for a resource, a module or an instance of either. "" is the module itself.
+// Find reports whether the configuration declares a resource, a module or an instance of either. The address
+// "" means the module itself.
 func (d *Declarations) Find(address string) statemove.Presence {
 	if address == "" {
 		return d.findSteps(nil)
@@ -125,9 +127,9 @@ func (d *Declarations) locateNames(names []string) string {
 	return fmt.Sprintf("%s:%d", path.Join(d.dir, at.Filename), at.Start.Line)
 }
 
-// FindRenamed returns the address that the module's own moved blocks give to an object. Instance keys stay.
+// FindRenamed returns the address that the module's own moved blocks give to an object. It keeps the instance keys.
 func (d *Declarations) FindRenamed(address string) string {
-	for range d.renamed { // blocks can form a chain
+	for range d.renamed { // repeat, because moved blocks can form a chain
 		before := address
 		for _, from := range slices.Sorted(maps.Keys(d.renamed)) {
 			rest, found := strings.CutPrefix(address, from)
@@ -211,7 +213,8 @@ func (d *Declarations) findInstance(block hcl.Attributes, key cty.Value) statemo
 	return statemove.Absent
 }
 
-// evaluateConstant returns an unknown value unless the attribute has only literals, toset and the given locals.
+// evaluateConstant returns the value of an attribute that uses only literals, toset and the given locals. For any other
+// attribute, it returns an unknown value.
 func evaluateConstant(attribute *hcl.Attribute, locals map[string]cty.Value) cty.Value {
 	if attribute == nil {
 		return cty.DynamicVal

@@ -8,8 +8,8 @@ import (
 	"encoding/json"
 )
 
-// DecryptPlan returns the archive in a plan file that OpenTofu wrote with the settings of
-// [WithPlanKey]. Those leave the hash function and the key length at their defaults.
+// DecryptPlan returns the archive in a plan file that OpenTofu encrypted with the settings of [WithPlanKey]. It assumes the
+// default hash function and key length, because WithPlanKey sets neither.
 func DecryptPlan(saved []byte, name, passphrase string) ([]byte, error) {
 	var envelope struct {
 		Meta map[string][]byte `json:"meta"`

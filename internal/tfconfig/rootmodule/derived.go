@@ -54,7 +54,7 @@ func (t *SecretTracer) HasSecretArgument(address string, line int) bool {
 	}
 	t.visited = map[visit]bool{}
 	arguments := argumentsAt(block.Body, line)
-	if line == block.DefRange.Start.Line { // the provider did not identify the argument
+	if line == block.DefRange.Start.Line { // an error on the block's first line does not identify an argument
 		arguments = allArguments(block.Body)
 	}
 	return slices.ContainsFunc(arguments, func(a *hcl.Attribute) bool { return t.isSecret(m, a, false) })
@@ -97,7 +97,7 @@ func namesOf(traversal hcl.Traversal) (names []string) {
 	return names
 }
 
-// argumentsAt returns the argument on a line, and the collections of the dynamic blocks around it.
+// argumentsAt returns the argument on a line, and the for_each arguments of the dynamic blocks that enclose the line.
 func argumentsAt(body hcl.Body, line int) (found []*hcl.Attribute) {
 	covers := func(r hcl.Range) bool { return r.Start.Line <= line && line <= r.End.Line }
 	for _, attribute := range attributesOf(body) {
@@ -204,7 +204,7 @@ func isDeclaredSecret(block *hcl.Block) bool {
 
 func calledFunctions(e hcl.Expression) (names []string) {
 	native, ok := e.(hclsyntax.Expression)
-	if value, _ := e.Value(nil); !ok && isText(value) { // JSON, in which a template stays a string
+	if value, _ := e.Value(nil); !ok && isText(value) { // in JSON syntax, a template stays a string
 		native, _ = hclsyntax.ParseTemplate([]byte(value.AsString()), "", hcl.InitialPos)
 	}
 	if native == nil {

@@ -44,7 +44,7 @@ func parseEncryption(settings string) (body hcl.Body, isJSON bool) {
 	return body, isJSON
 }
 
-// minIterations is the least that OpenTofu accepts. A random passphrase needs no more.
+// minIterations is the lowest number of PBKDF2 iterations that OpenTofu accepts. A random passphrase needs no more.
 const minIterations = 200_000
 
 // WithPlanKey returns a value for [EncryptionVariable] under which plan files are

@@ -10,8 +10,8 @@ import (
 
 // An Import is an import block.
 type Import struct {
-	Type string // of the resource
-	ID   string // "" unless it is a constant
+	Type string // the type of the imported resource
+	ID   string // the import ID, or "" if it is not a constant
 }
 
 var importSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "import"}}}

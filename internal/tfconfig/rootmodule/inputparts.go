@@ -9,14 +9,15 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// A Part is a path of attribute names in a value. It continues in every element of a list.
+// A Part names a piece of a value by a path of attribute names. Where the path meets a list, it continues in every element.
 type Part = []string
 
-// partStepsMax bounds the expressions that are taken apart for one block. The rest count as a whole.
+// partStepsMax limits the expressions of one block that are split into smaller parts. Any further expression that uses an
+// input counts as depending on it as a whole.
 const partStepsMax = 10_000
 
-// Parts returns the smallest known parts that depend on the inputs: of resources by their address
-// without instance keys, and of root outputs by output.NAME.
+// Parts returns the smallest known parts of resources and root outputs that depend on the traced variables. A resource's key
+// is its address without instance keys, and an output's key is output.NAME.
 func (t *InputTracer) Parts() map[string][]Part {
 	t.computed = false
 	found := map[string][]Part{}
@@ -78,7 +79,8 @@ func (t *InputTracer) findInValues(m *tracedModule, owner *hcl.Block, expression
 	return parts
 }
 
-// narrowValue takes apart an expression that depends on an input.
+// narrowValue returns the parts of an expression's value that depend on a traced variable. If it cannot split the expression,
+// it returns one empty part, which stands for the whole value.
 func (t *InputTracer) narrowValue(m *tracedModule, owner *hcl.Block, e hcl.Expression) (parts []Part) {
 	whole := []Part{{}}
 	t.steps++

@@ -29,8 +29,8 @@ func NewInputTracer(dir, dataDir, tool string, inputs []string) *InputTracer {
 	return &InputTracer{modules: readTree(dir, dataDir, tool), inputs: inputs}
 }
 
-// Arguments returns the sorted arguments and nested blocks that depend on the inputs, by the
-// address of their resource without instance keys.
+// Arguments returns the sorted arguments and nested blocks that depend on the traced variables, by the address of their
+// resource without instance keys.
 func (t *InputTracer) Arguments() map[string][]string {
 	t.computed = false
 	found := map[string][]string{}
@@ -45,7 +45,7 @@ func (t *InputTracer) Arguments() map[string][]string {
 	return found
 }
 
-// Outputs returns the sorted root outputs that depend on the inputs.
+// Outputs returns the sorted names of the root outputs that depend on the traced variables.
 func (t *InputTracer) Outputs() (names []string) {
 	t.computed = false
 	root := t.modules.root
@@ -57,7 +57,7 @@ func (t *InputTracer) Outputs() (names []string) {
 	return names
 }
 
-// ConfiguresAccess reports whether a provider, an ephemeral resource or the backend may depend on the inputs.
+// ConfiguresAccess reports whether a provider, an ephemeral resource or the backend may depend on the traced variables.
 func (t *InputTracer) ConfiguresAccess() bool {
 	t.computed = true
 	for m, block := range t.modules.allBlocks() {

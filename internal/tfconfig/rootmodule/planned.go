@@ -14,9 +14,8 @@ import (
 // planMax limits the uncompressed size of the plan inside a plan file.
 const planMax = 1 << 30
 
-// PlanFileValues returns the variables stored in a saved plan. The tools need some of
-// them to show the plan at all, so they cannot come from its JSON. ok is false for an
-// encrypted or unrecognised file.
+// PlanFileValues returns the variables stored in a saved plan. It reads the plan file directly, because the tools need some of
+// these variables before they can show the plan as JSON. ok is false for an encrypted or unrecognised file.
 //
 // Both tools write a ZIP archive whose entry tfplan is a protocol buffer. Its field 2
 // maps each name to a message with the MessagePack value in field 1.
@@ -50,7 +49,7 @@ func PlanFileValues(file string) (values Values, ok bool) {
 	return values, true
 }
 
-// bytesFields returns the length-delimited fields of a message that have a number.
+// bytesFields returns the content of each length-delimited field with the number want in a protocol buffer message.
 func bytesFields(message []byte, want protowire.Number) (fields [][]byte) {
 	for len(message) > 0 {
 		number, kind, length := protowire.ConsumeField(message)

@@ -12,12 +12,12 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// ProviderSettings reads provider blocks, as far as variables and local values decide them.
+// ProviderSettings evaluates the arguments of provider blocks, as far as variables and local values determine them.
 type ProviderSettings struct {
 	modules   *moduleTree
 	root      *Module
 	variables Values
-	evaluated map[tracedPath]cty.Value // variables and local values
+	evaluated map[tracedPath]cty.Value // caches the values of variables and local values
 }
 
 // ProviderSettings reads the initialised root module and the modules that it calls.
@@ -25,8 +25,8 @@ func (m *Module) ProviderSettings(dataDir, tool string, variables Values) *Provi
 	return &ProviderSettings{modules: readTree(m.Dir, dataDir, tool), root: m, variables: variables, evaluated: map[tracedPath]cty.Value{}}
 }
 
-// Read returns some arguments, as decoded JSON, for each configuration of a provider, such as helm.west.
-// It omits a configuration with an unknown argument. A provider without a block has an empty configuration.
+// Read returns the named arguments, as decoded JSON, for each configuration of a provider, such as helm.west. It omits a
+// configuration in which any of these arguments is unknown. A provider without a block has an empty configuration.
 func (p *ProviderSettings) Read(provider string, arguments ...string) map[string]map[string]any {
 	configurations := map[string]map[string]cty.Value{}
 	for m, block := range p.modules.allBlocks() {
@@ -37,7 +37,7 @@ func (p *ProviderSettings) Read(provider string, arguments ...string) map[string
 		if alias := constantValue(attributesOf(block.Body)["alias"], cty.String); isText(alias) {
 			name += "." + alias.AsString()
 		}
-		if configurations[name] == nil { // an override file adds to it
+		if configurations[name] == nil { // a block in an override file adds to the existing configuration
 			configurations[name] = map[string]cty.Value{}
 		}
 		for _, argument := range arguments {
@@ -59,7 +59,8 @@ func (p *ProviderSettings) Read(provider string, arguments ...string) map[string
 	return all
 }
 
-// inheritsProvider reports whether a block only stands for a configuration of the module's caller.
+// inheritsProvider reports whether a provider block in a called module is only a placeholder for the configuration
+// that the caller passes in.
 func inheritsProvider(m *tracedModule, block *hcl.Block) bool {
 	arguments := argumentExpressions(block.Body)
 	delete(arguments, "alias")
@@ -117,13 +118,13 @@ func (p *ProviderSettings) evaluate(m *tracedModule, expression hcl.Expression) 
 	return value
 }
 
-// lookUp returns a variable or a local value.
+// lookUp returns the value of a variable or a local value, or an unknown value if it cannot be evaluated.
 func (p *ProviderSettings) lookUp(m *tracedModule, kind, name string) cty.Value {
 	key := tracedPath{module: m, path: kind + "." + name}
 	if value, started := p.evaluated[key]; started {
 		return value
 	}
-	p.evaluated[key] = cty.DynamicVal // ends a cycle
+	p.evaluated[key] = cty.DynamicVal // the placeholder ends a cycle of references
 
 	switch given, isGiven := p.variables[name]; {
 	case kind == "local" && m.locals[name] != nil:
@@ -138,7 +139,7 @@ func (p *ProviderSettings) lookUp(m *tracedModule, kind, name string) cty.Value 
 	return p.evaluated[key]
 }
 
-// defaultOf returns an unknown value for a required variable.
+// defaultOf returns the default of a module's variable, or an unknown value if the variable is required.
 func (m *tracedModule) defaultOf(variable string) cty.Value {
 	value := cty.DynamicVal
 	for _, block := range m.blocks {

@@ -12,12 +12,13 @@ import (
 // A ProviderSource is a root variable or a data source that the argument of a provider depends on.
 type ProviderSource struct {
 	Provider, Argument string
-	// Path is the reference as far as it is constant, such as data, terraform_remote_state, cluster,
-	// outputs, token. A number that is used as an index is "".
+	// Path holds the steps of the reference as far as they are constant, such as data, terraform_remote_state, cluster,
+	// outputs, token. A numeric index is "".
 	Path []string
 }
 
-// ProviderSources returns the sources of every provider block of the initialised root module in dir.
+// ProviderSources returns the root variables and data sources on which the provider blocks of the initialised root module in
+// dir depend, including the blocks of called modules.
 func ProviderSources(dir, dataDir, tool string) (sources []ProviderSource) {
 	modules := readTree(dir, dataDir, tool)
 	for m, block := range modules.allBlocks() {
@@ -52,7 +53,7 @@ type tracedPath struct {
 // Cutting a path is safe, because the shorter path stands for a larger part of the value.
 const sourcePathMax = 12
 
-// followExpressions follows the part of each value that the keys in part select.
+// followExpressions follows the references behind one part of each expression's value. The keys in part select that part.
 func (f *sourceFinder) followExpressions(m *tracedModule, expressions []hcl.Expression, part []string) {
 	for _, e := range expressions {
 		if reference, diags := hcl.AbsTraversalForExpr(e); !diags.HasErrors() {
@@ -96,7 +97,8 @@ func (f *sourceFinder) followPath(m *tracedModule, path []string) {
 	}
 }
 
-// followOutputs follows the output that part starts with, or else all of them. child may be nil.
+// followOutputs follows the output of child that the first key of part names. If part names no output, it follows all
+// outputs. child may be nil.
 func (f *sourceFinder) followOutputs(child *tracedModule, part []string) {
 	if child == nil {
 		return
@@ -110,7 +112,8 @@ func (f *sourceFinder) followOutputs(child *tracedModule, part []string) {
 	}
 }
 
-// followResource follows the arguments that part names. A computed attribute has its value from the state.
+// followResource follows the arguments of a resource block that the keys in part name. A computed attribute is not followed,
+// because its value comes from the state.
 func (f *sourceFinder) followResource(m *tracedModule, block *hcl.Block, part []string) {
 	if block == nil {
 		return
@@ -123,7 +126,7 @@ func (f *sourceFinder) followResource(m *tracedModule, block *hcl.Block, part []
 	}
 }
 
-// findMember returns the member of a literal object that part starts with, or nil.
+// findMember returns the member of an object literal whose key is the first element of part, or nil.
 func findMember(object hcl.Expression, part []string) hcl.Expression {
 	members, _ := hcl.ExprMap(object)
 	for _, member := range members {

@@ -25,7 +25,7 @@ import (
 type Module struct {
 	Dir       string
 	Variables map[string]Variable
-	// Partial means that a file could not be parsed, so Variables may lack some.
+	// Partial means that a file could not be read or parsed, so some declarations may be missing from Variables.
 	Partial bool
 
 	Encrypted     bool // the module has an encryption block
@@ -45,7 +45,7 @@ type Variable struct {
 	Public bool // the declaration says sensitive = false, and the variable is not ephemeral
 
 	fallback cty.Value // the default, or null
-	parsed   bool      // -var and TF_VAR_ values are expressions, not strings
+	parsed   bool      // the tool parses the variable's -var and TF_VAR_ values as expressions, not as strings
 }
 
 var (
@@ -55,7 +55,7 @@ var (
 	}}
 )
 
-// Load reads the module in dir as tool, tofu or terraform, would.
+// Load reads the root module in dir. tool is "tofu" or "terraform", and decides which files count.
 func Load(dir, tool string) *Module {
 	entries, err := os.ReadDir(dir)
 	m := &Module{Dir: dir, Variables: map[string]Variable{}, Partial: err != nil, autoVarFiles: tfconfig.AutoVarFiles(tfconfig.FileNames(entries))}
@@ -72,7 +72,7 @@ func Load(dir, tool string) *Module {
 				continue
 			}
 			content, _, _ := block.Body.PartialContent(variableSchema)
-			if earlier, ok := declared[block.Labels[0]]; ok { // an override file
+			if earlier, ok := declared[block.Labels[0]]; ok { // a second declaration comes from an override file
 				maps.Copy(earlier, content.Attributes)
 			} else {
 				declared[block.Labels[0]] = content.Attributes

@@ -9,9 +9,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// SensitiveTexts returns the strings that files give to sensitive and ephemeral variables: their
-// defaults, and their values in varFiles and in every variable file in or below the module's
-// directory, whether or not a plan uses it.
+// SensitiveTexts returns the strings that files give to sensitive and ephemeral variables. It reads the defaults, varFiles,
+// and every variable file in or below the module's directory, whether or not a plan uses that file.
 func (m *Module) SensitiveTexts(varFiles []string) (texts []string) {
 	var sensitive []string
 	for name, v := range m.Variables {

@@ -5,10 +5,9 @@ import (
 	"slices"
 )
 
-// A Source is the local code of a root module that has not been initialised, so the modules that
-// it downloads are missing.
+// A Source is the local code of a root module that has not been initialised. It lacks the modules that init would download.
 type Source struct {
-	Variables, Outputs map[string]bool // whether each is declared sensitive
+	Variables, Outputs map[string]bool // by name; the value is true if the declaration is sensitive or ephemeral
 
 	modules *moduleTree
 }

@@ -15,9 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// AddStateEdits returns the name and new content of one of the module's files, with an
-// import or removed block for each of o's imports and removals, whose addresses must be
-// valid. Like [UseCloud], it adds no file and keeps line numbers.
+// AddStateEdits returns the name and new content of one of the module's files, with an import or removed block for each import
+// and removal of the operation. Their addresses must be valid. Like [UseCloud], it adds no file and keeps line numbers.
 func AddStateEdits(dir fs.FS, tool api.Tool, o api.Operation) (name string, content []byte, err error) {
 	switch {
 	case len(o.Imports) > 0 && olderThan(tool, 5):
@@ -37,8 +36,8 @@ func AddStateEdits(dir fs.FS, tool api.Tool, o api.Operation) (name string, cont
 	if content, err = fs.ReadFile(dir, name); err != nil {
 		return "", nil, err
 	}
-	// Terraform destroys a removed resource by default. OpenTofu never did before 1.10,
-	// and rejects the argument there.
+	// Terraform destroys a removed resource unless the block says destroy = false. OpenTofu before 1.10 never destroys it,
+	// and rejects that argument.
 	keep := tool.Name != "tofu" || !olderThan(tool, 10)
 	if tfconfig.IsJSON(name) {
 		blocks, err := jsonStateEdits(o, keep)

@@ -19,22 +19,22 @@ import (
 )
 
 const (
-	// unknownName stands for the name of the top directory and of each of its parents.
+	// unknownName is the placeholder for the name of the configuration's top directory, and of each directory above it.
 	unknownName = "assizeunknowndirectory"
 	// localDepthMax limits the chains of local values that are followed.
 	localDepthMax = 5
 )
 
-// TopDirectoryUse returns the position of an expression, such as basename(path.cwd), that
-// extracts the name of the configuration's top directory or of a parent of it, or "".
-// fallback is true if every such expression is an alternative that may not be chosen.
-// sources holds the files by module key, and dir is the root module's path from the top.
+// TopDirectoryUse returns the position of an expression, such as basename(path.cwd), that extracts the name of the
+// configuration's top directory or of a directory above it. It returns "" if there is no such expression.
+// fallback is true if every such expression is an alternative that may not be chosen, such as a branch of a conditional.
+// sources holds the files by module key, and dir is the root module's path from the top directory.
 func TopDirectoryUse(sources map[string]map[string][]byte, dir string) (position string, fallback bool) {
 	cwd := path.Join(strings.Repeat("/"+unknownName, 4), dir)
 	for _, key := range slices.Sorted(maps.Keys(sources)) {
 		nodes, locals := parsePathUsers(sources[key])
 		scope := pathScope(cwd, key == "", locals)
-		var alternatives []hcl.Range // a node is listed before its children
+		var alternatives []hcl.Range // a node is listed before its children, so its alternatives are known in time
 		for _, node := range nodes {
 			alternatives = append(alternatives, alternativesOf(node)...)
 			if !extractsName(node, scope) {
@@ -53,7 +53,7 @@ func TopDirectoryUse(sources map[string]map[string][]byte, dir string) (position
 	return position, position != ""
 }
 
-// parsePathUsers returns the syntax nodes and local values of a module that has an absolute path.
+// parsePathUsers returns the syntax nodes and local values of a module, but only if its files mention path.cwd or abspath.
 func parsePathUsers(files map[string][]byte) (nodes []hclsyntax.Node, locals hclsyntax.Attributes) {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(files)), func(text []byte) bool {
 		return bytes.Contains(text, []byte("path.cwd")) || bytes.Contains(text, []byte("abspath"))
@@ -101,7 +101,8 @@ func Strings(value any) (all []string) {
 	return all
 }
 
-// pathScope evaluates paths, the functions that take them apart, and local values made of those.
+// pathScope returns an evaluation context with the path values, the functions that take paths apart, and the local values that
+// can be computed from these alone.
 func pathScope(cwd string, isRoot bool, locals hclsyntax.Attributes) *hcl.EvalContext {
 	paths := map[string]cty.Value{"cwd": cty.StringVal(cwd), "root": cty.StringVal(".")}
 	if isRoot {
@@ -141,7 +142,8 @@ func stringFunction(f func(string) string) function.Function {
 	})
 }
 
-// replaceFunction is the tools' replace, in which slashes enclose a regular expression.
+// replaceFunction returns the replace function of both tools, which treats a search string between
+// slashes as a regular expression.
 func replaceFunction() function.Function {
 	return function.New(&function.Spec{
 		Params: stdlib.ReplaceFunc.Params(), Type: function.StaticReturnType(cty.String),
@@ -154,7 +156,8 @@ func replaceFunction() function.Function {
 	})
 }
 
-// extractsName reports whether a node yields one unknown name that is not part of an absolute path.
+// extractsName reports whether a node's value contains the placeholder [unknownName] exactly once,
+// and is not an absolute path.
 func extractsName(node hclsyntax.Node, scope *hcl.EvalContext) bool {
 	switch node.(type) {
 	case *hclsyntax.FunctionCallExpr, *hclsyntax.IndexExpr, *hclsyntax.RelativeTraversalExpr, *hclsyntax.ScopeTraversalExpr:
@@ -164,7 +167,8 @@ func extractsName(node hclsyntax.Node, scope *hcl.EvalContext) bool {
 	return false
 }
 
-// alternativesOf returns the operands of a node that its value may not depend on.
+// alternativesOf returns the operands that a node may leave unused: the branches of a conditional, and the fallback arguments
+// of coalesce, try and lookup.
 func alternativesOf(node hclsyntax.Node) (operands []hcl.Range) {
 	switch node := node.(type) {
 	case *hclsyntax.ConditionalExpr:

@@ -105,8 +105,8 @@ func (t *moduleTree) childModule(m *tracedModule, name string) *tracedModule {
 	return child
 }
 
-// calledDir returns the directory of the module that a module block with these arguments calls.
-// A local source is relative to callerDir. For any other source, the result is installed.
+// calledDir returns the directory of the module that a module block with these arguments calls. A local source is relative to
+// callerDir. For any other source, it returns the parameter installed, the directory that init has chosen.
 func calledDir(callerDir string, arguments hcl.Attributes, installed string) string {
 	if source := constantValue(arguments["source"], cty.String); !source.IsNull() && tfconfig.IsLocalSource(source.AsString()) {
 		return filepath.Join(callerDir, source.AsString())

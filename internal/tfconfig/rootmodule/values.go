@@ -26,11 +26,11 @@ const EnvPrefix = "TF_VAR_"
 // saved plans store it.
 type Value struct {
 	Source api.VariableSource
-	File   string // as it was named, if Source is a file
+	File   string // the name of the variable file as it was given, if Source is a file
 	value  cty.Value
 }
 
-// Values are values by variable name.
+// Values holds the values of input variables, by name.
 type Values map[string]Value
 
 // Resolve returns the values that the tool gives to declared variables, from the
@@ -50,7 +50,7 @@ func (m *Module) Resolve(env map[string]string, args []string) Values {
 	return m.keepDeclared(values)
 }
 
-// Arguments returns the values that args alone give to declared variables.
+// Arguments returns the values that the -var and -var-file options in args give to declared variables.
 func (m *Module) Arguments(args []string) Values {
 	values := Values{}
 	for _, arg := range args {
@@ -82,7 +82,7 @@ func (m *Module) Missing(values Values) (missing []Variable) {
 	return missing
 }
 
-// WithDefaults returns values and the defaults of the other variables, ready to be encoded as JSON.
+// WithDefaults returns the given values, plus the defaults of the variables without a value, ready to be encoded as JSON.
 func (m *Module) WithDefaults(values Values) map[string]any {
 	all := map[string]any{}
 	for name, v := range m.Variables {
@@ -95,8 +95,8 @@ func (m *Module) WithDefaults(values Values) map[string]any {
 	return all
 }
 
-// invalidFile starts the name under which the content of an invalid variable file stands
-// in for its values.
+// invalidFile is the prefix of a pseudo-variable's name. If a variable file cannot be parsed, its whole content is stored
+// under that name in place of its values.
 const invalidFile = "values of "
 
 func (m *Module) readValues(name string, into Values) {
@@ -141,7 +141,7 @@ func (m *Module) parseValue(name, text string, source api.VariableSource) Value 
 	return Value{Source: source, value: cty.StringVal(text)}
 }
 
-// MarshalJSON returns a form that is the same for equal values.
+// MarshalJSON encodes the value without its source. Equal values have the same encoding.
 func (v Value) MarshalJSON() ([]byte, error) {
 	if data, err := (ctyjson.SimpleJSONValue{Value: v.value}).MarshalJSON(); err == nil {
 		return data, nil
@@ -152,8 +152,8 @@ func (v Value) MarshalJSON() ([]byte, error) {
 // Equal reports whether two values are the same, wherever they come from.
 func (v Value) Equal(other Value) bool { return v.value.RawEquals(other.value) }
 
-// Text returns a value in the form that -var and TF_VAR_ take for a variable. It reports
-// false if there is none, as for a list in a variable without a type.
+// Text returns a variable's value in the form that -var and TF_VAR_ accept. It reports false if the value has no such form, as
+// for a list in a variable without a type.
 func (m *Module) Text(name string, v Value) (string, bool) {
 	switch {
 	case !v.value.IsWhollyKnown():

@@ -13,8 +13,8 @@ type Conflict struct {
 	Ancestor, Ours, Theirs []byte
 }
 
-// KeepsBoth reports whether resolved has the edits of both sides, and no other code. The sides may add
-// lines at one place, in either order, or edit adjacent lines. They must not edit the same line.
+// KeepsBoth reports whether the resolved file has the edits of both sides of the conflict, and no other code. The sides may
+// add lines at the same position, in either order, or edit adjacent lines. They must not edit the same line.
 func (c Conflict) KeepsBoth(name string, resolved []byte) bool {
 	ancestor := splitLines(c.Ancestor)
 	ours, theirs := listEdits(ancestor, c.Ours), listEdits(ancestor, c.Theirs)
@@ -26,7 +26,7 @@ func (c Conflict) KeepsBoth(name string, resolved []byte) bool {
 	return false
 }
 
-// An edit replaces the lines from start to before end.
+// An edit replaces the lines from index start up to, but not including, end with text.
 type edit struct {
 	start, end int
 	text       string
@@ -42,7 +42,8 @@ func listEdits(before []string, edited []byte) (edits []edit) {
 	return edits
 }
 
-// applyEdits keeps the order of insertions at one place. ok is false if two different edits overlap.
+// applyEdits returns the text of lines after the edits. Insertions at the same position keep their order. ok is false if
+// two different edits overlap.
 func applyEdits(lines []string, edits []edit) (merged string, ok bool) {
 	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Or(a.start-b.start, a.end-b.end) })
 	var out strings.Builder

@@ -1,5 +1,6 @@
-// Package samecode decides whether two versions of a file have the same code, so that an approval of one
-// holds for the other (docs/reference/pull-requests.md#keep-approvals-after-a-push). In doubt, they do not.
+// Package samecode decides whether two versions of a file have the same code, so that the approval of one version
+// also holds for the other (docs/reference/pull-requests.md#keep-approvals-after-a-push). In case of doubt, the
+// versions count as different.
 package samecode
 
 import (
@@ -19,8 +20,8 @@ import (
 // SizeMax is the size of the largest file that callers should compare.
 const SizeMax = 1 << 20
 
-// Equal reports whether two versions of a file differ at most in comments, formatting and the order
-// of top-level blocks. That is known only for configuration in HCL; other files must have the same bytes.
+// Equal reports whether two versions of a file differ at most in comments, formatting and the order of top-level blocks. It
+// can tell that only for configuration in HCL's native syntax; other files must have the same bytes.
 func Equal(name string, a, b []byte) bool {
 	if bytes.Equal(a, b) {
 		return true
@@ -42,7 +43,7 @@ func isTerragrunt(name string) bool {
 	return path.Base(name) == "terragrunt.hcl" || path.Base(name) == "root.hcl"
 }
 
-// isOrdered reports whether a later block of the file takes precedence, or runs later.
+// isOrdered reports whether the order of a file's blocks matters, because a later block takes precedence or runs later.
 func isOrdered(name string) bool {
 	return isTerragrunt(name) || tfconfig.IsOverride(name)
 }
@@ -62,7 +63,7 @@ func listItems(name string, source []byte) (items []string, valid bool) {
 		isEnd[attribute.SrcRange.End.Byte] = true
 	}
 
-	tokens, _ := hclsyntax.LexConfig(source, name, hcl.InitialPos) // it has been parsed
+	tokens, _ := hclsyntax.LexConfig(source, name, hcl.InitialPos) // the source has already been parsed without errors
 	tokens = slices.DeleteFunc(tokens, isLayout)
 	var item strings.Builder
 	for i, token := range tokens {
@@ -81,7 +82,8 @@ func listItems(name string, source []byte) (items []string, valid bool) {
 	return items, true
 }
 
-// isLayout reports whether a token has no effect. A comment that silences a scanner has one.
+// isLayout reports whether a token is a line break or a comment without effect. A comment that
+// silences a scanner counts as code.
 func isLayout(token hclsyntax.Token) bool {
 	return token.Type == hclsyntax.TokenNewline || token.Type == hclsyntax.TokenComment && !check.HasIgnores(token.Bytes)
 }
