@@ -37,7 +37,8 @@ func newAgentCmd(g *globals) *cobra.Command {
 			if len(args) > 0 {
 				return command.RejectUnknown(cmd, args[0])
 			}
-			// An unconfined run has the agent's user ID, and could read its environment.
+			// Read the token, and then remove it from the environment. A run without a sandbox has the agent's user ID, and
+			// could read the agent's environment.
 			if err := daemon.ReadVariables(table, os.Getenv, cmd.Flags().Changed); err != nil {
 				return err
 			}
@@ -121,7 +122,7 @@ func newAgentTokenRevokeCmd(g *globals) *cobra.Command {
 	const example = "assize agent token revoke ID"
 	return g.newCommand(commandSpec{use: "revoke ID", short: "Revoke a token; its agents finish their attempts and exit", site: true, example: "  " + example, args: command.RequireOneArg("token ID", example),
 		do: func(ctx context.Context, r *connection, args []string) error {
-			if !strings.HasPrefix(args[0], "agt_") { // the token itself must not go into a URL
+			if !strings.HasPrefix(args[0], "agt_") { // a user may pass the secret token by mistake, and it must not go into a URL
 				return problem.New(api.Invalid, "invalid token ID: must start with agt_").WithHint("assize agent token list POOL")
 			}
 			if err := r.Ask(ctx, v1.RevokeAgentToken{Token: args[0]}, nil); err != nil {

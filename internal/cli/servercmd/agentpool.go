@@ -19,7 +19,7 @@ func newAgentPoolCmd(g *globals) *cobra.Command {
 	return command.NewGroup("pool", "Manage agent pools", newAgentPoolCreateCmd(g), newAgentPoolListCmd(g), newAgentPoolSetCmd(g), newAgentPoolDefaultCmd(g), newAgentPoolDeleteCmd(g))
 }
 
-// agentPools returns the organisation's pools, or only the one with a name or ID.
+// agentPools returns the organisation's agent pools. Given a name or ID, it returns only the matching pool.
 func (r *connection) agentPools(ctx context.Context, name ...string) ([]v1.AgentPool, error) {
 	in, err := r.ResolveOrganisation(ctx)
 	if err != nil {
@@ -50,7 +50,8 @@ func (g *globals) poolCommand(a commandSpec, do func(context.Context, *connectio
 	return g.newCommand(a)
 }
 
-// poolScopeFlags adds the flags of a pool's scope, and returns a function that applies them.
+// poolScopeFlags adds the flags that select which stacks may use an agent pool. It returns a function that applies
+// the flags to a pool's scope.
 func poolScopeFlags(cmd *cobra.Command) func(*connection, *v1.AgentPoolScope) error {
 	f := cmd.Flags()
 	all := f.Bool("all-stacks", false, "allow every stack that is not excluded")

@@ -15,7 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// mergeApprovalRule applies the approval flags to a rule. It returns nil if none was given.
+// mergeApprovalRule returns a stack's approval rule with the changes from the command's flags, or nil if
+// no approval flag was given.
 func (r *connection) mergeApprovalRule(cmd *cobra.Command, rule, flags v1.ApprovalRule) (*v1.ApprovalRule, error) {
 	changed := cmd.Flags().Changed
 	if !slices.ContainsFunc([]string{"approvals", "approver-teams", "no-self-approval"}, changed) {
@@ -62,14 +63,16 @@ func (r *connection) nameTeams(ctx context.Context, ids []string) []string {
 	return names
 }
 
-// relaxesApprovals reports whether approvals that do not satisfy the old rule could satisfy the next one.
+// relaxesApprovals reports whether the rule next is weaker than the rule old, so that approvals which were not
+// enough could now be enough.
 func relaxesApprovals(old, next v1.ApprovalRule) bool {
 	isNewTeam := func(id string) bool { return !slices.Contains(old.Teams, id) }
 	moreTeams := len(old.Teams) > 0 && (len(next.Teams) == 0 || slices.ContainsFunc(next.Teams, isNewTeam))
 	return next.Required < old.Required || old.NoSelfApproval && !next.NoSelfApproval || moreTeams
 }
 
-// confirmRelaxedApprovals lists the runs that a weaker rule may apply, and asks on a terminal.
+// confirmRelaxedApprovals lists the waiting runs that a weaker approval rule may apply at once. On a terminal,
+// it asks for confirmation.
 func (g *globals) confirmRelaxedApprovals(ctx context.Context, r *connection, s v1.Stack, yes bool) error {
 	waiting, err := listItems[v1.Run](ctx, r, 0, func(p v1.Paging) httpbind.Request {
 		return v1.ListRuns{Stack: s.ID, Status: string(run.StageNeedsApproval), Paging: p}

@@ -60,8 +60,8 @@ func newArtifactVerifyCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// runArtifactVerify fails if it finds no artifacts, so that an unmounted directory does not look
-// healthy (docs/operations/artifacts.md#verification).
+// runArtifactVerify reads every artifact and reports any damage. It fails if it finds no artifacts, so that an unmounted
+// directory does not look healthy (docs/operations/artifacts.md#verification).
 func runArtifactVerify(ctx context.Context, g *globals, location, keyFile string) error {
 	keys, err := artifactRing(ctx, keyFile)
 	if err != nil {
@@ -121,8 +121,8 @@ func verificationError(v artifact.Verified, seen int) error {
 	return err
 }
 
-// keysOf returns the named key file. If none is named and the environment has no keys, it returns
-// the file that a local server created in its data directory, if that exists.
+// keysOf returns the path of the artifact key file, which is normally the file that the user has named. If the user names
+// no file and the environment has no keys, it returns the key file in the server's data directory, if that file exists.
 func keysOf(data, named string) string {
 	defaultFile := filepath.Join(data, "artifact-key")
 	if _, err := os.Stat(defaultFile); err != nil || named != "" || os.Getenv(artifactKeys) != "" {
@@ -131,7 +131,7 @@ func keysOf(data, named string) string {
 	return defaultFile
 }
 
-// artifactRing loads the keys. The flag takes precedence over the environment.
+// artifactRing loads the artifact encryption keys from file, or from the environment if file is "".
 func artifactRing(ctx context.Context, file string) (*artifact.Ring, error) {
 	if file != "" {
 		return daemon.ReadKeys(ctx, file)

@@ -24,7 +24,7 @@ for standard input.
 To detect truncation, store the printed head digest separately and pass it to
 --head next time. Exits with code 3 if verification fails.`
 
-// auditLineMax bounds one line of an export, which is a few hundred bytes
+// auditLineMax limits the bytes in one line of an audit log export. A normal line has a few hundred bytes
 // (docs/operations/audit.md#entry-format).
 const auditLineMax = 1 << 20
 
@@ -53,8 +53,8 @@ func newAuditVerifyCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// runAuditVerify verifies the export at path; head is a previously recorded head, or ""
-// (docs/operations/audit.md#verification).
+// runAuditVerify verifies the audit log export at path. head is the digest of an earlier last entry, which the export must
+// contain, or "" (docs/operations/audit.md#verification).
 func runAuditVerify(g *globals, path, head string) error {
 	in, shown, err := g.openExport(path)
 	if err != nil {
@@ -93,8 +93,8 @@ func (g *globals) openExport(path string) (in io.ReadCloser, shown string, err e
 	return file, path, nil
 }
 
-// readExport reads entries while the chain is valid, line by line because an export may exceed
-// memory. found reports whether head is the digest of an entry.
+// readExport reads an audit log export, and fails at the first entry that breaks the hash chain. It reads line by line,
+// because an export may exceed memory. found reports whether head is the digest of an entry.
 func readExport(in io.Reader, shown, head string) (log identity.Log, found bool, err error) {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, auditLineMax)
@@ -120,7 +120,8 @@ func readExport(in io.Reader, shown, head string) (log identity.Log, found bool,
 	return log, found, nil
 }
 
-// unreadExport strips the os package's prefix from the cause, since it repeats the path.
+// unreadExport returns the error for an audit log export that cannot be read. It strips the os package's prefix from the
+// cause, because that prefix repeats the path.
 func unreadExport(shown string, err error) error {
 	var at *fs.PathError
 	if errors.As(err, &at) {

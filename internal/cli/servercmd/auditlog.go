@@ -121,7 +121,7 @@ func (g *globals) auditExport(ctx context.Context, r *connection, path string) e
 	return err
 }
 
-// copyEntries copies entries while their hash chain is valid, and returns the last one.
+// copyEntries copies audit entries while their hash chain is valid, and returns the last entry.
 func copyEntries(out io.Writer, in io.Reader) (identity.Entry, error) {
 	var log identity.Log
 	lines := bufio.NewScanner(in)

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 )
 
-// globals lets this package define methods on the shared globals.
+// globals wraps the streams and options that all commands share, so that this package can define methods on them.
 type globals struct{ *command.Globals }
 
 // NewServerCommands returns the commands that run a server and manage its resources.

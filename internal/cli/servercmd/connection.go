@@ -24,7 +24,7 @@ func newConnection(g *globals) *connection {
 	return &connection{Connection: command.Connection{Version: g.Version}, g: g}
 }
 
-// listItems returns up to most items of a paged list, or all if most is 0.
+// listItems fetches the pages of a list from the server. It returns up to most items, or all items if most is 0.
 func listItems[T any](ctx context.Context, r *connection, most int, of func(v1.Paging) httpbind.Request) ([]T, error) {
 	items := []T{}
 	for item, err := range client.All[T](ctx, r.Client, of) {
@@ -42,14 +42,14 @@ func listItems[T any](ctx context.Context, r *connection, most int, of func(v1.P
 // A commandSpec describes a command that calls a server.
 type commandSpec struct {
 	use, short string
-	long       string // follows short in the help; may be empty
+	long       string // the help text after the short description; may be empty
 	example    string
 	args       cobra.PositionalArgs
-	site       bool // it is about the server, and no organisation has to be named
+	site       bool // the command concerns the whole server, so it takes no organisation
 	do         func(ctx context.Context, r *connection, args []string) error
 }
 
-// newCommand builds a command that connects before it runs and has --json.
+// newCommand builds a command that has a --json flag, and connects to the server before it runs.
 func (g *globals) newCommand(a commandSpec) *cobra.Command {
 	r := newConnection(g)
 	cmd := &cobra.Command{

@@ -101,7 +101,7 @@ func removeProfile(ctx context.Context, r *connection, in v1.ShowCredentialProfi
 	return printResult(r.g, r, map[string]string{"name": in.Profile}, "Removed %s. Remove its trust policies in the cloud too.", in.Profile)
 }
 
-// printProfile prints the profile that a request returns, as a shell script.
+// printProfile sends a request that returns a credential profile, and prints the profile's setup steps as a shell script.
 func printProfile(ctx context.Context, r *connection, request httpbind.Request) error {
 	var p v1.CredentialProfile
 	if err := r.Ask(ctx, request, &p); err != nil {

@@ -60,7 +60,7 @@ App instead, open /setup on the server. See docs/guides/forges.md.`,
 	return cmd
 }
 
-// readCredential returns the trimmed content of a file, or "" for no file.
+// readCredential returns the trimmed content of a credentials file, or "" if path is empty.
 func readCredential(path string) (string, error) {
 	if path == "" {
 		return "", nil
@@ -69,7 +69,7 @@ func readCredential(path string) (string, error) {
 	file, err := os.Open(path)
 	if err == nil {
 		defer file.Close()
-		content, err = io.ReadAll(io.LimitReader(file, 32<<10)) // more than the server accepts
+		content, err = io.ReadAll(io.LimitReader(file, 32<<10)) // the limit is higher than the server's own limit
 	}
 	if err != nil {
 		return "", problem.New(api.Invalid, "cannot read the credentials: %w", err)

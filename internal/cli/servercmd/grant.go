@@ -31,7 +31,7 @@ func (s *grantScope) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&s.project, "project", "", "limit the scope to `PROJECT` and its stacks")
 }
 
-// resolve resolves the organisation and the named project and stack to IDs.
+// resolve returns the selected organisation, and the ID of the project or stack that the flags name.
 func (s *grantScope) resolve(ctx context.Context, r *connection) (in, project, stack string, err error) {
 	if s.stack != "" && s.project != "" {
 		return "", "", "", problem.New(api.Invalid, "--stack cannot be combined with --project").WithHint("use only --stack; it determines the project")
@@ -56,7 +56,7 @@ func (r *connection) listGrants(ctx context.Context, of v1.ListGrants) ([]v1.Gra
 	return listItems[v1.Grant](ctx, r, 0, func(p v1.Paging) httpbind.Request { of.Paging = p; return of })
 }
 
-// formatScope returns acme, acme/network, or acme with one of its projects.
+// formatScope formats the scope of a grant, such as "acme", "acme/network" or "acme, project networks".
 func formatScope(p v1.Place) string {
 	switch {
 	case p.Stack != nil:
@@ -67,7 +67,7 @@ func formatScope(p v1.Place) string {
 	return page.Visible(p.Organisation.Name)
 }
 
-// formatRole returns a grant's role, with the permissions that it adds or lacks.
+// formatRole returns a grant's role, followed by the permissions in which the grant differs from that role.
 func formatRole(g v1.Grant) string { return strings.TrimSpace(g.Role + " " + g.Differences) }
 
 // formatHolder returns the display name of a role's holder.
@@ -113,7 +113,7 @@ ROLE as applier+variable:write.
 Set the scope with --stack, --project or --everywhere. You cannot grant or
 revoke a role higher than your own in that scope.`
 
-// newRoleCommand returns a command that gives or takes a role.
+// newRoleCommand returns a command that grants or revokes a role.
 func newRoleCommand(g *globals, a commandSpec, example string, do func(ctx context.Context, r *connection, in v1.GiveGrant, to holder) error) *cobra.Command {
 	var at grantScope
 	a.args = requireTwoArgs("a role", "a user or a team", example)

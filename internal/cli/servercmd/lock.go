@@ -99,7 +99,7 @@ func (g *globals) stackUnlock(ctx context.Context, r *connection, called string,
 	return err
 }
 
-// withLock runs fn while holding the stack's lock. The key is unique to this process, not to the user.
+// withLock runs fn while holding the stack's lock. fn gets the lock's key, which is unique to this process, not to the user.
 // The lock is always released, even on Ctrl-C.
 func (r *connection) withLock(ctx context.Context, s v1.Stack, doing string, fn func(key string) error) (err error) {
 	host, _ := os.Hostname()
@@ -109,7 +109,7 @@ func (r *connection) withLock(ctx context.Context, s v1.Stack, doing string, fn 
 		return err
 	}
 	defer func() {
-		// If the response was lost, the lock may or may not have been taken.
+		// Release the lock even after an error. If the server's response was lost, the lock may still have been taken.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 15*time.Second)
 		defer cancel()
 		if release := r.Ask(ctx, v1.ReleaseLock{Stack: s.ID, Key: key}, nil); release != nil && err == nil {
@@ -133,7 +133,7 @@ func addLockHint(err error, s v1.Stack) error {
 	return err
 }
 
-// isRunLock reports whether an error is about the lock of a run, which cannot be broken.
+// isRunLock reports whether an error is about a lock that a run holds. Users cannot break such a lock.
 func isRunLock(p *problem.Error) bool {
 	if p.LockHolder == "" {
 		return isLegacyRunLock(p.Message)

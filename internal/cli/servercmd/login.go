@@ -93,7 +93,8 @@ func (r *connection) savedLogin() (path string, saved credentials.Saved, address
 	return path, saved, address, err
 }
 
-// shareToken hands a token to tofu, or takes it away.
+// shareToken saves a token in the credentials file of tofu and terraform, or removes the saved token if token is "". done is
+// the message to print afterwards.
 func (g *globals) shareToken(address, token, done string) error {
 	path, err := credentials.TofuPath()
 	if err != nil {
@@ -112,7 +113,7 @@ func (g *globals) shareToken(address, token, done string) error {
 	return err
 }
 
-// readToken reads a token from the given source. Errors never include the token.
+// readToken reads an API token from a file, from standard input or from a hidden prompt. Errors never include the token.
 func (g *globals) readToken(file, address string) (identity.Token, error) {
 	var text string
 	var err error

@@ -81,7 +81,7 @@ sign-on, use "assize member create".`,
 	return cmd
 }
 
-// hostName returns the server as tofu calls it.
+// hostName returns the server's address without its scheme, as "tofu login" expects it.
 func hostName(r *connection) string {
 	_, host, _ := strings.Cut(r.Address(), "://")
 	return host
@@ -104,8 +104,8 @@ func (r *connection) teamIDs(ctx context.Context, in string, called []string) ([
 	return ids, nil
 }
 
-// firstTokenLasts is the lifetime of a user's initial token, the same as for a token from signing
-// in (docs/operations/server.md#browser-login).
+// firstTokenLasts is the default lifetime of a new user's initial token. A token from a browser sign-in has the same lifetime
+// (docs/operations/server.md#browser-login).
 const firstTokenLasts = 30 * 24 * time.Hour
 
 func newMemberCreateCmd(g *globals) *cobra.Command {

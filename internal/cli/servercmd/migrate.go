@@ -133,14 +133,15 @@ func (g *globals) runMigrate(ctx context.Context, r *connection, address string,
 	template := ""
 	if len(report.Secrets) > 0 {
 		if template, err = migrate.WriteTemplate(o.secretsFile, organisation, report.Secrets); err != nil {
-			_ = g.endMigration(r, report, "") // the copy is done, so its report is still wanted
+			_ = g.endMigration(r, report, "") // the copy is done, so print its report despite the error
 			return err
 		}
 	}
 	return g.endMigration(r, report, template)
 }
 
-// migrationProgress draws a line on a terminal. Elsewhere it logs every hundredth item.
+// migrationProgress returns the progress callback of a migration. On a terminal, the callback updates a progress line;
+// elsewhere it logs every hundredth item.
 func (g *globals) migrationProgress(p *command.Progress) func(step string, done, total int) {
 	var mu sync.Mutex
 	return func(step string, done, total int) {
@@ -161,7 +162,7 @@ func (g *globals) confirmMigration(ctx context.Context, r *connection, plan *mig
 	}
 	p := page.New(g.PageOptions())
 	addMigrationTable(p, plan, r.Address())
-	if !yes { // otherwise the result lists them
+	if !yes { // with --yes, the final report lists the omissions
 		addMigrationOmissions(p, plan)
 	}
 	p.Line(0, "")
@@ -177,7 +178,8 @@ func (g *globals) confirmMigration(ctx context.Context, r *connection, plan *mig
 	return nil
 }
 
-// endMigration prints a report, and returns an error if an object has failed or a stack is held.
+// endMigration prints a migration's report. It returns an error if an object could not be copied, or if a stack is on hold
+// because its copy is incomplete.
 func (g *globals) endMigration(r *connection, report *migrate.Report, template string) (err error) {
 	if r.JSON {
 		err = page.JSON(g.Out, struct {

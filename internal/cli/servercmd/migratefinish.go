@@ -90,7 +90,7 @@ func newMigrateVerifyCmd(g *globals) *cobra.Command {
 			progress := command.NewProgress(g.Err, g.Out, organisation)
 			o.Progress = g.migrationProgress(progress)
 			o.Waiting = func(stack, reason string) {
-				defer progress.Pause()() // also excludes other writers
+				defer progress.Pause()() // pausing the progress line also keeps other goroutines from writing
 				fmt.Fprintln(g.Err, "assize: waiting:", page.Visible(stack+": "+reason))
 			}
 			checks, err := migrate.Destination{Client: r.Client, Organisation: organisation}.Verify(ctx, args, timeout, o)

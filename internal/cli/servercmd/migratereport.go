@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const migrationNamesMax = 20 // per reason; --json has all
+const migrationNamesMax = 20 // the number of names shown in each list; --json has all names
 
 func addMigrationTable(p *page.Page, r *migrate.Report, server string) {
 	title, columns := "Copied", []any{"OBJECT", "CREATED", "UPDATED", "UNCHANGED"}
@@ -43,14 +43,15 @@ func addMigrationTable(p *page.Page, r *migrate.Report, server string) {
 			}
 			p.Line(0, "")
 			p.Line(0, heading+o.Kind+":")
-			for _, name := range o.Removed { // all, since they are to be confirmed
+			for _, name := range o.Removed { // list every name, because the user must confirm the removals
 				p.Line(2, page.Visible(name))
 			}
 		}
 	}
 }
 
-// addMigrationOmissions lists each reason once, with the objects that it applies to.
+// addMigrationOmissions adds the objects that a migration did not copy to the page, grouped by reason. It also adds the
+// missing secrets, the stacks on hold and the warnings.
 func addMigrationOmissions(p *page.Page, r *migrate.Report) {
 	for _, section := range []struct {
 		title           string

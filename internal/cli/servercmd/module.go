@@ -21,7 +21,7 @@ func newModuleCmd(g *globals) *cobra.Command {
 	return command.NewGroup("module", "Manage the private module registry", newModulePublishCmd(g), newModuleListCmd(g), newModuleDeleteCmd(g))
 }
 
-// moduleAddress reads NAME/PROVIDER.
+// moduleAddress parses NAME/PROVIDER, and returns the address of that private module in the selected organisation.
 func (r *connection) moduleAddress(ctx context.Context, text string) (v1.ModuleAddress, error) {
 	name, provider, _ := strings.Cut(text, "/")
 	if name == "" || provider == "" || strings.ContainsAny(provider, "/.") || strings.Contains(name, ".") {
@@ -31,7 +31,7 @@ func (r *connection) moduleAddress(ctx context.Context, text string) (v1.ModuleA
 	return v1.ModuleAddress{Organisation: in, Name: name, Provider: provider}, err
 }
 
-// moduleVersion accepts the v that Git tags usually have.
+// moduleVersion checks a module version, and removes the leading v that Git tags usually have.
 func moduleVersion(text string) (string, error) {
 	version := strings.TrimPrefix(text, "v")
 	if version == "" || version[0] < '0' || version[0] > '9' {
@@ -40,7 +40,7 @@ func moduleVersion(text string) (string, error) {
 	return version, nil
 }
 
-// moduleSource returns the address for a module block.
+// moduleSource returns a private module's address, as it is written in the source argument of a module block.
 func (r *connection) moduleSource(name, provider string) string {
 	_, host, _ := strings.Cut(r.Address(), "://")
 	return strings.Join([]string{host, r.Organisation, name, provider}, "/")

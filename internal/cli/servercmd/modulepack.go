@@ -19,7 +19,8 @@ import (
 const moduleArchiveMax = 100 << 20
 
 var (
-	// unpublishedFiles are no part of a module, and often hold secrets.
+	// unpublishedFiles are the patterns of files that are left out of a published module. They are not module
+	// code, and often hold secrets.
 	unpublishedFiles = []string{".git", ".terraform", ".terragrunt-cache", ".assize", "terraform.tfstate.d", "*.tfstate", "*.tfstate.*", "*.tfvars", "*.tfvars.json",
 		"*.env", ".env.*", ".envrc", ".envrc.*", ".direnv", "*.tfplan", "tfplan", "*.tfbackend", ".terraformrc", "terraform.rc", ".tofurc", "*.tfrc", "*.tfrc.json", "assize-secrets*.yaml"}
 )
@@ -71,7 +72,7 @@ func listModuleFiles(files fs.FS) ([]string, error) {
 	return names, err
 }
 
-// A moduleBuffer refuses to grow beyond the server's limit.
+// A moduleBuffer holds a module's archive, and refuses to grow beyond the server's size limit.
 type moduleBuffer struct{ data []byte }
 
 func (b *moduleBuffer) Write(p []byte) (int, error) {

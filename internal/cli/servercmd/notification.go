@@ -20,7 +20,7 @@ func newNotificationCmd(g *globals) *cobra.Command {
 		newNotificationUpdateCmd(g), newNotificationTestCmd(g), newNotificationDeleteCmd(g))
 }
 
-// A notificationScope is a stack or a project, by ID.
+// A notificationScope is the stack or project that a notification belongs to. It holds the ID of either, and a display name.
 type notificationScope struct {
 	stack, project string
 	name           string
@@ -67,7 +67,7 @@ func (s notificationScope) listNotifications(ctx context.Context, r *connection)
 	})
 }
 
-// findNotifications returns the notifications with a name or ID. The APIs allow a name twice.
+// findNotifications returns the notifications with a name or ID. There can be several, because the APIs allow duplicate names.
 func (s notificationScope) findNotifications(ctx context.Context, r *connection, called string) ([]v1.Notification, error) {
 	all, err := s.listNotifications(ctx, r)
 	return slices.DeleteFunc(all, func(n v1.Notification) bool { return n.ID != called && !strings.EqualFold(n.Name, called) }), err
@@ -90,7 +90,7 @@ func (g *globals) oneNotificationCommand(a commandSpec, do func(context.Context,
 	})
 }
 
-// notificationFlags are the settings that create and update share.
+// notificationFlags are the flags that "notification create" and "notification update" share.
 type notificationFlags struct {
 	cmd                     *cobra.Command
 	url, urlFile, tokenFile string
@@ -117,7 +117,7 @@ func (f *notificationFlags) toSettings(g *globals) (v1.NotificationSettings, err
 		return s, problem.New(api.Invalid, "--triggers and --email must not be empty").WithHint("to send nothing, use --enabled=false")
 	case f.urlFile == "-" && f.tokenFile == "-":
 		return s, problem.New(api.Invalid, "--url-file and --token-file cannot both read standard input")
-	case strings.Contains(f.urlFile, "://"): // an error about the file would quote it
+	case strings.Contains(f.urlFile, "://"): // a file error would quote the URL, which may be secret
 		return s, problem.New(api.Invalid, "--url-file needs the name of a file").WithHint("use --url for a URL")
 	}
 	if changed("url-file") {

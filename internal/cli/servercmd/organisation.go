@@ -47,7 +47,8 @@ func newOrganisationShowCmd(g *globals) *cobra.Command {
 	})
 }
 
-// namedOrganisation returns the organisation that was named as a word, or as for any other command.
+// namedOrganisation returns the organisation in the command's argument. Without an argument, it selects the organisation as
+// every other command does.
 func (r *connection) namedOrganisation(ctx context.Context, args []string) (string, error) {
 	if name := command.OptionalArg(args, 0); name != "" {
 		return name, nil

@@ -39,7 +39,7 @@ func printTable[T any](g *globals, r *connection, items []T, columns string, row
 				cells[j] = page.Visible(cell)
 			}
 		}
-		_, _ = table.Write([]byte(strings.Join(cells, "\t") + "\n")) // to memory
+		_, _ = table.Write([]byte(strings.Join(cells, "\t") + "\n")) // writing to a buffer cannot fail
 	}
 	_ = table.Flush()
 	_, err := g.Out.Write(page.Disarm(trimLineEnds(text.Bytes())))

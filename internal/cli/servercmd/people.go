@@ -60,7 +60,7 @@ func (r *connection) findMember(ctx context.Context, in, called string) (v1.Memb
 	return v1.Member{}, notFoundError(err, "member", called, in)
 }
 
-// notFoundError returns err if the lookup failed, and otherwise a not-found error.
+// notFoundError returns err if listing the objects failed, and otherwise an error that says the named object was not found.
 func notFoundError(err error, kind, called, in string) error {
 	if err != nil {
 		return err
@@ -72,7 +72,8 @@ func notFoundError(err error, kind, called, in string) error {
 // A holder is a user or a team that can have a role.
 type holder struct{ id, name string }
 
-// findHolder looks up a holder by name, email address or ID. An ID needs no permission to list members.
+// findHolder looks up a user or team by name, email address or ID. An ID is accepted without a lookup, so it needs no
+// permission to list members.
 func (r *connection) findHolder(ctx context.Context, in, called string) (holder, error) {
 	if identity.IsID(identity.UserID, called) || identity.IsID(identity.TeamID, called) {
 		return holder{called, called}, nil

@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// scopedPolicyCmd returns a command that needs exactly one scope. It checks the values,
-// so that an empty shell variable cannot select the whole organisation.
+// scopedPolicyCmd returns a command that needs exactly one of --stack, --project and --everywhere. It checks the flags'
+// values, so that an empty shell variable cannot select the whole organisation.
 func scopedPolicyCmd(g *globals, at *grantScope, a commandSpec) *cobra.Command {
 	cmd := g.newCommand(a)
 	cmd.PreRunE = func(*cobra.Command, []string) error {
@@ -96,7 +96,7 @@ func warnUnenforced(g *globals, attachments ...v1.PolicyAttachment) {
 	}
 }
 
-// policyAttachments returns the attachments that overlap a scope, and the ID of the
+// policyAttachments returns the attachments of published policy sets that overlap a scope, and the ID of the
 // scope's stack or project.
 func (r *connection) policyAttachments(ctx context.Context, at grantScope) ([]v1.PolicyAttachment, string, error) {
 	in, project, stack, err := at.resolve(ctx, r)

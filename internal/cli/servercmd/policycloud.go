@@ -17,14 +17,15 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A cloudSet is a policy set of the Terraform Cloud API, as assize migrate and the tfe provider
-// create. Its attachments pin no version, and each policy has its own enforcement level.
+// A cloudSet is a policy set of the Terraform Cloud API, the kind that assize migrate and the tfe provider create. Its
+// attachments pin no version, and each policy has its own enforcement level.
 type cloudSet struct {
 	origin.Resource
 	server migrate.Destination
 }
 
-// cloudSets returns none to a user who may not list them.
+// cloudSets returns the organisation's policy sets of the Terraform Cloud API. If the user may not list them, it
+// returns no sets and no error.
 func (r *connection) cloudSets(ctx context.Context) (all []cloudSet, _ error) {
 	in, err := r.ResolveOrganisation(ctx)
 	if err != nil {
@@ -41,7 +42,8 @@ func (r *connection) cloudSets(ctx context.Context) (all []cloudSet, _ error) {
 	return all, nil
 }
 
-// findCloudSet finds a set by name or ID. It returns nil if there is none, or if a published set has the name.
+// findCloudSet finds a policy set of the Terraform Cloud API by name or ID. It returns nil if there is no such set, or if a
+// set from "assize policy publish" has the same name.
 func (r *connection) findCloudSet(ctx context.Context, called string) (*cloudSet, error) {
 	if _, err := r.policySet(ctx, called); err == nil {
 		return nil, nil
@@ -55,18 +57,18 @@ func (r *connection) findCloudSet(ctx context.Context, called string) (*cloudSet
 	return nil, err
 }
 
-// A listedPolicySet is a set of either API.
+// A listedPolicySet is a row of "assize policy list": a policy set of the native API or of the Terraform Cloud API.
 type listedPolicySet struct {
 	v1.PolicySet
 	Kind string `json:"kind"` // published, opa or sentinel
 }
 
 func (s cloudSet) toListed() listedPolicySet {
-	created, _ := time.Parse(time.RFC3339, s.Text("created-at")) // the server wrote it
+	created, _ := time.Parse(time.RFC3339, s.Text("created-at")) // the server always writes a valid time
 	return listedPolicySet{v1.PolicySet{ID: s.ID, Name: s.Name(), Attachments: len(s.attachments()), Created: created}, s.Text("kind")}
 }
 
-// relatedIDs returns the IDs of a relationship in the form of the native API.
+// relatedIDs returns the IDs in one of the set's relationships, such as "workspaces", converted to the native API's form.
 func (s cloudSet) relatedIDs(relationship string) (ids []string) {
 	for _, id := range s.Many(relationship) {
 		ids = append(ids, identity.StoredID(id))
@@ -78,7 +80,8 @@ func (s cloudSet) newAttachment(scope, target, name string) v1.PolicyAttachment 
 	return v1.PolicyAttachment{Set: s.ID, SetName: s.Name(), Scope: scope, Target: target, TargetName: name}
 }
 
-// attachments returns the set's scopes, with IDs as the names of stacks and projects.
+// attachments returns the organisation, projects and stacks to which the set is attached. For projects and stacks, the
+// ID stands in for the name.
 func (s cloudSet) attachments() (all []v1.PolicyAttachment) {
 	if s.Flag("global") {
 		all = append(all, s.newAttachment("organisation", "", s.server.Organisation))
@@ -92,7 +95,7 @@ func (s cloudSet) attachments() (all []v1.PolicyAttachment) {
 	return all
 }
 
-// A policyTarget is the organisation, a project, or a stack with its project.
+// A policyTarget is the scope to which a policy set is attached: the organisation, a project, or a stack with its project.
 type policyTarget struct{ scope, project, stack, name string }
 
 func (t policyTarget) id() string { return cmp.Or(t.stack, t.project) }
@@ -113,7 +116,8 @@ func (s cloudSet) excludes(t policyTarget) bool {
 	return slices.Contains(s.relatedIDs("workspace-exclusions"), t.stack) || slices.Contains(s.relatedIDs("project-exclusions"), t.project)
 }
 
-// coversFromAbove reports whether a wider attachment includes the target, unless that is excluded.
+// coversFromAbove reports whether the set is attached to a scope that contains the target: the organisation, or a stack's
+// project. It ignores exclusions.
 func (s cloudSet) coversFromAbove(t policyTarget) bool {
 	return t.project != "" && s.Flag("global") || t.stack != "" && slices.Contains(s.relatedIDs("projects"), t.project)
 }
@@ -122,7 +126,8 @@ func (s cloudSet) isAttachedTo(t policyTarget) bool {
 	return slices.ContainsFunc(s.attachments(), func(a v1.PolicyAttachment) bool { return a.Target == t.id() })
 }
 
-// relate adds or removes an attachment, or with the suffix "-exclusions" an exclusion.
+// relate adds or removes a relationship between the set and a target. The suffix "s" selects an attachment, and
+// "-exclusions" an exclusion.
 func (s cloudSet) relate(ctx context.Context, t policyTarget, suffix string, add bool) error {
 	if t.scope == "organisation" {
 		return s.server.SetPolicySetGlobal(ctx, s.ID, add)
@@ -134,7 +139,7 @@ func (s cloudSet) relate(ctx context.Context, t policyTarget, suffix string, add
 	return s.server.RelatePolicySet(ctx, s.ID, kind+suffix, kind+"s", t.id(), add)
 }
 
-// cloudAttachments returns the attachments that overlap a scope.
+// cloudAttachments returns the attachments of Terraform Cloud API policy sets that overlap a scope.
 func (r *connection) cloudAttachments(ctx context.Context, at grantScope) (all []v1.PolicyAttachment, _ error) {
 	sets, err := r.cloudSets(ctx)
 	if err != nil || len(sets) == 0 {
@@ -146,7 +151,7 @@ func (r *connection) cloudAttachments(ctx context.Context, at grantScope) (all [
 		return nil, err
 	}
 	stacks, err := listItems[v1.Stack](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListStacks{Organisation: in, Paging: p} })
-	projects, _ := r.listProjects(ctx, in) // the ID stands in for a missing name
+	projects, _ := r.listProjects(ctx, in) // if projects cannot be listed, their IDs stand in for their names
 	names, parents := map[string]string{}, map[string]string{}
 	for _, s := range stacks {
 		names[s.ID], parents[s.ID] = s.Name, s.Project
@@ -173,7 +178,8 @@ func (r *connection) cloudAttachments(ctx context.Context, at grantScope) (all [
 	return all, err
 }
 
-// attachCloudSet also lifts an exclusion of the target, which would outweigh the attachment.
+// attachCloudSet attaches a policy set of the Terraform Cloud API to a scope. It also removes any exclusion of that scope,
+// which would override the attachment.
 func (r *connection) attachCloudSet(ctx context.Context, s *cloudSet, at grantScope) error {
 	t, err := r.findPolicyTarget(ctx, at)
 	switch attached := s.isAttachedTo(t) || s.coversFromAbove(t); {
@@ -196,7 +202,8 @@ func (r *connection) attachCloudSet(ctx context.Context, s *cloudSet, at grantSc
 	return printResult(r.g, r, s.newAttachment(t.scope, t.id(), t.name), "Attached %s to %s %s.", s.Name(), t.scope, t.name)
 }
 
-// detachCloudSet excludes a target that a wider attachment would still cover.
+// detachCloudSet detaches a policy set of the Terraform Cloud API from a scope. If an attachment to a wider scope would still
+// cover it, the scope is added to the set's exclusions.
 func (r *connection) detachCloudSet(ctx context.Context, s *cloudSet, at grantScope) error {
 	t, err := r.findPolicyTarget(ctx, at)
 	exclude, verb := s.coversFromAbove(t) && !s.excludes(t), "Detached %s from %s %s."

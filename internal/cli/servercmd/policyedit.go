@@ -66,7 +66,8 @@ func (s cloudSet) download(ctx context.Context, dir string) error {
 	}
 	policies, err := s.server.Policies(ctx)
 	for _, p := range policies {
-		if err == nil && slices.Contains(s.Many("policies"), p.ID) && len(p.List("enforce")) > 0 { // it is listed once there is code
+		// The API lists a policy's "enforce" entries only once its code has been uploaded.
+		if err == nil && slices.Contains(s.Many("policies"), p.ID) && len(p.List("enforce")) > 0 {
 			err = s.downloadPolicy(ctx, p, root)
 		}
 	}
@@ -155,7 +156,8 @@ func newPolicyEditCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// editCloudPolicy adds a policy to the set last, so that no run gets it without its code.
+// editCloudPolicy changes, adds or removes one policy of a Terraform Cloud API policy set. A new policy joins the set only
+// after its code is uploaded, so that no run gets the policy without its code.
 func (g *globals) editCloudPolicy(ctx context.Context, s *cloudSet, e policyEdit) error {
 	all, err := s.server.Policies(ctx)
 	if err != nil {

@@ -62,7 +62,8 @@ effect until you attach it. See docs/guides/policy-sets.md.`,
 	return cmd
 }
 
-// publishPolicy uploads a version and waits for its build.
+// publishPolicy uploads a new version of a policy set, and waits until the server has compiled and tested it. It
+// creates the set if necessary.
 func (r *connection) publishPolicy(ctx context.Context, name, key string, source []byte) (v v1.PolicyVersion, err error) {
 	in, err := r.ResolveOrganisation(ctx)
 	if err != nil {
@@ -98,7 +99,7 @@ func (r *connection) policySets(ctx context.Context) ([]v1.PolicySet, error) {
 	return listItems[v1.PolicySet](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListPolicySets{Organisation: in, Paging: p} })
 }
 
-// policySet finds a set by name or ID.
+// policySet finds a published policy set by name or ID.
 func (r *connection) policySet(ctx context.Context, name string) (v1.PolicySet, error) {
 	all, err := r.policySets(ctx)
 	if err != nil {

@@ -15,14 +15,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Replay holds the options of a replay against a server's stored plans.
+// Replay holds the options of "assize policy replay --server", which evaluates a policy set on a server's stored plans.
 type Replay struct {
 	conn  *connection
 	stack string
 	limit int
 }
 
-// NewReplay returns the options with a connection that is not yet open.
+// NewReplay returns empty replay options, with a server connection that is not yet open.
 func NewReplay(g *command.Globals) Replay {
 	return Replay{conn: newConnection(&globals{g})}
 }
@@ -38,7 +38,8 @@ func (s *Replay) AddFlags(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&s.limit, "limit", 100, "with --server, replay the newest `N` plans; 0 for all")
 }
 
-// CheckReplayFlags rejects the flags that the selected kind of replay would ignore.
+// CheckReplayFlags rejects the flags that have no effect in the selected kind of replay: with
+// --server, or on local plan files.
 func CheckReplayFlags(cmd *cobra.Command) (err error) {
 	onServer := cmd.Flags().Changed("server")
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
@@ -54,7 +55,7 @@ func CheckReplayFlags(cmd *cobra.Command) (err error) {
 	return err
 }
 
-// Run evaluates the published candidate against the server's stored plans.
+// Run evaluates the candidate, a published version of a policy set, against the server's stored plans.
 func (s *Replay) Run(cmd *cobra.Command, candidates, args []string) (out api.Replay, err error) {
 	ctx, r := cmd.Context(), s.conn
 	if r.Server == currentServer {
@@ -86,7 +87,7 @@ func (s *Replay) Run(cmd *cobra.Command, candidates, args []string) (out api.Rep
 		err = problem.New(api.NotFound, "the server has no stored plan to replay").WithHint("only remote runs store plans, until their retention ends")
 	}
 	out = suite.Sum(plans)
-	out.Present = []api.ReplayedPolicy{} // each run has its own
+	out.Present = []api.ReplayedPolicy{} // there is no common list, because each run had its own policies
 	for _, p := range v.Policies {
 		out.Candidate = append(out.Candidate, api.ReplayedPolicy{Path: v.SetName + "/" + p.Path, Engine: p.Language, Digest: p.Digest, Enforcement: api.HardMandatory})
 	}

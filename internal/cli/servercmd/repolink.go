@@ -86,8 +86,8 @@ func newRepoLinkCmd(g *globals) *cobra.Command {
 
 const linkWaitMax = 10 * time.Second
 
-// awaitLink returns a link once the server has read its repository, which shows a wrong branch or directory.
-// The link is saved either way, so after an error it returns the last one seen.
+// awaitLink waits until the server has read a new link's repository, which reveals a wrong branch or directory. The link is
+// already saved, so after an error or a timeout, awaitLink returns the link as it was last seen.
 func (r *connection) awaitLink(ctx context.Context, l v1.Link) v1.Link {
 	ctx, stop := context.WithTimeout(ctx, linkWaitMax)
 	defer stop()
@@ -144,7 +144,8 @@ func newRepoUnlinkCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// explainKeptDirectory prints a note about the working directory, which the stored configuration still needs.
+// explainKeptDirectory returns a note that an unlinked stack keeps its working directory, or "". The stack's stored
+// configuration still needs that directory.
 func (r *connection) explainKeptDirectory(ctx context.Context, in v1.DeleteLink) string {
 	all, _ := r.listLinks(ctx) // the note is optional
 	for _, l := range all {
@@ -194,8 +195,8 @@ func describeLinkRef(l v1.Link) string {
 	return cmp.Or(l.Branch, "default branch")
 }
 
-// explainLinks prints the links to a newly connected repository. A server of an earlier release has
-// none.
+// explainLinks returns a sentence that counts the links to a newly connected repository, or "" if it has none. It ignores
+// errors, because a server of an earlier release cannot list links.
 func (r *connection) explainLinks(ctx context.Context, repository string) string {
 	all, _ := r.listLinks(ctx)
 	all = slices.DeleteFunc(all, func(l v1.Link) bool { return !strings.EqualFold(l.Repository, repository) })
@@ -205,8 +206,8 @@ func (r *connection) explainLinks(ctx context.Context, repository string) string
 	return "\nIt has " + problem.Count(len(all), "link", "links") + ", for which pushes start runs or publish versions. Check with: assize repo links"
 }
 
-// refuseUnmergedFiles keeps an upload from bypassing the branch that a stack follows by mistake.
-// It is no permission check, so it passes if the links cannot be listed.
+// refuseUnmergedFiles refuses an uploaded configuration for a stack that follows a repository, so that nobody bypasses the
+// branch by mistake. It is not a permission check, so it passes if the links cannot be listed.
 func (r *connection) refuseUnmergedFiles(ctx context.Context, s v1.Stack) error {
 	all, _ := r.listLinks(ctx)
 	for _, l := range all {

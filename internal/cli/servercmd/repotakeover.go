@@ -58,7 +58,8 @@ func newTakeoverDenyCmd(g *globals) *cobra.Command {
 	})
 }
 
-// takeoverDecisionCmd sends a request for each stack, once it has found them all.
+// takeoverDecisionCmd builds the command that allows or denies a repository's takeover of stacks. The command finds all the
+// named stacks first, and then sends one request for each.
 func takeoverDecisionCmd(g *globals, spec commandSpec, result string, request func(stack, repository string) httpbind.Request) *cobra.Command {
 	spec.args = func(_ *cobra.Command, args []string) error {
 		if len(args) < 2 {

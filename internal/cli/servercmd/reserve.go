@@ -27,8 +27,8 @@ func (f *ReserveFlag) String() string { return string(*f) }
 
 func (f *ReserveFlag) Type() string { return "duration" }
 
-// NewReserver returns nil without --reserve. It contacts only the configured server, so that a
-// backend block cannot redirect the token.
+// NewReserver returns the function that reserves a stack on the server for a plan, or nil without --reserve. The function
+// contacts only the configured server, so that a backend block cannot send the user's token elsewhere.
 func (f ReserveFlag) NewReserver(g *command.Globals) checkout.Reserver {
 	if f == "" {
 		return nil

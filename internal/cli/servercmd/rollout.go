@@ -28,7 +28,8 @@ func newRolloutCmd(g *globals) *cobra.Command {
 
 const rolloutArgument = "ROLLOUT is an ID, a URL, or OWNER/NAME#NUMBER for the latest rollout of a pull request."
 
-// rolloutID resolves a ROLLOUT argument.
+// rolloutID returns the rollout ID for a command's argument, which is an ID, a URL, or OWNER/NAME#NUMBER for the latest
+// rollout of a pull request.
 func (r *connection) rolloutID(ctx context.Context, arg string) (string, error) {
 	name, suffix, _ := strings.Cut(arg, "#")
 	number, err := strconv.Atoi(suffix)
@@ -49,7 +50,7 @@ func (r *connection) rolloutID(ctx context.Context, arg string) (string, error) 
 	return found.Items[0].ID, nil
 }
 
-// rolloutAction builds a command that sends one request about its first argument.
+// rolloutAction builds a command that sends one request about the rollout in its first argument, and then prints done.
 func (g *globals) rolloutAction(a commandSpec, done string, request func(id string, args []string) httpbind.Request) *cobra.Command {
 	a.long = rolloutArgument
 	a.do = func(ctx context.Context, r *connection, args []string) error {

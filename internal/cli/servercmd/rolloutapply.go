@@ -85,7 +85,7 @@ func (r *connection) sendRolloutRequest(ctx context.Context, arg string, request
 	return after, err
 }
 
-// awaitApply returns the rollout once its apply has ended, and meanwhile prints each new reason why it waits.
+// awaitApply returns the rollout once its apply has ended. Meanwhile it prints each new reason for which the rollout waits.
 func (r *connection) awaitApply(ctx context.Context, out io.Writer, id string) (v1.Rollout, error) {
 	printed := map[string]bool{"": true}
 	return r.awaitRollout(ctx, id, func(x v1.Rollout) bool {
@@ -124,7 +124,7 @@ func (r *connection) awaitRollout(ctx context.Context, id string, done func(v1.R
 	}
 }
 
-// gateRefusal returns why the last request was refused or stopped, or nil.
+// gateRefusal returns an error if a rollout was superseded, or if the gate refused the last request to approve or apply it.
 func gateRefusal(x v1.Rollout) error {
 	if x.Status == v1.RolloutSuperseded {
 		return problem.New(api.Refused, "rollout %s was superseded", x.ID).WithHint("review the new plans: assize rollout list --kind push")
@@ -142,7 +142,8 @@ func gateRefusal(x v1.Rollout) error {
 	return nil
 }
 
-// applyOutcome returns nil if the named stacks, or all, match the commit.
+// applyOutcome returns nil if every named stack of a rollout is applied or unchanged, and otherwise an error with the exit
+// code. Without keys, it checks all stacks.
 func applyOutcome(x v1.Rollout, keys []string) error {
 	left := slices.DeleteFunc(slices.Clone(x.Stacks), func(s v1.RolloutStack) bool {
 		return len(keys) > 0 && !slices.Contains(keys, s.Key) || s.Status == api.StackApplied || s.Status == api.StackUnchanged
@@ -159,7 +160,7 @@ func applyOutcome(x v1.Rollout, keys []string) error {
 	if failed {
 		code = command.ExitError
 	}
-	if refused := gateRefusal(x); refused != nil && x.AppliedBy == "" { // a plan has failed, not an apply
+	if refused := gateRefusal(x); refused != nil && x.AppliedBy == "" { // nothing was applied, so the failure is in a plan
 		return &command.Exit{Code: code, Err: problem.New(api.Refused, "not every stack was applied: %s; %w", x.Verdict, refused).
 			WithHint("correct it, or name the stacks that do not depend on it: assize rollout apply %s KEY...", x.ID)}
 	}

@@ -161,7 +161,7 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 	return err
 }
 
-// showPolicyResults passes each verdict and its findings to field.
+// showPolicyResults calls field with a label and a text for each line of a run's policy verdicts and findings.
 func showPolicyResults(checks v1.RunPolicy, field func(name, value string)) {
 	for _, result := range checks.Results {
 		if v := result.Verdict; v != nil {
@@ -193,7 +193,8 @@ func showPolicyResults(checks v1.RunPolicy, field func(name, value string)) {
 	}
 }
 
-// describeWait returns what a run waits for, also before the server has noticed a lost agent.
+// describeWait returns the reason why a run waits. For a plan that is queued for an agent pool, it gives a reason even before
+// the server has noticed that an agent is missing.
 func describeWait(x v1.Run) string {
 	if x.Waiting == "" && x.AgentPool != "" && run.Stage(x.Status) == run.StagePlanQueued {
 		return "for an agent of the stack's pool"
@@ -236,8 +237,8 @@ func newRunLogsCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// printRunLog prints whole lines without control codes, because user code writes the log.
-// With q.Wait, it calls idle after each wait that brought no output.
+// printRunLog prints one phase of a run's log in whole lines. It removes control codes, because user code writes the log. With
+// q.Wait, it calls idle after each wait that brought no output.
 func (g *globals) printRunLog(ctx context.Context, r *connection, q v1.ReadRunLog, idle func()) error {
 	var pending string
 	for done := false; !done; {
@@ -274,7 +275,8 @@ func (g *globals) printRunLog(ctx context.Context, r *connection, q v1.ReadRunLo
 	return nil
 }
 
-// pollServer repeats a read for up to ten minutes while the server is down, as runs continue.
+// pollServer sends a read request, and retries for up to ten minutes while the server is unavailable. Runs
+// continue during such an outage.
 func (r *connection) pollServer(ctx context.Context, in httpbind.Request, out any) error {
 	for try, start := 0, time.Now(); ; try++ {
 		err := r.Ask(ctx, in, out)

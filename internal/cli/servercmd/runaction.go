@@ -141,7 +141,8 @@ func newRunOverrideCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// confirmOverride announces that overriding so many results starts the apply, and asks on a terminal.
+// confirmOverride warns if overriding this number of policy results would start the run's apply at once. On a terminal, it
+// then asks for confirmation.
 func (g *globals) confirmOverride(ctx context.Context, x v1.Run, results int, yes bool) error {
 	if len(x.Blockers) == 0 || len(x.Blockers) > results || slices.ContainsFunc(x.Blockers, func(b api.Refusal) bool { return b.What != "override" }) {
 		return nil

@@ -13,11 +13,11 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// otherChangesMax is how many changes are listed besides destroys and replacements.
+// otherChangesMax limits the changes that are listed for a run, apart from destroys and replacements, which are all listed.
 const otherChangesMax = 20
 
-// listRunChanges names every destroy and replacement, and the first of the other changes. failure is
-// the error from fetching them.
+// listRunChanges adds a run's planned changes to the page: every destroy and replacement, and the first [otherChangesMax]
+// other changes. failure is the error from fetching the changes, or nil.
 func listRunChanges(p *page.Page, id string, changes []v1.PlannedChange, failure error) {
 	others := 0
 	p.Line(0, "")

@@ -47,7 +47,8 @@ func newRunPauseCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// listPauses returns the pauses in force. An older server has at most one, and cannot keep two apart.
+// listPauses returns the server's pauses that are in force. separate is false for an older server, which
+// can store only one pause.
 func (r *connection) listPauses(ctx context.Context) (_ []v1.Pause, separate bool, err error) {
 	var pauses v1.Pauses
 	if err := r.Ask(ctx, v1.ListPauses{}, &pauses); err == nil || problem.Code(err) != api.NotFound {
@@ -92,7 +93,7 @@ func (g *globals) pauseServer(ctx context.Context, r *connection, l v1.LaunchCon
 	return printResult(g, r, created, "Paused. To continue: assize run resume %s", created.ID)
 }
 
-// printPause keeps standard output free for --json.
+// printPause prints one pause with a label. With --json it writes to standard error, so that standard output has only JSON.
 func (g *globals) printPause(r *connection, label string, p v1.Pause) {
 	out := g.Out
 	if r.JSON {
@@ -108,7 +109,8 @@ type pauseChoice struct {
 	all    bool
 }
 
-// selectPauses returns the IDs of the pauses that a user means. It never guesses between several.
+// selectPauses returns the IDs of the pauses that "assize run resume" must end. If the arguments could mean several pauses, it
+// returns an error rather than guess.
 func (c pauseChoice) selectPauses(pauses []v1.Pause, user string) ([]string, error) {
 	var ids, described []string
 	for _, p := range pauses {
@@ -133,7 +135,7 @@ func (c pauseChoice) selectPauses(pauses []v1.Pause, user string) ([]string, err
 		return []string{v1.RestorePause}, nil
 	}
 
-	// A plain resume undoes the plain pause that came just before it.
+	// Without arguments, end the newest pause if the same user set it without a reason.
 	if last := pauses[len(pauses)-1]; c.reason == nil && last.SetBy == user && last.Reason == "" {
 		return []string{last.ID}, nil
 	}

@@ -72,7 +72,7 @@ func (g *globals) previewResume(ctx context.Context, r *connection, query v1.Sho
 		"If the artifact store was lost too, use assize state push for each stack that was applied since. Then run: assize run resume")
 }
 
-// resumeServer ends the chosen pauses, and names those that stay.
+// resumeServer ends the chosen pauses, and lists the pauses that stay in force.
 func (g *globals) resumeServer(ctx context.Context, r *connection, choice pauseChoice) error {
 	pauses, separate, err := r.listPauses(ctx)
 	if err != nil {
@@ -109,7 +109,8 @@ func (g *globals) resumeServer(ctx context.Context, r *connection, choice pauseC
 	return printResult(g, r, left, "%s", result)
 }
 
-// endPause prints the changes since a backup first, because the server then catches up with them.
+// endPause ends one pause. For the pause after a restore, it first prints the changes since the backup, because the server
+// catches up with those changes once the pause ends.
 func (g *globals) endPause(ctx context.Context, r *connection, p v1.Pause, separate bool) error {
 	var restore v1.Restore
 	if p.ID == v1.RestorePause || !separate {
@@ -135,7 +136,8 @@ func (g *globals) endPause(ctx context.Context, r *connection, p v1.Pause, separ
 	return nil
 }
 
-// printRestore prints nothing with --json.
+// printRestore prints the refs, states and runs that have changed since the backup of a restored server. It
+// prints nothing with --json.
 func (g *globals) printRestore(r *connection, restore v1.Restore) error {
 	if r.JSON {
 		return nil

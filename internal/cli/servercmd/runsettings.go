@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// ifChanged returns a flag's value, or nil if it was not given.
+// ifChanged returns a pointer to a flag's value, or nil if the flag was not given.
 func ifChanged[T any](cmd *cobra.Command, flag string, value *T) *T {
 	if cmd.Flags().Changed(flag) {
 		return value
@@ -111,7 +111,7 @@ func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack
 		approvals += ", not the author's"
 	}
 	autoApply, sshKey := strconv.FormatBool(*x.AutoApply), "none"
-	if x.AutoApplyTriggered != nil && *x.AutoApplyTriggered { // older servers omit both
+	if x.AutoApplyTriggered != nil && *x.AutoApplyTriggered { // older servers omit AutoApplyTriggered and SSHKey
 		autoApply += ", and true for triggered runs"
 	}
 	if x.SSHKey != nil && *x.SSHKey != "" && !r.JSON {

@@ -85,7 +85,7 @@ func newRunTriggerDeleteCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			source, _ := r.findStack(ctx, name) // the name in the list serves a caller who cannot see the source
+			source, _ := r.findStack(ctx, name) // a user who cannot see the source stack can still match its listed name
 			i := slices.IndexFunc(all, func(t v1.RunTrigger) bool { return t.Stack == s.ID && (t.Source == source.ID || t.SourceName == name) })
 			if i < 0 {
 				return problem.New(api.NotFound, "stack %s has no run trigger after %.100q", s.Name, name).WithHint("assize run-trigger list %s", s.Name)

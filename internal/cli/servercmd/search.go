@@ -18,19 +18,20 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A search holds what the subcommands of assize search have in common.
+// A search holds the options and state that the subcommands of "assize search" share.
 type search struct {
 	*connection
-	text, stack string // the stack as typed, then its ID
+	text, stack string // the search terms, and --stack, which is replaced by its ID once found
 	limit       int
 	readsState  bool
-	searchesIDs bool     // besides addresses
+	searchesIDs bool     // the search matches IDs and names, not only addresses
 	notes       []string // warnings that the results may be incomplete
 
-	stackMissing error // why no existing stack was found
+	stackMissing error // the error from looking up --stack, if no such stack exists
 }
 
-// newSearchCommand completes cmd with the common flags. do runs once the organisation and the stack are known.
+// newSearchCommand adds the common search flags to cmd. The command calls do once it has resolved the
+// organisation and the stack.
 func newSearchCommand(g *globals, cmd *cobra.Command, do func(context.Context, *search) error) *cobra.Command {
 	s := &search{connection: newConnection(g)}
 	s.AddFlags(cmd)
@@ -50,7 +51,7 @@ func newSearchCommand(g *globals, cmd *cobra.Command, do func(context.Context, *
 			switch {
 			case err == nil:
 				s.stack = stack.ID
-			case cmd.Name() == "changes" && problem.Code(err) == api.NotFound: // it may have been deleted
+			case cmd.Name() == "changes" && problem.Code(err) == api.NotFound: // a deleted stack still has recorded changes
 				s.stackMissing = err
 			default:
 				return err
@@ -91,7 +92,7 @@ func searchResources(ctx context.Context, s *search) error {
 	})
 }
 
-// describeTags returns the first few tags, those that contain a search term first.
+// describeTags formats up to three tags of a resource. Tags that contain a search term come first.
 func describeTags(tags map[string]string, text string) string {
 	const most = 3
 	terms := strings.Fields(strings.ToLower(text))
@@ -215,9 +216,10 @@ func describeDuplicate(d v1.Duplicate) []string {
 	return []string{d.Type, d.ID, strings.Join(managers, ", "), command.FormatTime(oldest.At)}
 }
 
-// showResults prints the results, and on standard error what they can miss.
+// showResults prints the results of a search. On standard error, it explains why the results may be incomplete.
 func showResults[T any](ctx context.Context, s *search, request func(v1.Paging) httpbind.Request, columns string, row func(T) []string) error {
-	// The status comes first: a stack that is indexed in between must not go unmentioned.
+	// Read the index's status before searching. Otherwise a stack that is indexed between the two requests would be missing
+	// from the results without a note.
 	var status v1.IndexStatus
 	if err := s.Ask(ctx, v1.ShowIndexStatus{Organisation: s.Organisation}, &status); err != nil {
 		return err

@@ -68,8 +68,7 @@ func tableFlags(cmd *cobra.Command, table []daemon.Setting) {
 	}
 }
 
-// runServer serves until the first signal and then waits for running work. A second signal cuts the
-// wait short.
+// runServer runs the server until the first signal, and then waits for running work. A second signal cuts that wait short.
 func runServer(parent context.Context, g *globals, settings daemon.Settings) error {
 	ctx, force, stop := command.WatchInterrupts(parent)
 	defer stop()

@@ -63,7 +63,8 @@ keep running.`,
 	})
 }
 
-// maintenanceCmd gives cmd the server's flags, and makes it call run and print the report.
+// maintenanceCmd completes a backup, restore or verify command. It gives cmd the server's flags, and makes it call
+// run and print the report.
 func maintenanceCmd(g *globals, cmd *cobra.Command, verb string, run func(daemon.Maintenance, context.Context, string) (*backup.Report, error)) *cobra.Command {
 	m := daemon.Maintenance{Settings: daemon.Defaults(os.Getenv)}
 	settingFlags(cmd, &m.Settings)

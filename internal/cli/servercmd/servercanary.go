@@ -33,7 +33,7 @@ Exits with code 3, and prints no evidence, if a condition is not met.`,
 		Example: "  assize server canary canary-us --region daytona/us > canary.json\n  assize server canary --verify canary.json --region daytona/us",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range []string{"build", "region", "repository", "verify"} {
-				if f := cmd.Flag(name); f.Changed && f.Value.String() == "" { // an unset shell variable must not drop a condition
+				if f := cmd.Flag(name); f.Changed && f.Value.String() == "" { // an unset shell variable must not disable a check
 					return problem.New(api.Invalid, "invalid --%s: must not be empty", name)
 				}
 			}

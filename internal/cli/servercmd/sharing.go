@@ -23,7 +23,7 @@ func newStackSharingCmds(g *globals) []*cobra.Command {
 	return []*cobra.Command{share, unshare, newStackConsumersCmd(g)}
 }
 
-// sharingCommand builds the command that starts or ends sharing.
+// sharingCommand builds "assize stack share" if share is true, and otherwise "assize stack unshare".
 func (g *globals) sharingCommand(share bool, a commandSpec) *cobra.Command {
 	var project, organisation bool
 	a.args = func(_ *cobra.Command, args []string) error {
@@ -67,7 +67,8 @@ func (g *globals) sharingCommand(share bool, a commandSpec) *cobra.Command {
 	return cmd
 }
 
-// requireUnshared fails if the stacks that were removed can still read the state in another way.
+// requireUnshared returns an error if a removed consumer can still read the stack's state, because the state is shared with
+// the whole project or organisation.
 func (r *connection) requireUnshared(ctx context.Context, s v1.Stack, consumers []string, now v1.StateSharing) error {
 	if now.Organisation {
 		return problem.New(api.Conflict, "every stack can still read the state of %s", s.Name).WithHint("assize stack unshare %s --whole-organisation", s.Name)

@@ -41,7 +41,8 @@ func (r *connection) sshKey(ctx context.Context, called string) (v1.SSHKey, erro
 	return v1.SSHKey{}, notFoundError(err, "ssh-key", called, r.Organisation)
 }
 
-// chosenSSHKey returns the ID for --ssh-key: nil without the flag, and empty to remove the key.
+// chosenSSHKey returns the ID of the key that --ssh-key names. The result is nil without the flag, and an empty ID if the
+// flag asks to remove the key.
 func (r *connection) chosenSSHKey(ctx context.Context, called *string) (*string, error) {
 	if called == nil || *called == "" {
 		return called, nil
@@ -85,7 +86,7 @@ func newSSHKeyCreateCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if strings.Contains(args[1], "PRIVATE KEY") { // an error about the file would quote it
+			if strings.Contains(args[1], "PRIVATE KEY") { // a file error would quote the key
 				return problem.New(api.Invalid, "expected the name of a file, not the key").WithHint("%s", example)
 			}
 			value, err := g.readSecretFile(args[1])

@@ -57,13 +57,13 @@ func (g *globals) stackList(ctx context.Context, r *connection, search string) e
 	})
 }
 
-// projectNames returns names by ID. It lacks the projects that the caller cannot list.
+// projectNames returns the names of the organisation's projects, by ID. It omits the projects that the user cannot list.
 func (r *connection) projectNames(ctx context.Context) map[string]string {
 	in, err := r.ResolveOrganisation(ctx)
 	if err != nil || r.JSON {
 		return nil
 	}
-	all, _ := r.listProjects(ctx, in) // the ID stands in for a missing name
+	all, _ := r.listProjects(ctx, in) // if projects cannot be listed, their IDs stand in for their names
 	names := map[string]string{}
 	for _, p := range all {
 		names[p.ID] = p.Name
@@ -96,12 +96,12 @@ network:prod or acme/infra//network:prod.`,
 
 // A stackDetails is a stack with the details to display.
 type stackDetails struct {
-	held bool // for a state that survived a restore
+	held bool // the stack is on hold, because a newer state has survived a restore
 	v1.Stack
 	Description string            `json:"description,omitempty"`
 	Tags        map[string]string `json:"tags,omitempty"`
 	Lock        *v1.Lock          `json:"lock,omitempty"`
-	State       *v1.StateVersion  `json:"state,omitempty"` // the version that counts
+	State       *v1.StateVersion  `json:"state,omitempty"` // the current state version
 }
 
 func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) error {
@@ -132,7 +132,7 @@ func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) erro
 	return doc.printText(g)
 }
 
-// printText shows a stack to people.
+// printText prints a stack's details as text.
 func (s stackDetails) printText(g *globals) error {
 	p := page.New(g.PageOptions())
 	p.Line(0, s.Name)

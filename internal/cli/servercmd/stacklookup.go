@@ -17,7 +17,8 @@ func (r *connection) findStack(ctx context.Context, called string) (v1.Stack, er
 	return s, err
 }
 
-// enterStack is [connection.findStack], but later requests go to the organisation that called names.
+// enterStack is like [connection.findStack]. If called has the form ORGANISATION/NAME, it also selects that
+// organisation for later requests.
 func (r *connection) enterStack(ctx context.Context, called string) (v1.Stack, error) {
 	s, in, err := r.locateStack(ctx, called)
 	if in != "" {
@@ -26,7 +27,8 @@ func (r *connection) enterStack(ctx context.Context, called string) (v1.Stack, e
 	return s, err
 }
 
-// locateStack also returns the organisation of ORGANISATION/NAME.
+// locateStack finds a stack like [connection.findStack]. If called has the form ORGANISATION/NAME, it also
+// returns that organisation.
 func (r *connection) locateStack(ctx context.Context, called string) (s v1.Stack, organisation string, err error) {
 	if err := r.Connect(); err != nil {
 		return s, "", err
@@ -53,7 +55,8 @@ func (r *connection) locateStack(ctx context.Context, called string) (s v1.Stack
 		return s, "", err
 	}
 	s, err = r.stackIn(ctx, in, called)
-	if problem.Code(err) == api.NotFound && identity.IsID(identity.StackID, identity.StoredID(called)) { // a ws- ID, which can be a name too
+	// A Terraform Cloud ID, such as ws-..., is also a valid name, so it is tried as an ID only after no such name was found.
+	if problem.Code(err) == api.NotFound && identity.IsID(identity.StackID, identity.StoredID(called)) {
 		err = r.Ask(ctx, v1.ShowStack{Stack: called}, &s)
 	}
 	return s, "", err

@@ -16,8 +16,8 @@ const (
 	discoveryPoll = 500 * time.Millisecond
 )
 
-// awaitDiscovery waits for the stack OWNER/NAME//KEY. The server creates a repository's stacks in the
-// background, after it is connected and after a push.
+// awaitDiscovery waits until the server has created the stack OWNER/NAME//KEY. The server creates a repository's stacks in the
+// background, after the repository is connected and after a push.
 func (r *connection) awaitDiscovery(ctx context.Context, target string) (v1.Stack, error) {
 	repository, _, _ := strings.Cut(target, "//")
 	if _, err := r.findRepository(ctx, repository); err != nil {

@@ -52,7 +52,8 @@ func (g *globals) statePull(ctx context.Context, r *connection, called, version,
 	return g.downloadVersion(ctx, r, v, path)
 }
 
-// downloadVersion writes a verified state to a private file, or to standard output if path is empty.
+// downloadVersion writes a state version to a private file, or to standard output if path is empty. It fails if the download
+// does not match the version's MD5.
 func (g *globals) downloadVersion(ctx context.Context, r *connection, v v1.StateVersion, path string) error {
 	body, err := r.Open(ctx, v1.DownloadState{Version: v.ID})
 	if err != nil {
@@ -60,7 +61,7 @@ func (g *globals) downloadVersion(ctx context.Context, r *connection, v v1.State
 	}
 	defer body.Close()
 	write := func(out io.Writer) error {
-		sum := md5.New() //nolint:gosec // see above
+		sum := md5.New() //nolint:gosec // the API uses MD5 only to detect a damaged transfer
 		if _, err := io.Copy(io.MultiWriter(out, sum), body); err != nil {
 			return problem.New(api.Unavailable, "the state download was interrupted: %w", err).WithHint("pull it again")
 		}
@@ -75,7 +76,7 @@ func (g *globals) downloadVersion(ctx context.Context, r *connection, v v1.State
 	return writePrivateFile(path, write)
 }
 
-// findStateVersion returns the stack's version with this ID or number, or by default the current one.
+// findStateVersion returns the stack's state version with this ID or number, or the current version if called is "".
 func (r *connection) findStateVersion(ctx context.Context, s v1.Stack, called string) (v1.StateVersion, error) {
 	var v v1.StateVersion
 	if called == "" {
@@ -175,7 +176,7 @@ func sumOf(f *os.File) (string, error) {
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
 		return "", err
 	}
-	sum := md5.New() //nolint:gosec // see above
+	sum := md5.New() //nolint:gosec // the API uses MD5 only to detect a damaged transfer
 	if _, err := io.Copy(sum, f); err != nil {
 		return "", err
 	}

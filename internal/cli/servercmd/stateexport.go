@@ -35,9 +35,9 @@ func newStateExportCmd(g *globals) *cobra.Command {
 	})
 }
 
-// An exportedState is a file of an export.
+// An exportedState describes one state file that "assize state export" has written.
 type exportedState struct {
-	File string `json:"file"` // within the directory
+	File string `json:"file"` // the path within the export's directory
 	v1.StateVersion
 }
 
@@ -77,7 +77,7 @@ func (g *globals) exportStates(ctx context.Context, r *connection, dir string) e
 		case unsettled != nil:
 			err = unsettled
 		case problem.Code(err) == api.NotFound:
-			continue // it has no state on this server
+			continue // the stack has no state on this server
 		}
 		if err != nil {
 			fmt.Fprintf(g.Err, "%s: %s\n", page.Visible(name), page.Visible(err.Error()))
@@ -96,7 +96,8 @@ func (g *globals) exportStates(ctx context.Context, r *connection, dir string) e
 	return err
 }
 
-// listStacksByPath returns the visible stacks of --organisation or of all, by ORGANISATION/NAME.
+// listStacksByPath returns the stacks that the user can see, by ORGANISATION/NAME. It covers the organisation of
+// --organisation, or else all of the user's organisations.
 func (r *connection) listStacksByPath(ctx context.Context) (_ map[string]v1.Stack, err error) {
 	organisations := []v1.Organisation{{Name: r.Organisation}}
 	if r.Organisation == "" {
@@ -126,7 +127,8 @@ func (g *globals) writeExported(ctx context.Context, r *connection, dir string, 
 	return g.downloadVersion(ctx, r, x.StateVersion, path)
 }
 
-// checkSettled returns an error if an apply may change more than the stack's state records.
+// checkSettled returns an error if a stack's stored state may be incomplete, because an apply is queued, running or uncertain,
+// or a command holds the lock.
 func (r *connection) checkSettled(ctx context.Context, s v1.Stack) error {
 	var held v1.Locking
 	if err := r.Ask(ctx, v1.ShowLock{Stack: s.ID}, &held); err != nil {

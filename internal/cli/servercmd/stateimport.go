@@ -39,7 +39,7 @@ type stateImport struct {
 	force    bool
 	parallel int
 
-	standalone []string // targets that are new, or that hide a repository's key
+	standalone []string // the target names that are new, or that hide the key of a repository's stack
 }
 
 func newStateImportCmd(g *globals) *cobra.Command {
@@ -119,8 +119,8 @@ const stateOnlyNote = `Note: this command copies only state. It leaves behind va
 workspace settings such as the execution mode, working directory and tool version.
 To copy those too: assize migrate tfe://HOST/ORGANISATION --overwrite`
 
-// wantedStates returns the states that the arguments and the list name. A stack may appear only once,
-// since its final state would otherwise be arbitrary.
+// wantedStates returns the states to import, from the arguments or the --list file. A target stack may appear only once,
+// because its final state would otherwise be arbitrary.
 func (im *stateImport) wantedStates(ctx context.Context, args []string) ([]importItem, error) {
 	var all []importItem
 	var err error
@@ -150,8 +150,8 @@ func (im *stateImport) wantedStates(ctx context.Context, args []string) ([]impor
 	return all, err
 }
 
-// findStates returns the states at a source, each paired with the named stack or with the stack of the
-// same name.
+// findStates returns the states at a source, each paired with its target stack. If stack is "", each state goes to the stack
+// with the same name as its workspace.
 func (im *stateImport) findStates(ctx context.Context, stack, source string) ([]importItem, error) {
 	states, err := origin.Find(ctx, source, os.Getenv)
 	if err != nil {
@@ -180,8 +180,8 @@ func (im *stateImport) findStates(ctx context.Context, stack, source string) ([]
 	return all, nil
 }
 
-// resolveTarget returns the stack name for a name or a key. It notes a target that could be
-// mistaken for a repository's stack.
+// resolveTarget returns the name of the stack to import into, given a name or a key. If the target could be mistaken for a
+// connected repository's stack, it records the target for a note to the user.
 func (im *stateImport) resolveTarget(ctx context.Context, target string) (string, error) {
 	known, err := im.stackIn(ctx, im.Organisation, target)
 	switch {
@@ -201,7 +201,7 @@ func (im *stateImport) resolveTarget(ctx context.Context, target string) (string
 	return target, nil
 }
 
-// listedStates returns the states that the list names.
+// listedStates returns the states that the --list file names.
 func (im *stateImport) listedStates(ctx context.Context) ([]importItem, error) {
 	f, err := os.Open(im.list)
 	if err != nil {

@@ -18,17 +18,18 @@ import (
 
 // An importResult is the import result of one state.
 type importResult struct {
-	Stack   string `json:"stack"`
-	Source  string `json:"source"`
-	Outcome string `json:"outcome"` // imported, there already, none yet, would be imported, refused, failed
+	Stack  string `json:"stack"`
+	Source string `json:"source"`
+	// Outcome is "imported", "there already", "none yet", "would be imported", "refused" or "failed".
+	Outcome string `json:"outcome"`
 	Serial  int64  `json:"serial"`
 	Lineage string `json:"lineage,omitempty"`
 	Error   string `json:"error,omitempty"`
 	err     error
 }
 
-// importAll imports states concurrently and reports each result as soon as it is known. A failure
-// does not stop the others.
+// importAll imports states concurrently and reports each result as soon as it is known. A failure does
+// not stop the other imports.
 func (g *globals) importAll(ctx context.Context, im *stateImport, all []importItem) []importResult {
 	p := command.NewProgress(g.Err, g.Out, "states")
 	defer p.Stop()
@@ -79,7 +80,7 @@ func (b *importBar) finishOne() {
 	b.show(b.text())
 }
 
-// Write counts bytes that were read.
+// Write adds the bytes that were read from a source to the progress bar's total.
 func (b *importBar) Write(data []byte) (int, error) {
 	b.bytes.Add(int64(len(data)))
 	b.show(b.text())
@@ -116,7 +117,8 @@ func (i importResult) withError(err error) importResult {
 	return i
 }
 
-// storeState makes a state its stack's current version, or only reports the outcome in a dry run.
+// storeState uploads a state as its stack's current version, and creates the stack if necessary. In a dry run, it
+// only reports the outcome.
 func (im *stateImport) storeState(ctx context.Context, w importItem, local origin.Spooled) (outcome string, err error) {
 	local.Force = im.force
 	s, head, err := im.findStackHead(ctx, w.stack)
@@ -143,7 +145,8 @@ func (im *stateImport) storeState(ctx context.Context, w importItem, local origi
 	return "imported", err
 }
 
-// findStackHead returns a stack and its current version; either may not exist yet.
+// findStackHead returns a stack and its current state version. The stack has no ID if it does not exist yet, and the version
+// is nil if there is no state.
 func (im *stateImport) findStackHead(ctx context.Context, name string) (v1.Stack, *state.Head, error) {
 	s, err := im.stackNamed(ctx, im.Organisation, name)
 	if err != nil && problem.Code(err) == api.NotFound {

@@ -66,7 +66,8 @@ func (g *globals) printSurviving(r *connection, states []v1.SurvivingState) erro
 	})
 }
 
-// findSurviving returns the IDs of a stack's latest surviving states, or the ID that called is.
+// findSurviving returns the IDs of a stack's latest states that have survived a restore of the database. If called is itself
+// the ID of a surviving state, it returns that ID.
 func (r *connection) findSurviving(ctx context.Context, called string) ([]string, error) {
 	if identity.IsID(state.SurvivorID, called) {
 		return []string{called}, nil
@@ -83,7 +84,7 @@ func (r *connection) findSurviving(ctx context.Context, called string) ([]string
 		case problem.Code(err) != api.NotFound:
 			return nil, err
 		default:
-			in, _ := r.ResolveOrganisation(ctx) // without one, nothing matches
+			in, _ := r.ResolveOrganisation(ctx) // without an organisation, no state matches
 			matches = func(x v1.SurvivingState) bool { return x.Name == in+"/"+called }
 		}
 	}
@@ -100,7 +101,8 @@ func (r *connection) findSurviving(ctx context.Context, called string) ([]string
 	return ids, nil
 }
 
-// onlySurviving refuses to guess between several states of a stack.
+// onlySurviving returns the ID of a stack's only surviving state. If there are several, it returns an error
+// that asks the user to choose.
 func onlySurviving(stack string, ids []string) (string, error) {
 	if len(ids) > 1 {
 		return "", problem.New(api.Refused, "%s has %d surviving states, and none continues the others", stack, len(ids)).
@@ -161,7 +163,7 @@ func newSurvivingAdoptCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			target, _ = r.findStack(ctx, v.Stack) // the ID can stand in
+			target, _ = r.findStack(ctx, v.Stack) // if the lookup fails, the message shows the stack's ID
 			return printResult(g, r, v, "Adopted serial %d of %s.", v.Serial, cmp.Or(target.Name, v.Stack))
 		},
 	})
@@ -178,7 +180,8 @@ func (r *connection) adoptSurviving(ctx context.Context, stack string, ids []str
 	return v, err
 }
 
-// adoptAllSurviving goes on after a refusal, which concerns only one stack.
+// adoptAllSurviving makes the surviving state of every stack current. It continues after a refusal, because a
+// refusal concerns only one stack.
 func (g *globals) adoptAllSurviving(ctx context.Context, r *connection) error {
 	states, err := r.listSurviving(ctx, false)
 	if err != nil {

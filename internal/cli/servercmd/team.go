@@ -42,7 +42,7 @@ func newTeamListCmd(g *globals) *cobra.Command {
 	})
 }
 
-// withTeam returns a command that calls do with the team named in the arguments.
+// withTeam returns a command's action, which looks up the team in the first argument and passes it to do.
 func withTeam(do func(ctx context.Context, r *connection, in string, t v1.Team, args []string) error) func(context.Context, *connection, []string) error {
 	return func(ctx context.Context, r *connection, args []string) error {
 		in, err := r.ResolveOrganisation(ctx)
@@ -162,7 +162,7 @@ team and the organisation, use the ID from their "assize whoami".`,
 	})
 }
 
-// teamNow reports the action on a team, or prints the updated team as machine-readable output.
+// teamNow reports a change to a team's members by printing done. With --json, it fetches and prints the updated team instead.
 func (g *globals) teamNow(ctx context.Context, r *connection, t v1.Team, done string) error {
 	if r.JSON {
 		if err := r.Ask(ctx, v1.ShowTeam{Team: t.ID}, &t); err != nil {

@@ -164,7 +164,7 @@ func (r *connection) findOwner(ctx context.Context, called string) (string, erro
 		WithHint("--owner takes a name or ID from assize organisation list or assize team list")
 }
 
-// teamOwner returns the ID of the visible team with this name, if any.
+// teamOwner returns the ID of the team with this name, or "" if the user can see no such team.
 func (r *connection) teamOwner(ctx context.Context, called string) (string, error) {
 	in, err := r.ResolveOrganisation(ctx)
 	if err != nil {

@@ -51,7 +51,7 @@ func (r *connection) unlockKeys(ctx context.Context, o unlockOptions, keys []str
 		}
 		if err := r.Ask(ctx, v1.BreakLock{Stack: s.Stack, Reason: o.reason}, &v1.Lock{}); err == nil {
 			broken = append(broken, s.Key)
-		} else if problem.Code(err) != api.Conflict { // which means that it was not locked
+		} else if problem.Code(err) != api.Conflict { // a conflict means that the state was not locked
 			return fmt.Errorf("%s: %w", s.Key, err)
 		}
 	}
@@ -74,7 +74,8 @@ func (r *connection) unlockKeys(ctx context.Context, o unlockOptions, keys []str
 	return printResult(r.g, r, map[string]any{"pull_requests": held, "state_locks": broken}, "%s", strings.Join(sentences, " "))
 }
 
-// stacksToUnlock checks every key before anything is unlocked.
+// stacksToUnlock returns the repository's stacks with these keys. It fails if any key is invalid, so that nothing is
+// unlocked after a mistake.
 func (r *connection) stacksToUnlock(ctx context.Context, o unlockOptions, keys []string) (stacks []v1.RepositoryStack, err error) {
 	if o.repository == "" {
 		return nil, problem.New(api.Invalid, "no repository is selected").WithHint("add --repository OWNER/NAME")

@@ -38,7 +38,7 @@ func newVariableListCmd(g *globals) *cobra.Command {
 			}
 			names := map[string]string{}
 			if !r.JSON && slices.ContainsFunc(all, func(v v1.Variable) bool { return v.Set != "" }) {
-				sets, _ := r.variableSets(ctx) // a user who may not list them sees their IDs
+				sets, _ := r.variableSets(ctx) // a user who may not list variable sets sees their IDs instead
 				for _, set := range sets {
 					names[set.ID] = "set " + set.Name
 				}
@@ -138,7 +138,8 @@ func newVariableSetCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// setVariables prints one JSON object for the form with a single NAME, and otherwise a list.
+// setVariables sets the variables and reports the result. With --json, it prints one object if single is true, as for the form
+// with a single NAME, and otherwise a list.
 func (g *globals) setVariables(ctx context.Context, r *connection, scope variableScope, values []v1.VariableValue, single bool) error {
 	set, err := scope.changeVariables(ctx, r, v1.VariableChanges{Set: values})
 	if err != nil {

@@ -55,7 +55,7 @@ func (g *globals) readValue() (string, error) {
 		defer fmt.Fprintln(g.Err)
 		return command.ReadHidden(f)
 	}
-	text, err := io.ReadAll(io.LimitReader(g.In, 512<<10)) // more than the server accepts
+	text, err := io.ReadAll(io.LimitReader(g.In, 512<<10)) // the limit is higher than the server's own limit
 	if line, rest, _ := strings.Cut(string(text), "\n"); rest == "" {
 		return strings.TrimSuffix(line, "\r"), err
 	}
@@ -84,9 +84,9 @@ func (g *globals) readVariableFile(name string) ([]assignment, error) {
 	return parseAssignments(name, string(text))
 }
 
-// assignmentLine matches a blank line, a comment, or a name with a quoted or bare value.
-// It excludes what shells and dotenv libraries read differently from each other: escapes,
-// text after a closing quote, and a comment after a bare value.
+// assignmentLine matches one line of a variable file: a blank line, a comment, or a name with a quoted or bare value. It
+// rejects the syntax that shells and dotenv libraries interpret differently: escapes, text after a closing quote, and a
+// comment after a bare value.
 var assignmentLine = lazy.Regexp(`^[ \t]*(?:#.*|(?:export[ \t]+)?([\pL_][\pL\pN_.-]*)[ \t]*=[ \t]*` +
 	`(?:'([^']*)'|"([^"\\]*)"|([^\s'"#]\S*(?:[ \t]+[^\s#]\S*)*))?)?[ \t]*(?:\n|$)`)
 

@@ -20,7 +20,7 @@ import (
 
 // A variableScope is the stack, repository, project or set that a variable command is about.
 type variableScope struct {
-	repository, pattern, project, set string // flags
+	repository, pattern, project, set string // the values of the flags
 	changed                           func(flag string) bool
 
 	owner any // a v1.Stack, v1.Repository, v1.Project or v1.VariableSet
@@ -42,7 +42,8 @@ func (s *variableScope) addFlags(cmd *cobra.Command) {
 	s.changed = cmd.Flags().Changed
 }
 
-// resolveOwner finds the owner, and returns the arguments that remain after a stack's name.
+// resolveOwner finds the stack, repository, project or set that owns the variables. It returns the remaining arguments,
+// without a leading stack name.
 func (s *variableScope) resolveOwner(ctx context.Context, r *connection, args []string) ([]string, error) {
 	switch {
 	case s.changed("stacks") && (s.pattern == "" || s.repository == ""): // an empty pattern would reach every stack
@@ -66,7 +67,7 @@ func (s *variableScope) resolveOwner(ctx context.Context, r *connection, args []
 		found, err := r.findProject(ctx, in, s.project)
 		s.owner, s.name = found, "project "+found.Name
 		return args, err
-	case len(args) == 0 || strings.Contains(args[0], "="): // not quoted, because it can be a secret
+	case len(args) == 0 || strings.Contains(args[0], "="): // the error does not quote the argument, which can hold a secret
 		return nil, problem.New(api.Invalid, "no stack was named").WithHint("name a stack first, or use --repository OWNER/NAME, --project PROJECT or --set SET")
 	}
 	found, err := r.findStack(ctx, args[0])
@@ -120,7 +121,7 @@ func (s *variableScope) replacedHCL(ctx context.Context, r *connection, values [
 	return names, nil
 }
 
-// changeVariables returns the variables that it set.
+// changeVariables sets and deletes variables of the scope's owner, and returns the variables that it has set.
 func (s *variableScope) changeVariables(ctx context.Context, r *connection, changes v1.VariableChanges) ([]v1.Variable, error) {
 	var request httpbind.Request
 	switch owner := s.owner.(type) {
@@ -147,8 +148,8 @@ func (s *variableScope) changeVariables(ctx context.Context, r *connection, chan
 	return out.Variables, err
 }
 
-// warnOfMistakes reveals two likely mistakes: a pattern that misses its stacks, and a secret that
-// plans still get because it was set twice.
+// warnOfMistakes prints notes about two likely mistakes: a --stacks pattern that matches too few stacks, and an apply-only
+// secret that plans still get because it is also set without --apply-only.
 func (s *variableScope) warnOfMistakes(ctx context.Context, r *connection, set []v1.Variable) error {
 	if owner, ok := s.owner.(v1.Repository); ok && s.pattern != "" {
 		var graph v1.RepositoryGraph

@@ -32,7 +32,7 @@ func (r *connection) variableSets(ctx context.Context) ([]v1.VariableSet, error)
 	return listItems[v1.VariableSet](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListVariableSets{Organisation: in, Paging: p} })
 }
 
-// variableSet finds a set by its name or either form of its ID.
+// variableSet finds a variable set by its name, or by the long or short form of its ID.
 func (r *connection) variableSet(ctx context.Context, called string) (v1.VariableSet, error) {
 	all, err := r.variableSets(ctx)
 	for _, s := range all {
@@ -163,7 +163,8 @@ func (g *globals) variableSetCommand(a commandSpec, request func(context.Context
 	return g.newCommand(a)
 }
 
-// requireDetached fails if the detached stacks still get a set in another way.
+// requireDetached returns an error if a detached stack still gets the variable set, because the set is global or is
+// attached to the stack's project.
 func (r *connection) requireDetached(ctx context.Context, s v1.VariableSet, stacks []string) error {
 	if s.Global {
 		return problem.New(api.Conflict, "variable set %s is global, so no stack has lost it", s.Name).WithHint("assize variable-set update %q --global=false", s.Name)
@@ -217,7 +218,8 @@ func newVariableSetDetachCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return nil, err
 			}
-			// Succeeding would suggest that a stack has lost a secret which it gets in another way.
+			// Refuse to detach a target that is not attached. Success would suggest that a stack has lost a secret which it
+			// still gets in another way.
 			names, attached := slices.Concat(flags.stacks, flags.projects), slices.Concat(s.Stacks, s.Projects)
 			for i, id := range slices.Concat(targets.Stacks, targets.Projects) {
 				if !slices.Contains(attached, id) {
