@@ -54,6 +54,25 @@ func TestPartlyKnown(t *testing.T) {
 	}
 }
 
+func TestDeepDocuments(t *testing.T) {
+	t.Parallel()
+	deep := strings.Repeat("[", 2000)
+	for _, c := range []struct {
+		name, function, document string
+		want                     bool
+	}{
+		{"nested JSON", "jsondecode", deep, true},
+		{"brackets in a JSON string", "jsondecode", `"` + deep + `"`, false},
+		{"nested YAML", "yamldecode", "a: " + deep, true},
+		{"nested YAML after a quotation mark in a key", "yamldecode", `a"b: ` + deep, true},
+		{"shallow YAML", "yamldecode", `a"b: [[1]]`, false},
+	} {
+		if got := tooCostly(c.function, []cty.Value{cty.StringVal(c.document)}); got != c.want {
+			t.Errorf("%s: tooCostly is %t, want %t", c.name, got, c.want)
+		}
+	}
+}
+
 // TestInvalidArguments checks that no function panics, whatever it is given.
 func TestInvalidArguments(t *testing.T) {
 	t.Parallel()

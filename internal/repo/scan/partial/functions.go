@@ -176,9 +176,13 @@ const aliasesMax = 20
 func tooCostly(name string, args []cty.Value) bool {
 	first := stringPattern(args[0])
 	switch name {
-	case "jsondecode", "yamldecode":
-		deep := tfconfig.CheckNesting([]byte(first), ".json").HasErrors()
-		return deep || name == "yamldecode" && strings.Contains(first, "&") && len(yamlAlias().FindAllString(first, aliasesMax+1)) > aliasesMax
+	case "jsondecode":
+		return tfconfig.CheckNesting([]byte(first), ".json").HasErrors()
+	case "yamldecode":
+		// In YAML, a quotation mark need not start a string, so the brackets after it count too.
+		unquoted := strings.ReplaceAll(first, `"`, "")
+		deep := tfconfig.CheckNesting([]byte(unquoted), ".json").HasErrors()
+		return deep || strings.Contains(first, "&") && len(yamlAlias().FindAllString(first, aliasesMax+1)) > aliasesMax
 	case "replace", "regex", "regexall":
 		return len(first)*len(stringPattern(args[len(args)-1])) > 16*textMax
 	case "distinct": // quadratic
