@@ -6,14 +6,15 @@ import (
 	"github.com/assize-iac/assize/internal/runner/hooks"
 )
 
-// AfterPlan is a driver's share of the steps that follow [Stack.PlanAt].
+// AfterPlan has the steps that a driver (a checkout or a remote job) supplies for a finished
+// plan. [Stack.FinishPlan] runs them in order after [Stack.PlanAt].
 type AfterPlan struct {
 	RunID string
 	File  string // the plan file
 	// Show returns the plan's JSON. It is called only if there is a post-plan hook.
 	Show func(context.Context) ([]byte, error)
 
-	// Check examines the plan before the policies do.
+	// Check runs the driver's checks of the plan, before the policies are evaluated.
 	Check Step
 	// Evaluate runs the policies. A denial is not an error here, because the hooks also run for a denied plan.
 	Evaluate Step
@@ -26,7 +27,7 @@ type AfterPlan struct {
 	ExplainHookError func(error) error
 }
 
-// A Step is one action of a driver. It is nil if the driver has nothing to do at that point.
+// A Step is one action of [AfterPlan]. It is nil if the checkout or remote job has nothing to do at that point.
 type Step func(context.Context) error
 
 func (step Step) run(ctx context.Context) error {

@@ -15,10 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// An ApplySite is the place where a plan is applied: a checkout (package local), or a remote run
-// (package remote/job).
+// An ApplySite is the place where a plan is applied: a checkout (package checkout), or a remote run (package worker/job).
 type ApplySite interface {
-	// Prepare follows the last hook before the tool. If it fails, nothing is applied.
+	// Prepare is called after the last hook, just before the tool applies. If Prepare fails, nothing is applied.
 	Prepare(ctx context.Context) error
 	// Execute runs the tool with [Stack.Apply] or [Stack.ApplyRemote], and records the result.
 	// A unit's after hooks have run when it returns.
@@ -69,7 +68,7 @@ func (s *Stack) ApplyAt(ctx context.Context, site ApplySite, r ApplyRequest) err
 	}
 
 	// The plan is applied, so no later error may look like a failure of the apply.
-	if v.remote != nil { // a cancellation that came too late must not relabel the run
+	if v.remote != nil { // a cancellation that arrives after the apply must not mark the run as cancelled
 		ctx = context.WithoutCancel(ctx)
 	}
 	if err := s.Moves.ReleaseRenamed(ctx); err != nil {
@@ -85,7 +84,7 @@ func (s *Stack) ApplyAt(ctx context.Context, site ApplySite, r ApplyRequest) err
 
 // verifyAfterHooks refuses a plan whose inputs have changed since the gate's decision.
 func (s *Stack) verifyAfterHooks(v *Saved, d gate.Decision) error {
-	if v.remote != nil { // the server has bound the inputs, but a hook can reach the plan file
+	if v.remote != nil { // the server has pinned a remote run's inputs, but a hook could have edited the plan file
 		digest, err := hashing.File(v.File)
 		if err != nil {
 			return err
@@ -106,8 +105,8 @@ func (s *Stack) verifyAfterHooks(v *Saved, d gate.Decision) error {
 	return s.explainRefusal(err, planned, planned, s.hasApplyHooks())
 }
 
-// openApplySession returns the session for the tool's apply command, if d allows the plan.
-// Its errors come before the warrant is used up.
+// openApplySession returns the session for the tool's apply command, if the gate's decision d allows the
+// plan. It runs before the saved plan is consumed, so the plan can still be applied after an error.
 func (s *Stack) openApplySession(ctx context.Context, v *Saved, d gate.Decision) (tofu.Session, error) {
 	if err := run.Authorize(d, v.Digest); err != nil {
 		return tofu.Session{}, err

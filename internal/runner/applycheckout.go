@@ -17,7 +17,8 @@ import (
 // Prepare initialises the directory for an apply, with exactly the locked modules and providers.
 func (s *Stack) Prepare(ctx context.Context) error { return s.prepareFor(ctx, api.Binding{}) }
 
-// prepareFor is [Stack.Prepare], and accepts a new login for the backend at the planned address.
+// prepareFor initialises the directory for an apply, like [Stack.Prepare]. It also accepts new
+// backend credentials, as long as the backend still has the state address that planned records.
 func (s *Stack) prepareFor(ctx context.Context, planned api.Binding) error {
 	if err := s.refuseErrored(); err != nil {
 		return err
@@ -25,8 +26,9 @@ func (s *Stack) prepareFor(ctx context.Context, planned api.Binding) error {
 	return s.Init.RunLocked(ctx, planned)
 }
 
-// Apply consumes a checkout's saved plan and applies it, if d allows that plan. The returned
-// state is nil if it is unknown. The error of a failed apply describes the state.
+// Apply consumes a checkout's saved plan and applies it, if the gate's decision d allows
+// that plan. It returns the lineage and serial of the resulting state, or nil if they are
+// unknown. The error of a failed apply says whether the state has changed.
 func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.State, error) {
 	session, err := s.openApplySession(ctx, v, d)
 	if err != nil {
@@ -52,7 +54,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary))
 	stopWatching()
 	flush()
-	defer s.Wrapper.Finish(ctx, err) // last, because a hook may close the way to the state
+	defer s.Wrapper.Finish(ctx, err) // a unit's after hooks run last, because a hook may end the access to the state
 
 	if err != nil && ctx.Err() != nil {
 		if id := cloudrun.ID(v.File); id != "" {
@@ -82,12 +84,12 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	return after, nil
 }
 
-// stateAfterApply is [workdir.Dir.ReadState], and keeps the contents for [Stack.RecordApply].
+// stateAfterApply reads the state, even after an interrupt, and keeps its contents in v for [Stack.RecordApply].
 func (s *Stack) stateAfterApply(ctx context.Context, v *Saved) (*api.State, error) {
 	state, raw, err := s.Work.ReadState(ctx, s.Session())
 	v.stateRead = true
 	if err == nil && s.Console.Recorder != nil {
-		v.state, _ = statediff.Read(raw) // nil if its format is unknown
+		v.state, _ = statediff.Read(raw) // nil if the state's format is unknown
 	}
 	return state, err
 }

@@ -16,13 +16,13 @@ import (
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
-// A RemotePlan is a saved plan for which a server grants the apply, once.
+// A RemotePlan is a saved plan that a server has allowed a remote run to apply once.
 type RemotePlan struct {
 	File      string
 	Document  []byte // the plan's JSON
 	Flags     plan.Flags
 	Mode      string   // the mode of the settings that the plan was made with
-	Arguments []string // override the session's options
+	Arguments []string // options of the apply command, which override the session's options
 }
 
 // TakeRemote prepares a plan for [Stack.ApplyRemote]. It refuses
@@ -35,7 +35,7 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 	v := &Saved{remote: &p, flags: p.Flags, Taken: &planstore.Taken{File: p.File, Scratch: privatedir.HoldScratch(dir)},
 		binding: api.Binding{Flags: planflags.Arguments(p.Flags), Mode: p.Mode}}
 	if err = s.readRemote(ctx, v); err == nil {
-		v.Digest, err = hashing.File(p.File) // last, because reading outputs can run providers
+		v.Digest, err = hashing.File(p.File) // the file is hashed last, because reading upstream outputs can run providers
 	}
 	if err != nil {
 		v.Close()
@@ -60,14 +60,14 @@ func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 	return err
 }
 
-// CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.
-// The caller has withheld any state that the tool has printed.
+// CaptureApply returns a writer that passes the output of a remote apply to log, and keeps a copy for the
+// error hooks of a Terragrunt unit. The caller must already have removed any state that the tool has printed.
 func (s *Stack) CaptureApply(log io.Writer) io.Writer {
 	return s.Wrapper.CaptureOutput(s.Session().WithErr(log)).Err()
 }
 
-// ApplyRemote applies a plan from [Stack.TakeRemote], if d allows it. The tool writes to output.
-// The caller stores the state, and then calls [Wrapper.Finish].
+// ApplyRemote applies a plan from [Stack.TakeRemote], if the gate's decision d allows it.
+// The tool writes to output. The caller stores the state, and then calls [Wrapper.Finish].
 func (s *Stack) ApplyRemote(ctx context.Context, v *Saved, d gate.Decision, output io.Writer) error {
 	session, err := s.openApplySession(ctx, v, d)
 	if err != nil {

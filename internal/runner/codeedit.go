@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// DiffHiddenCode returns the edits of the code behind the documents that are unknown in the stack's new plan.
-// root is the directory of the repository. readPlan is called only if the code of a document has changed.
+// DiffHiddenCode returns the source edits behind documents, such as IAM policies, whose values are unknown in the stack's
+// new plan. root is the directory of the repository. readPlan is called only if the code of such a document has changed.
 func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan func() (*plan.Plan, error)) ([]codeedit.Diff, error) {
 	if len(former) == 0 {
 		return nil, nil
@@ -47,7 +47,7 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 		if info, err := files.Stat(filepath.FromSlash(name)); err != nil || !info.Mode().IsRegular() {
 			return nil
 		}
-		content, _ := files.ReadFile(filepath.FromSlash(name)) // it then shows as deleted
+		content, _ := files.ReadFile(filepath.FromSlash(name)) // an unreadable file shows as deleted
 		return content
 	}
 	edits := codeedit.Find(codeedit.Stack{Sources: sources, Dirs: dirs, Read: read, IsVarFile: isVarFile}, former)

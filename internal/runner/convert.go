@@ -84,8 +84,8 @@ func localState(b convert.Backend) string {
 	return cmp.Or(path, "terraform.tfstate")
 }
 
-// describeForConversion gathers the inputs of a conversion. The plan file holds secrets and is removed before
-// this returns.
+// describeForConversion plans the stack, and returns the schemas, plan, backend and sources that a
+// conversion to CUE needs. The plan file holds secrets and is removed before the function returns.
 func (s *Stack) describeForConversion(ctx context.Context) (tools spec.Tools, from convert.Stack, err error) {
 	planned, err := s.Plan(ctx, Options{})
 	if err != nil {

@@ -11,8 +11,8 @@ func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
 	return s.decodeDocument(sensitive.Mark(raw), flags, sensitive)
 }
 
-// decodeMarkedPlan is [Stack.decodePlan] for the Raw of a decoded plan. Marking that again could
-// change its digest.
+// decodeMarkedPlan is [Stack.decodePlan] for JSON that already has a Terragrunt unit's sensitivity marks,
+// such as the Raw field of a decoded plan. Adding the marks again could change the plan's digest.
 func (s *Stack) decodeMarkedPlan(marked []byte, flags plan.Flags) (*plan.Plan, error) {
 	return s.decodeDocument(marked, flags, s.UnitDetails.SensitiveUses())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// State reads the current state, in a directory that is ready for the tool.
+// State initialises the directory, and returns the stack's current state as a document.
 func (s *Stack) State(ctx context.Context) (*document.State, error) {
 	defer s.Wrapper.Stop()
 	if err := s.openState(ctx); err != nil {
@@ -44,8 +44,8 @@ func (s *Stack) openState(ctx context.Context) error {
 	return s.Wrapper.Continue() // a hook may select the workspace
 }
 
-// readState reads the state through the tool. The tool shows it without a serial, so the serial is
-// read before and after and must match.
+// readState reads the state with the tool's show command. That output has no serial, so the
+// serial is pulled before and after the command, and both values must match.
 func (s *Stack) readState(ctx context.Context) (*document.State, error) {
 	s.Work.ReportStep("reading the state")
 	snapshot, _, err := s.Work.PullState(ctx)
@@ -84,13 +84,13 @@ func (s *Stack) Move(from, to string) Edit {
 	return func(ctx context.Context) error { return s.Session().MoveState(ctx, from, to) }
 }
 
-// Forget removes addresses of the tool from the state.
+// Forget returns an edit that removes objects from the state, by the tool's addresses.
 func (s *Stack) Forget(addresses ...string) Edit {
 	return func(ctx context.Context) error { return s.Session().ForgetState(ctx, addresses...) }
 }
 
-// Import adopts an object under an address of the tool. The ID may be a secret, so it is
-// kept out of the tool's output.
+// Import returns an edit that imports an object under one of the tool's addresses. The
+// object's ID may be a secret, so it is masked in the tool's output.
 func (s *Stack) Import(address, id string) Edit {
 	adopt := func(ctx context.Context) error {
 		if err := s.Inputs.Read(ctx, nil, nil); err != nil {
@@ -128,7 +128,8 @@ func (s *Stack) Edit(ctx context.Context, edit Edit) (*api.State, error) {
 	return state, nil
 }
 
-// ReleaseMoved removes the objects of applied moves from the stack's state, once their destinations have them.
+// ReleaseMoved removes the objects of applied moves from this stack's state, once the states
+// of the destination stacks have those objects.
 func (s *Stack) ReleaseMoved(ctx context.Context, applied []api.StateMove) error {
 	defer s.Wrapper.Stop()
 	if err := s.openState(ctx); err != nil {

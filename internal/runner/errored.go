@@ -17,10 +17,11 @@ import (
 // erroredName is the file in which the tool saves a state that it could not write.
 const erroredName = "errored.tfstate"
 
-// erroredPattern matches the names that [Stack.watchErroredState] gives that file.
+// erroredPattern matches the unique names to which [Stack.watchErroredState] renames errored.tfstate.
 const erroredPattern = "errored.instance-*.tfstate"
 
-// erroredInterval is how soon the file is renamed. Two tools that create it within this time still share it.
+// erroredInterval is how often errored.tfstate is looked for and renamed. Two tools that
+// create the file within one interval still write to the same file.
 const erroredInterval = 5 * time.Millisecond
 
 // watchErroredState gives the tool's errored.tfstate a unique name as soon as it appears, until stop
@@ -32,7 +33,7 @@ func (s *Stack) watchErroredState() (stop func()) {
 	}
 	rename := func() {
 		name := strings.Replace(erroredPattern, "*", strings.ToLower(rand.Text()[:8]), 1)
-		_ = os.Rename(s.Work.ResolvePath(erroredName), s.Work.ResolvePath(name)) // it rarely exists
+		_ = os.Rename(s.Work.ResolvePath(erroredName), s.Work.ResolvePath(name)) // the file rarely exists
 	}
 	done := make(chan struct{})
 	var watching sync.WaitGroup
@@ -57,7 +58,8 @@ func (s *Stack) watchErroredState() (stop func()) {
 
 func (s *Stack) sharesDirectory() bool { return s.Work.Settings.Instance != "" && !s.IsUnit() }
 
-// erroredFiles returns the names of the unwritten states. It assumes that errored.tfstate exists if it cannot check.
+// erroredFiles returns the names of the files in which the tool has left states that it
+// could not write to the backend. It assumes that errored.tfstate exists if it cannot check.
 func (s *Stack) erroredFiles() (names []string) {
 	if _, err := os.Lstat(s.Work.ResolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
 		names = append(names, erroredName)
@@ -66,7 +68,8 @@ func (s *Stack) erroredFiles() (names []string) {
 	return append(names, renamed...)
 }
 
-// UnsavedStates returns the paths of the unwritten states in the tool's directory.
+// UnsavedStates returns the paths of the files, such as errored.tfstate, in which the tool
+// has left states that it could not write to the backend.
 func (s *Stack) UnsavedStates() (paths []string) {
 	for _, name := range s.erroredFiles() {
 		paths = append(paths, s.Work.ResolvePath(name))
@@ -74,8 +77,8 @@ func (s *Stack) UnsavedStates() (paths []string) {
 	return paths
 }
 
-// stateWriteError reports an unwritten state first, because it could be lost: the state read afterwards
-// lacks the resources that the tool created.
+// stateWriteError extends err with the steps for recovery if the tool has left an errored.tfstate. That advice comes
+// first, because the file could be lost and the backend's state lacks the resources that the tool has created.
 func (s *Stack) stateWriteError(err error) error {
 	files := s.erroredFiles()
 	if len(files) == 0 {
@@ -89,8 +92,8 @@ func (s *Stack) stateWriteError(err error) error {
 		WithHint("%s", s.pushHint(files))
 }
 
-// refuseErrored refuses to continue while an unwritten state exists, since its resources would be
-// created twice.
+// refuseErrored refuses to continue while an errored.tfstate exists. The backend's state
+// lacks the resources in that file, so they would be created twice.
 func (s *Stack) refuseErrored() error {
 	files := s.erroredFiles()
 	if len(files) == 0 {
@@ -106,7 +109,7 @@ func (s *Stack) pushHint(files []string) string {
 			strings.Join(files, " and "), s.Work.Key(), s.Session().CommandWithDirs())
 	}
 	file := "that file"
-	if s.IsUnit() { // it is in Terragrunt's cache
+	if s.IsUnit() { // a unit's file is in Terragrunt's cache
 		file = s.Unit.FromUsersDir(s.Work.ResolvePath(files[0]))
 	}
 	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session().UserCommand(), files[0], file)

@@ -16,7 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// readWithTool is the stack's [inputs.OutputReader].
+// readWithTool has the tool print the outputs of the upstream stack that source describes.
+// It is the stack's [inputs.OutputReader].
 func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) (outputs []byte, from stack.State, err error) {
 	private, err := s.Work.NewScratch()
 	if err != nil {
@@ -36,7 +37,7 @@ func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) (ou
 	return outputs, from, err
 }
 
-// openMovePartner opens the other stack of a move.
+// openMovePartner opens the stack with the given key, to or from which this stack moves resources.
 func (s *Stack) openMovePartner(ctx context.Context, key string) (*moves.Partner, error) {
 	source, err := s.Inputs.Upstreams.Settings(stack.Input{Reference: stack.Reference{Stack: key}})
 	if err != nil {
@@ -84,8 +85,9 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	return up, up.Spec.Compile(ctx)
 }
 
-// AttachState lets the tool read the outputs. Unless the stack is a unit, it needs neither modules nor
-// providers, and writes only to the directory scratch, because the stack may be running.
+// AttachState connects the stack to its backend, so that the tool can read the state and its outputs.
+// Unless the stack is a Terragrunt unit, that needs neither modules nor providers. It then writes
+// only to the directory scratch, because another command may be running in the stack's directory.
 func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	if s.IsUnit() {
 		return s.openState(ctx)

@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// logName is the log of what was applied, in a stack's home (docs/operations/audit.md#local-stack-log).
+// logName is the name of the audit log of applies, in a stack's home directory (docs/operations/audit.md#local-stack-log).
 const logName = "log"
 
 // Log appends an entry to the stack's log and syncs it to disk. It sets the current time and

@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Observe returns [binding.Binder.HashInputs] plus the tool's version and the state.
+// Observe returns the stack's current inputs: the digests from [binding.Binder.HashInputs],
+// the tool's version, and the version and digest of the state.
 func (s *Stack) Observe(ctx context.Context, b api.Binding) (api.Binding, error) {
 	now, _, err := s.observeBinding(ctx, b)
 	return now, err
@@ -37,7 +38,8 @@ func (s *Stack) observeBinding(ctx context.Context, b api.Binding) (now api.Bind
 	return now, state, nil
 }
 
-// initialiseForPlan runs init. The modules that it downloads may list Assize's files.
+// initialiseForPlan runs init. A downloaded module may read Assize's private files with fileset or archive_file,
+// so those files are then moved out of its reach. If that moves the data directory, init runs again.
 func (s *Stack) initialiseForPlan(ctx context.Context) (warnings []string, err error) {
 	if err := s.Init.Run(ctx); err != nil {
 		return nil, err
@@ -52,13 +54,13 @@ func (s *Stack) initialiseForPlan(ctx context.Context) (warnings []string, err e
 	return warnings, err
 }
 
-// observeForPlan returns the inputs of a new plan. If verified is set, its salt, version
-// and state are reused.
+// observeForPlan returns the inputs of a new plan. verified is nil, or a binding that was
+// just verified, whose salt, tool version and state are then reused.
 func (s *Stack) observeForPlan(ctx context.Context, b api.Binding, verified *api.Binding) (api.Binding, error) {
 	if verified != nil {
 		b.Salt = verified.Salt
 	}
-	if verified != nil && !s.IsUnit() { // the hooks of a unit have run since
+	if verified != nil && !s.IsUnit() { // a unit's state is read again, because its hooks have run since the verification
 		now, err := s.Binder.HashInputs(b)
 		now.Tool.Version = verified.Tool.Version
 		now.State = verified.State

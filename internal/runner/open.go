@@ -26,20 +26,20 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// A Setup is one stack as it is configured.
+// A Setup has the settings, environment and options from which [Open] creates a stack.
 type Setup struct {
 	Root     string             // the absolute directory of assize.yaml, or the top of the checkout
-	Settings settings.Effective // merged, rendered, after Override
+	Settings settings.Effective // the stack's final settings: merged, rendered and overridden
 	Mode     settings.Mode      // the operation that the tool runs for
 	Environ  []string           // the whole environment of this process
 	Options  tofu.Options       // the tool's options from the command line
 	Destroy  bool               // the command is destroy, which has its own TF_CLI_ARGS
 	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
-	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil
+	Digests  *tofu.Digests      // the cache of tool digests that a command's stacks share; may be nil
 
 	CheckSecrets []string // the variables of Environ that only checks get
 
-	// HostProviders allows the provider host, with the user's cache. A remote run sets
+	// HostProviders lets commands use the provider host, with the user's cache. A remote run sets
 	// [Stack.Host] instead, because its code must not write to a cache that other runs read.
 	HostProviders bool
 }

@@ -38,7 +38,7 @@ func (s *Stack) OpenLog() *OutputLog {
 	l.discardIfEncrypted()
 	l.out = &tee{l, s.Console.Out}
 	l.errs = &tee{l, s.Console.Err}
-	if tofu.SameStream(s.Console.Out, s.Console.Err) { // one writer keeps the order
+	if tofu.SameStream(s.Console.Out, s.Console.Err) { // a single writer keeps standard output and standard error in order
 		l.errs = l.out
 	}
 	return l
@@ -53,7 +53,8 @@ func (l *OutputLog) wrapConsole(console tofu.Console) tofu.Console {
 	return console
 }
 
-// A tee keeps logging after its reader has gone.
+// A tee writes to the log and to a console stream. It ignores the stream's errors, so that
+// logging continues after a pipe's reader has exited.
 type tee struct {
 	log *OutputLog
 	to  io.Writer
@@ -65,7 +66,8 @@ func (t *tee) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// writeBytes never fails: a full disk must not stop an apply. Close reports the error.
+// writeBytes appends to the log file. It returns no error, because a full disk must not stop
+// an apply; [OutputLog.Close] reports the error.
 func (l *OutputLog) writeBytes(p []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,8 +114,8 @@ func (l *OutputLog) useMask(mask *redact.Set) {
 	}
 }
 
-// discardIfEncrypted ends and removes the log of a stack that uses encryption, because the tool prints
-// values of its state. A hook or Terragrunt can turn encryption on, so it is called again before a plan or an apply.
+// discardIfEncrypted ends and removes the log of a stack that uses state encryption, because the tool prints values from
+// the state. A hook or Terragrunt can turn encryption on, so this method is called again before a plan or an apply.
 func (l *OutputLog) discardIfEncrypted() {
 	if l == nil || !l.stack.Work.EncryptsState() {
 		return
@@ -127,7 +129,7 @@ func (l *OutputLog) discardIfEncrypted() {
 	}
 }
 
-// releaseFile closes the file before its directory moves. The next write starts a new file.
+// releaseFile closes the log file before its directory is relocated. The next write starts a new file.
 func (l *OutputLog) releaseFile() {
 	if l == nil {
 		return
@@ -165,8 +167,7 @@ func (s *Stack) StartLog() string {
 	return s.log.file.Name()
 }
 
-// Close appends the job's error, if any, and returns the path of the file, or "" if
-// there is none.
+// Close ends the log, and appends the job's error, if any. It returns the path of the log file, or "" if there is none.
 func (l *OutputLog) Close(result error) (string, error) {
 	s := l.stack
 	s.log = nil

@@ -15,16 +15,17 @@ import (
 // An OutputUse says how the upstream outputs that a stack refers to will change.
 type OutputUse int
 
-// The uses of outputs. The zero value also stands for an unknown one.
+// These are the values of [OutputUse]. The zero value, UsesAltered, is also the result when the use cannot be determined.
 const (
-	UsesAltered   OutputUse = iota // one of them changes, or will be missing
-	UsesNew                        // otherwise, one of them is new
+	UsesAltered   OutputUse = iota // a referenced output changes, or will be missing
+	UsesNew                        // no referenced output changes, but at least one is new
 	UsesUnchanged                  // the upstream's outputs cannot have caused a failure
 )
 
-// ClassifyOutputUse tells whether planned outputs may have failed the stack's preview (docs/concepts/preview.md#deferred-stacks).
+// ClassifyOutputUse tells whether the planned outputs of upstream stacks may have caused the
+// failure of this stack's preview (docs/concepts/preview.md#deferred-stacks).
 func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending) OutputUse {
-	// After an earlier failure, some modules may not be installed.
+	// Only a failure of the plan command is examined. After a failure in an earlier step, some modules may not be installed.
 	isOfPlan := func(d api.Diagnostic) bool { return d.Step == diagnostic.StepPlan && d.Code == "" }
 	if len(pending) == 0 || !slices.ContainsFunc(s.Report().Errors(), isOfPlan) {
 		return UsesAltered

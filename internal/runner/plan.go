@@ -17,7 +17,7 @@ import (
 )
 
 // A PlanSite is the place where a plan is made: a checkout (plancheckout.go), or a remote run
-// (package remote/job). [Stack.PlanAt] calls these methods in order, and stops at the first error.
+// (package worker/job). [Stack.PlanAt] calls these methods in order, and stops at the first error.
 type PlanSite interface {
 	// EnterUnit takes Terragrunt through init and the before hooks. It is called only for a unit.
 	EnterUnit(ctx context.Context, command []string) error
@@ -29,7 +29,7 @@ type PlanSite interface {
 	Init(ctx context.Context) error
 	// Bind records the inputs that the apply must find unchanged. It returns the state's version, if it has read the state.
 	Bind(ctx context.Context) (api.State, error)
-	// OpenStage says where the tool plans.
+	// OpenStage returns the session and the plan file for the tool's plan command.
 	OpenStage(ctx context.Context) (Stage, error)
 	// Inspect checks the new plan. It returns the content of the plan file, which may be nil if the
 	// plan has changes or is speculative.
@@ -49,18 +49,19 @@ type PlanRequest struct {
 	KeepsInputs bool // the inputs have just been read and verified
 }
 
-// A Stage is the place of the tool's plan command: the stack's directory, or a preview's mirror of it.
+// A Stage describes where the tool's plan command runs: in the stack's directory, or in the
+// mirror of that directory that a preview uses.
 type Stage struct {
 	Session tofu.Session
 	File    string   // where the tool writes the plan
 	Args    []string // options in addition to the plan's flags
 	Preview bool
 
-	// MasksStagedState says that the earlier values of sensitive inputs are read from the state that
-	// the stack's moves will leave. Otherwise they are read from the stored state.
+	// MasksStagedState selects the state in which the earlier values of sensitive inputs are found for
+	// masking. If true, it is the state as the stack's moves will leave it. Otherwise it is the stored state.
 	MasksStagedState bool
 
-	// Close gets the result of the command, even nil, and returns the error to report.
+	// Close is called with the error of the plan command, or with nil after a success. It returns the error to report.
 	Close func(result error) error
 	// Show returns the JSON of File.
 	Show func(ctx context.Context) ([]byte, error)
@@ -68,12 +69,12 @@ type Stage struct {
 
 // A PlanOutcome describes a new plan.
 type PlanOutcome struct {
-	Flags        plan.Flags // combined from every source
+	Flags        plan.Flags // the flags of the command line, the settings and TF_CLI_ARGS, combined
 	Changes      bool       // the tool reports changes
 	RefreshedAll bool       // the tool has skipped no refresh
 
 	StateUpdate string // why a plan without changes still updates the state, or ""
-	HookUpdate  string // why a plan that leaves the state as it is still runs hooks, or ""
+	HookUpdate  string // why a plan that leaves the state unchanged must still be applied to run hooks, or ""
 }
 
 // An InputError is a failure to read the upstream outputs that a stack's inputs name.
@@ -118,7 +119,8 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 		return made, err
 	}
 
-	// The inputs are bound before a provider or a data source can change them.
+	// The digests of the inputs are recorded before the plan, during which a provider or a data
+	// source could change the inputs.
 	state, err := site.Bind(ctx)
 	if err != nil {
 		return made, err
@@ -153,7 +155,7 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 	return made, err
 }
 
-// enterUnit takes a unit to the point where the tool plans.
+// enterUnit runs Terragrunt through init and the before hooks, until it calls the tool's plan command.
 func (s *Stack) enterUnit(ctx context.Context, site PlanSite, r PlanRequest) error {
 	if err := s.Unit.Preview(r.Upstream); err != nil {
 		return err
@@ -165,7 +167,8 @@ func (s *Stack) enterUnit(ctx context.Context, site PlanSite, r PlanRequest) err
 	return site.EnterUnit(ctx, unit.Command(planflags.Arguments(flags), false))
 }
 
-// runPlan has the tool write the stage's file. The plan starts from the state that the stack's moves will leave.
+// runPlan runs the tool's plan command, which writes stage.File. The plan starts from the
+// state that the stack's moves will leave.
 func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refreshes bool) (PlanOutcome, error) {
 	s.Work.ReportStep("planning")
 	args := append(planflags.Arguments(flags), stage.Args...)
@@ -173,7 +176,7 @@ func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refr
 		args = append(args, "-refresh=false")
 	}
 	changes, err := s.Moves.Plan(ctx, s.newPlanner(stage), stage.Session, stage.File, args)
-	if err != nil && !stage.Preview { // a failed preview may only be deferred, so it runs no error hook
+	if err != nil && !stage.Preview { // a failed preview may just defer the stack, so it runs no Terragrunt error hook
 		s.Wrapper.Finish(ctx, err)
 	}
 	if err := stage.Close(err); err != nil {
@@ -186,7 +189,8 @@ func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refr
 	return PlanOutcome{Flags: flags, Changes: changes, RefreshedAll: refreshedAll}, nil
 }
 
-// newPlanner returns the function with which the moves have the tool plan, against the state of a session.
+// newPlanner returns the function that package moves calls to make the plan. That function checks the
+// stack's inputs, masks their earlier values, and plans against the state of the session that it gets.
 func (s *Stack) newPlanner(stage Stage) moves.Planner {
 	return func(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error) {
 		defer func() { err = s.explainProtected(err, args) }()
@@ -226,7 +230,7 @@ func (s *Stack) explainProtected(err error, args []string) error {
 // findStateUpdate says why a saved plan without changes must be applied all the same, or
 // returns "" (docs/reference/runs.md#plans-that-only-update-the-state).
 func (s *Stack) findStateUpdate(ctx context.Context, saved []byte) (string, error) {
-	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) { // the review describes them itself
+	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) { // the plan's review already describes the moves
 		return "", nil
 	}
 	// The tool does not reveal which method decrypted the state.

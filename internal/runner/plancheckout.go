@@ -28,7 +28,7 @@ type Options struct {
 	Flags plan.Flags
 	Salt  string // the salt of another binding, to make their digests comparable; "" for a new salt
 
-	Provenance api.Provenance // asserted by the caller; stored in the binding unchecked
+	Provenance api.Provenance // where the plan is made, as the caller claims; stored in the binding unchecked
 
 	// Compared says that the plan will be compared with another, so that it needs its whole [plan.Supplement].
 	Compared bool
@@ -42,16 +42,16 @@ type Options struct {
 	// BeforePlan, if set, is called after init with the selected workspace.
 	BeforePlan func(workspace string) error
 
-	// Overlay, if set, is called after init and after inputs are observed, and the plan is made in
-	// the overlay it returns. It may create the directory into, which is removed when the plan is
-	// closed. Such a plan is conditional: it previews the plan after another stack's apply, and is
-	// never applied itself.
+	// Overlay, if set, is called after init and after the inputs are hashed, and the plan is made in the directory
+	// that it returns. It may create the directory that its argument names, which is removed when the plan is closed.
+	// Such a plan is conditional: it previews the plan after another stack's apply, and is never applied itself.
 	Overlay func(into string) (*Overlay, error)
 	// Upstream has, for a preview, the planned outputs by stack key.
 	Upstream map[string]map[string]plan.Output
 }
 
-// An Overlay is a mirror of the stack's directory.
+// An Overlay is a mirror of the stack's directory, in which a preview is planned with the
+// planned outputs of upstream stacks.
 type Overlay struct {
 	Dir     string   // the absolute path of the mirror
 	Environ []string // additional environment for the tool
@@ -66,11 +66,11 @@ type Planned struct {
 	binding.Result
 	PlanOutcome
 
-	Conditional bool // planned in an overlay
+	Conditional bool // the plan is a preview from an [Overlay], and cannot be applied
 
 	file        string
 	private     *privatedir.Scratch
-	endCloudRun func(cloudrun.Bookmark) // nil once the plan is saved
+	endCloudRun func(cloudrun.Bookmark) // discards the plan's run on a server; nil once the plan is saved
 }
 
 // File returns the plan file in the private directory.
@@ -85,7 +85,8 @@ func (p *Planned) CloudRun() cloudrun.Bookmark { return cloudrun.ReadBookmark(p.
 // mirrorDir returns the directory for the overlay of a conditional plan.
 func (p *Planned) mirrorDir() string { return filepath.Join(p.private.Path, "mirror") }
 
-// Close removes the plan from the private directory. Unless it was saved, that ends its run on a server.
+// Close removes the plan from the private directory. If a server made the plan and it was
+// not saved, Close also discards that run on the server.
 func (p *Planned) Close() {
 	if p.endCloudRun != nil {
 		if b := p.CloudRun(); b.Run != "" {
@@ -147,7 +148,8 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	return p, nil
 }
 
-// Defer returns the options with which a stack is planned later.
+// Defer returns the flags and the variable names to store for a deferred stack, which is
+// planned only after its upstreams are applied.
 func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
 	s.Wrapper.Leave()
 	flags, err := planflags.Resolve(s.Work, given)
@@ -180,7 +182,7 @@ type checkoutSite struct {
 	initBegan bool
 	boundAt   time.Time
 
-	// OpenStage sets these.
+	// OpenStage sets the following fields.
 	session     tofu.Session
 	native      func(raw []byte) ([]byte, error) // nil without an overlay; see [Overlay.Native]
 	cloudOutput *cloudrun.OutputHead
@@ -319,7 +321,7 @@ func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, err
 }
 
 func (c *checkoutSite) showPlan(ctx context.Context) ([]byte, error) {
-	session := c.session.WithSecrets(c.stack.Secrets.CurrentMask()) // the plan may have found more secrets
+	session := c.session.WithSecrets(c.stack.Secrets.CurrentMask()) // planning may have added secrets to the mask
 	return session.Show(ctx, c.planned.file)
 }
 
@@ -352,7 +354,7 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 
 	p.Binding.Document = p.Plan.Digest
 	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
-	p.Reads, err = plan.StateReads(raw) // native removes the previewed reads
+	p.Reads, err = plan.StateReads(raw) // raw still has the previewed state reads, which c.native removes
 	return err
 }
 

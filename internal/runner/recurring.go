@@ -16,7 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// This file advises on refusals and failures that a new plan would run into again (docs/guides/troubleshoot.md#plans-and-applies).
+// This file gives advice on the refusals and failures that planning again would not resolve
+// (docs/guides/troubleshoot.md#plans-and-applies).
 
 // explainRefusal adds advice to the refusal of a plan whose inputs are now different.
 // hooksRan says that the hooks of the apply have run.
@@ -28,7 +29,7 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 	concerns := func(what ...string) bool {
 		return slices.ContainsFunc(refused.Refusals, func(n problem.Notice) bool { return slices.Contains(what, n.What) })
 	}
-	if concerns("upstream", "unit") { // such a change explains the other differences
+	if concerns("upstream", "unit") { // a changed upstream or unit explains the other differences
 		return err
 	}
 
@@ -60,7 +61,8 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 
 var shortLivedLogin = lazy.Regexp(`(?i)token|credentials|config_path|kubeconfig`)
 
-// listStoredLogins returns the sources of providers' logins whose values a plan file stores.
+// listStoredLogins returns the variables and other expressions that give a provider
+// short-lived credentials whose values a plan file stores.
 func (s *Stack) listStoredLogins() (logins []rootmodule.ProviderSource) {
 	variables := s.Work.Module().Variables
 	for _, source := range rootmodule.ProviderSources(s.Work.ToolDir(), s.Session().DataDir(), s.Work.Tool().Name) {
@@ -101,7 +103,8 @@ func (s *Stack) adviseOnProviderLogin(rejection api.Diagnostic) string {
 	return ""
 }
 
-// loginVariables gives, by backend, the variables that can replace settings with a short-lived login.
+// loginVariables maps each backend type's settings that hold short-lived credentials to the
+// environment variables that can replace them.
 var loginVariables = map[string]map[string]string{
 	"azurerm":    {"sas_token": "ARM_SAS_TOKEN", "oidc_token": "ARM_OIDC_TOKEN"},
 	"consul":     {"access_token": "CONSUL_HTTP_TOKEN"},
@@ -125,7 +128,8 @@ func (s *Stack) adviseOnBackendLogin(rejection api.Diagnostic) string {
 	return ""
 }
 
-// adviseOnBackendVariable is for a changed input variable whose value is the backend's login.
+// adviseOnBackendVariable returns advice if an input variable has changed since the plan and
+// holds the backend's credentials. Otherwise it returns "".
 func (s *Stack) adviseOnBackendVariable(planned, now api.Binding) string {
 	kind, config, _ := s.Work.Backend()
 	m := s.Work.Module()

@@ -21,18 +21,18 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file moves a .assize directory away when fileset or archive_file would read it
-// (docs/concepts/warrant.md#files). The new place counts as soon as it exists.
+// This file moves a .assize directory elsewhere when fileset or archive_file would read it
+// (docs/concepts/warrant.md#files). Assize uses the new directory as soon as it exists.
 
-// Examples of the files in a private directory while its stack's tool runs, and at other times.
+// These are typical files of a .assize directory, against which the patterns of fileset and archive_file
+// are tested. runningFiles exist while the stack's tool runs, and savedFiles at other times.
 var (
 	runningFiles = []string{".gitignore", logName, initdir.MarkerName, "logs/plan.log", privatedir.ScratchPrefix + "1/" + planstore.PlanName}
 	savedFiles   = []string{planstore.PlanName, "plan.warrant.json", planstore.RenderedName, "instances/a/plan.warrant.json", "instances/a/terraform/terraform.tfstate"}
 )
 
-// HidePrivate relocates the private directories that the configuration would read: those
-// that exist, the stack's own, and those that the stacks in others are about to create.
-// It returns a warning for each.
+// HidePrivate relocates each .assize directory that the configuration would read, and returns a warning for each. It
+// considers the existing directories, the stack's own, and the directories that the stacks in others are about to create.
 func (s *Stack) HidePrivate(others ...string) (warnings []string, err error) {
 	for _, in := range s.listedDirectories() {
 		for _, dir := range s.privateOwners(in, others) {
@@ -51,8 +51,8 @@ func (s *Stack) HidePrivate(others ...string) (warnings []string, err error) {
 	return warnings, nil
 }
 
-// listedDirectories returns the directories that the configuration lists, as far as they are known
-// before it is planned.
+// listedDirectories returns the directories whose files the configuration lists, as with
+// fileset, as far as they are known before the plan.
 func (s *Stack) listedDirectories() []scan.FileInput {
 	if s.Specified() || s.IsUnit() { // the tool works in another directory
 		return nil
@@ -64,7 +64,8 @@ func (s *Stack) listedDirectories() []scan.FileInput {
 	return slices.DeleteFunc(inputs, func(in scan.FileInput) bool { return in.Pattern == "" || in.Guessed })
 }
 
-// privateOwners returns the directories below a listing that have, or will have, a private directory.
+// privateOwners returns the directories whose .assize a file listing might reach: the stack's
+// directory, others, and each directory below the listing's path that already has a .assize.
 func (s *Stack) privateOwners(in scan.FileInput, others []string) (dirs []string) {
 	for _, dir := range append([]string{s.Dir()}, others...) {
 		dirs = append(dirs, disk.RealPath(dir))
@@ -84,12 +85,13 @@ func (s *Stack) privateOwners(in scan.FileInput, others []string) (dirs []string
 	return slices.Compact(dirs)
 }
 
-// exposesPrivateDir reports whether a listing can match a file in dir's private directory.
+// exposesPrivateDir reports whether the pattern of a file listing, such as fileset, can
+// match a file in the .assize directory of dir.
 func (s *Stack) exposesPrivateDir(in scan.FileInput, dir string) bool {
 	private := filepath.Join(dir, disk.PrivateName)
 	rel, err := filepath.Rel(in.Path, private)
 	isListed := err == nil && filepath.IsLocal(rel)
-	// A specification's tool works inside that directory, with paths relative to it.
+	// A CUE specification's .assize cannot move: the tool runs inside it, with paths relative to it.
 	if !isListed || privatedir.Of(dir) != private || spec.In(dir) {
 		return false
 	}

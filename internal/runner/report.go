@@ -53,7 +53,7 @@ func (s *Stack) RecordPlanScope(flags plan.Flags) {
 	if len(flags.Exclude) > 0 {
 		warn("The plan is incomplete", "It leaves out "+strings.Join(flags.Exclude, ", ")+" and their dependents.")
 	}
-	fromEnvironment, _ := s.Session().EnvironmentOptions("plan") // the plan was made with them
+	fromEnvironment, _ := s.Session().EnvironmentOptions("plan") // the plan has already accepted these options
 	if flags.RefreshOnly && fromEnvironment.Enabled("-refresh-only", false) {
 		warn("The plan only refreshes the state", "TF_CLI_ARGS has -refresh-only, so changes to the configuration are not planned.")
 	}
@@ -65,8 +65,8 @@ func (s *Stack) RecordPlanScope(flags plan.Flags) {
 	}
 }
 
-// RecordApply adds the result of applying p to the report, unless the tool never started.
-// It reads the state if it needs to and may, and if [Stack.Apply] has not done so.
+// RecordApply adds the result of applying p to the report, unless the tool never started. If the result needs
+// the state and [Stack.Apply] has not read it, RecordApply reads it, provided that mayReadState is true.
 func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyErr error, mayReadState bool) {
 	r := s.Console.Recorder
 	if r == nil || !v.started || v.detached {
@@ -79,7 +79,7 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	}
 	needsState := result.Failed || result.NeedsOutputs() || s.Hooks.Has("post-apply")
 	if needsState && mayReadState && !v.stateRead {
-		_, _ = s.stateAfterApply(ctx, v) // on failure, the result reports it as unknown
+		_, _ = s.stateAfterApply(ctx, v) // if the read fails, the result reports the state as unknown
 	}
 	result.State = v.state.ExceptPublic(p.IsPublic)
 	s.Secrets.NoteApply(p, result.State)
@@ -104,7 +104,7 @@ func (s *Stack) Locate(file string) string {
 	return s.Unit.FindOriginal(located)
 }
 
-// LockWasHeld reports whether the tool ended on the state's lock before any change.
+// LockWasHeld reports whether the tool failed because another process held the state's lock, before it changed anything.
 func (s *Stack) LockWasHeld() bool {
 	r := s.Console.Recorder
 	return r != nil && r.Progress.Empty() && slices.ContainsFunc(r.Report.Errors(), diagnostic.IsLockConflict)

@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// Save writes a plan and its warrant to file, which is "" for the default.
+// Save writes a plan to file, and its warrant beside it. An empty file selects the stack's default plan file.
 func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 	if p.Conditional {
 		return problem.New(api.Internal, "a conditional plan is never saved")
@@ -32,9 +32,9 @@ func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 	return nil
 }
 
-// Keep stores a conditional plan for comparison with the plan made after its upstreams are applied.
-// It cannot be applied. warrant is opaque and is returned with it. Both are written atomically,
-// readable only by the owner (docs/concepts/warrant.md#files).
+// Keep stores a conditional plan (a preview), for comparison with the plan that is made after the
+// upstreams are applied. A conditional plan cannot be applied. warrant is stored with the plan,
+// unparsed. Both are written atomically, readable only by the owner (docs/concepts/warrant.md#files).
 func (s *Stack) Keep(p *Planned, warrant []byte) error {
 	kept := planstore.KeptPlan{Warrant: warrant, Plan: p.Plan.Raw}
 	if s.Work.EncryptsState() {
@@ -47,7 +47,8 @@ func (s *Stack) Keep(p *Planned, warrant []byte) error {
 	return s.Plans.Keep(kept)
 }
 
-// Void removes the plan saved in file, and ends its run on a server. It reports whether there was a plan.
+// Void removes the plan saved in file. If a server made that plan, Void also discards the
+// run on the server. It reports whether there was a plan.
 func (s *Stack) Void(file string) (bool, error) {
 	plan, _ := s.Plans.Files(file)
 	b := cloudrun.ReadBookmark(plan)
@@ -63,12 +64,12 @@ type Saved struct {
 	*planstore.Taken
 	remote *RemotePlan // nil in a checkout
 
-	// These are known once the plan has been read.
+	// The following fields are set once the plan has been read.
 	binding api.Binding
 	flags   plan.Flags
 	frozen  []string // the TF_VAR_ names of the variables that the plan stores
 
-	// These describe its apply.
+	// The following fields describe the plan's apply.
 	started   bool
 	stateRead bool
 	state     *statediff.Contents // the resulting state; nil if it is unknown
@@ -88,10 +89,12 @@ func (s *Stack) Take(file string) (*Saved, error) {
 // IsCloudRun reports whether a server made the plan, and so evaluated its own policies.
 func (v *Saved) IsCloudRun() bool { return cloudrun.ID(v.File) != "" }
 
-// Untouched reports whether the tool never started the apply, or [Stack.RecordApply] found that it changed nothing.
+// Untouched reports whether the apply has changed nothing: either the tool never started, or
+// [Stack.RecordApply] found no change.
 func (v *Saved) Untouched() bool { return !v.started || v.untouched }
 
-// Read shows the saved plan with the flags its warrant names.
+// Read decodes a saved plan, from the cached JSON or with the tool's show command. The
+// result has the flags that the binding b records.
 func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, error) {
 	flags, err := planflags.Of(b)
 	if err != nil {
@@ -120,8 +123,8 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	return p, nil
 }
 
-// freezeVariables records the variables whose values the plan stores. Its JSON also lists the
-// defaults of ephemeral ones, which it does not store.
+// freezeVariables records the variables whose values the plan stores. It skips ephemeral
+// variables: the plan's JSON lists their defaults, but the plan does not store them.
 func (v *Saved) freezeVariables(p *plan.Plan, m *rootmodule.Module) {
 	for name := range p.Variables {
 		if !m.Variables[name].Ephemeral {
@@ -140,8 +143,8 @@ func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) 
 	return []byte(s.Secrets.MaskLog(string(s.Secrets.MaskPlanText(text)))), nil
 }
 
-// RenderKept has the tool read a conditional plan that is stored as a plan file. prepare must
-// initialise the directory; it gets the plan's variables unless they are encrypted.
+// RenderKept has the tool decode the stored conditional plan of an encrypted stack, which is kept as a plan file
+// and not as JSON. prepare must initialise the directory. It gets the plan's variables, unless they are encrypted.
 func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(rootmodule.Values) error) (*plan.Plan, error) {
 	kept, err := s.Plans.Kept()
 	if err != nil {
@@ -179,7 +182,8 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 	return p, nil
 }
 
-// RenderBackup has the tool read the plan in a backup. It returns nil unless the result matches b.
+// RenderBackup has the tool decode the plan in a backup. It returns nil unless the result
+// has the digest that the binding b records.
 func (s *Stack) RenderBackup(ctx context.Context, backup *planstore.Backup, b api.Binding) *plan.Plan {
 	raw, err := s.Session().WithoutDiagnostics().Show(ctx, backup.File())
 	if err != nil {

@@ -35,7 +35,8 @@ import (
 // A Stack is one directory of configuration, or one instance of it, and the tool that runs in it.
 // Its parts keep their own data, and its methods put their steps in order. Create one with [Open] or [New].
 type Stack struct {
-	// The driver of the stack, a checkout or a remote job, owns these fields. No part can write them.
+	// The stack's driver, which is a checkout or a remote job, owns the following fields. The
+	// packages below runner cannot write them.
 	Console  tofu.Console
 	Step     func(doing string) // receives the current activity for the progress line; may be nil
 	Defaults tofu.Options       // the options that every other source overrides
@@ -47,12 +48,12 @@ type Stack struct {
 
 	EndCloudRun func(cloudrun.Bookmark) // called when a plan that a server made is dropped; may be nil
 
-	// The other parts build on these.
+	// Work, Env and Secrets are the base on which the stack's other parts build.
 	Work    *workdir.Dir
 	Env     *toolenv.Layers
 	Secrets *masking.Secrets
 
-	// A plan uses these, in about this order.
+	// A plan uses the following parts, in about this order.
 	Tool      *toolchoice.Selector
 	Spec      *specdir.Source
 	Hooks     *hooks.Scripts
@@ -72,11 +73,11 @@ type Stack struct {
 
 	log          *OutputLog
 	destroying   bool // see [Setup.Destroy]
-	usesOwnLogin bool // the apply has replaced the login that the plan stores for the backend
+	usesOwnLogin bool // the apply uses the current backend credentials instead of those in the plan file
 }
 
-// Session returns the session for a command that starts now. The stack stores no session: each value
-// comes from the one part that owns it. The result does not follow later changes.
+// Session returns the session for a command that starts now. The stack stores no session, but takes each value from
+// the part that owns it. The result does not follow later changes to the environment, the variables or the mask.
 func (s *Stack) Session() tofu.Session {
 	return tofu.NewSession(tofu.Config{
 		Console:    s.Wrapper.WrapConsole(s.log.wrapConsole(s.Console)),
@@ -97,30 +98,32 @@ func (s *Stack) Session() tofu.Session {
 
 // A Wrapper runs around the tool's commands, as Terragrunt does. [unit.Unit] documents the methods.
 type Wrapper interface {
-	// These are the wrapper's share of [Stack.Session].
+	// WrapConsole and UserCommand supply the wrapper's values to [Stack.Session].
 	WrapConsole(tofu.Console) tofu.Console
 	UserCommand() string
 
-	// Start leads to the pause at init, and Continue to the pause at the command.
+	// Start runs the wrapper until it calls init, and Continue until it calls the main command,
+	// such as plan. The wrapper pauses at each call.
 	Start(ctx context.Context, command []string) error
 	Continue() error
 
-	// These are for the pause at the command.
+	// Plan, CheckApply and CaptureOutput are called while the wrapper is paused at its main command.
 	Plan(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error)
 	CheckApply(flags plan.Flags, planFile string) error
 	CaptureOutput(tofu.Session) tofu.Session
 
-	// These run the hooks that follow the command, and report their failure.
+	// FinishPlan and Finish run the hooks that follow the command. LateHookError reports a hook
+	// that failed after the tool succeeded.
 	FinishPlan(planFile string) error
 	Finish(ctx context.Context, result error)
 	LateHookError(prefix, hint string) error
 
-	// These end the wrapper without running another hook.
+	// Stop and Leave end the wrapper without running another hook.
 	Stop()
 	Leave()
 }
 
-// UnitDetails are the ways in which a unit's hooks and inputs bear on a plan. None of them runs Terragrunt.
+// UnitDetails tells how the hooks and inputs of a Terragrunt unit affect a plan. None of its methods runs Terragrunt.
 type UnitDetails interface {
 	HasHooks() bool
 	AtCommand() bool
@@ -146,5 +149,5 @@ func (s *Stack) Dir() string { return s.Work.Own() }
 // IsUnit reports whether the stack is a Terragrunt unit.
 func (s *Stack) IsUnit() bool { return s.Work.IsUnit() }
 
-// Specified reports whether the stack is a specification.
+// Specified reports whether the stack is a CUE specification instead of HCL.
 func (s *Stack) Specified() bool { return s.Work.Specified() }

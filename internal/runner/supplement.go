@@ -7,8 +7,9 @@ import (
 	"github.com/assize-iac/assize/internal/plan/supplement"
 )
 
-// supplementPlan returns the facts that a new plan needs to tell drift from a refresh, and if it
-// is compared, those for that too. A fact that cannot be read is left out, which is the safe side.
+// supplementPlan returns the facts that tell real drift from a harmless refresh in a new
+// plan. If compared is true, it adds the facts for comparing the plan with another plan. A
+// fact that cannot be read is left out, which can only make more differences count.
 func (s *Stack) supplementPlan(ctx context.Context, p *plan.Plan, compared bool) (facts plan.Supplement) {
 	if supplement.DriftNeedsSchemas(p) || compared && supplement.ComparisonNeedsSchemas(p) {
 		if schemas, err := s.Session().SchemasInUse(ctx); err == nil {

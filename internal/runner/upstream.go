@@ -26,8 +26,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// VerifyUpstream reads the upstream states that p read, and returns the current digests
-// of the outputs that it uses. If they differ, the error is a [run.RefusedError].
+// VerifyUpstream reads the upstream states that p has read, and returns the current digests of the outputs
+// that the configuration uses. If a digest differs from the plan's, the error is a [run.RefusedError].
 func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map[string]string, error) {
 	planned := v.binding
 	reads, err := plan.StateReads(p.Raw)
@@ -67,9 +67,8 @@ func narrowingFlags(b api.Binding) []string {
 	return tofu.Options(b.Flags).Without(tofu.MinimalRefresh)
 }
 
-// readDirectly reads the states with a generated configuration, which needs no init and
-// loads no provider. It fails for tfe_outputs, encrypted states and backends that
-// depend on the stack's directory.
+// readDirectly reads upstream states with a generated configuration, which needs no init and loads no
+// provider. It fails for tfe_outputs, encrypted states and backends that depend on the stack's directory.
 func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRead) ([]plan.StateRead, error) {
 	blocks := map[string]any{}
 	arguments := map[string]any{}
@@ -129,7 +128,7 @@ func (s *Stack) absoluteConfig(r plan.StateRead) map[string]any {
 	return config
 }
 
-// readByPlanning reads the states with a throwaway plan of the stack itself.
+// readByPlanning reads upstream states with a throwaway plan of the stack itself.
 func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]plan.StateRead, error) {
 	args := narrowingFlags(v.binding)
 	if len(args) == 0 || !s.Spec.NeedsRefresh(p.Flags, v.binding.State) {
@@ -162,8 +161,8 @@ func planReads(ctx context.Context, session tofu.Session, v *Saved, args []strin
 	return plan.StateReads(raw)
 }
 
-// ObservedStates returns the state that the stack really uses and those that a plan
-// really read, for comparison with the graph.
+// ObservedStates returns the state that the stack really uses and the upstream states that a
+// plan really read, for comparison with the dependency graph.
 func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 	o.State = s.Work.InitialisedState()
 	o.Reads = s.locateReads(p.Reads)
@@ -173,14 +172,14 @@ func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 	return o
 }
 
-// StoredReads returns the states that the stack had read when it wrote a state file.
+// StoredReads returns the upstream states that the data sources in a state file have read.
 func (s *Stack) StoredReads(state []byte) []stack.State {
 	return s.locateReads(plan.StoredReads(state))
 }
 
-// locateReads omits the reads whose state cannot be named.
+// locateReads returns the address of the state behind each read. It omits a read whose address cannot be determined.
 func (s *Stack) locateReads(reads []plan.StateRead) (states []stack.State) {
-	dir, _ := filepath.Rel(s.Work.Root, s.Work.ToolDir()) // both are absolute
+	dir, _ := filepath.Rel(s.Work.Root, s.Work.ToolDir()) // Rel cannot fail, because both paths are absolute
 	dir = filepath.ToSlash(dir)
 	for _, r := range reads {
 		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Work.Tool().Getenv).Address(); state != (stack.State{}) && r.Backend != "" {

@@ -15,7 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// PrepareCommand readies the stack for a user's command. The caller must call [unit.Unit.Stop].
+// PrepareCommand readies the stack for a command that the user runs with assize exec.
+// Afterwards, the caller must call [unit.Unit.Stop].
 func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initialise bool) error {
 	if err := s.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
 		return err
@@ -32,8 +33,8 @@ func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initiali
 	return nil
 }
 
-// readCommandInputs reads the inputs for the commands that evaluate variables. Tests and scripts
-// may have values of their own, so they run without.
+// readCommandInputs reads the stack's inputs (upstream outputs) for the commands that evaluate variables.
+// A test or a script may have values of its own, so it gets only a warning if the inputs cannot be read.
 func (s *Stack) readCommandInputs(ctx context.Context, c tofu.CommandLine) error {
 	switch c.Subcommand {
 	case "console", "import", "plan":
@@ -51,7 +52,8 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 		return nil
 	}
 	unitCommand := []string{"state", "pull"}
-	if slices.Contains([]string{"console", "import", "plan", "test"}, c.Subcommand) { // these need the extra_arguments of a plan
+	if slices.Contains([]string{"console", "import", "plan", "test"}, c.Subcommand) {
+		// These commands need the extra_arguments of a plan.
 		unitCommand = []string{"plan"}
 	} else if c.Subcommand == "validate" { // a unit may allow mocks only for validate
 		unitCommand = []string{"validate"}
@@ -77,7 +79,8 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 		return err
 	}
 
-	// Nothing names a tool, and the wrong one would rewrite the state's providers.
+	// No setting selects OpenTofu or Terraform, so the state decides. The wrong tool would
+	// rewrite the state's provider addresses.
 	snapshot, _, err := s.Work.PullState(ctx)
 	if err != nil {
 		return err
@@ -88,7 +91,8 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 	return s.enterForCommand(ctx, c, initialise)
 }
 
-// RunCommand follows [Stack.PrepareCommand]. It passes the command to run, which connects and executes it.
+// RunCommand builds the process for a user's command, after [Stack.PrepareCommand]. It
+// passes the process to the function run, which connects its streams and executes it.
 func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*exec.Cmd) error) error {
 	if err := s.checkGeneratedFile(c); err != nil {
 		return err
@@ -116,7 +120,7 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 
 	// A unit or specification keeps its lock file outside the tool's directory.
 	lockFile := s.Work.ResolvePath(disk.LockFileName)
-	before, _ := hashing.File(lockFile) // "" if it is absent
+	before, _ := hashing.File(lockFile) // "" if there is no lock file
 	err = run(cmd)
 	if after, _ := hashing.File(lockFile); err == nil && after != before && s.Dir() != s.Work.ToolDir() {
 		return disk.CopyOver(lockFile, filepath.Join(s.Dir(), disk.LockFileName))
@@ -124,7 +128,8 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 	return err
 }
 
-// userEnviron keeps the stack's backend from following a script into another stack's directory.
+// userEnviron returns the environment of a user's command. It makes TF_DATA_DIR relative, so that
+// a script that changes to another stack's directory does not use this stack's backend there.
 func (s *Stack) userEnviron(ctx context.Context, c tofu.CommandLine) (env []string, err error) {
 	var flags tofu.Options
 	if c.Subcommand == "init" {
@@ -150,7 +155,8 @@ func (s *Stack) userEnviron(ctx context.Context, c tofu.CommandLine) (env []stri
 	return env, nil
 }
 
-// checkGeneratedFile keeps new configuration out of a working copy, where it would be applied but never committed.
+// checkGeneratedFile refuses a relative -generate-config-out path if the tool runs in a working copy, such
+// as Terragrunt's cache. Configuration that is written to the copy would be applied but never committed.
 func (s *Stack) checkGeneratedFile(c tofu.CommandLine) error {
 	for i, word := range c.Args {
 		name, file, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")

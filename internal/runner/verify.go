@@ -34,7 +34,8 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		return now, run.Refuse(early)
 	}
 	if err = s.prepareFor(ctx, planned); err == nil {
-		err = s.Binder.VerifyAddress(planned) // reading a state at another address may create one
+		// The address is verified before the state is read, because a read at another address may create a state.
+		err = s.Binder.VerifyAddress(planned)
 	}
 	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
 		return now, run.Refuse(append(early, refused.Refusals...))
@@ -43,7 +44,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		var observed api.Binding
 		if observed, err = s.Observe(ctx, query); err == nil {
 			refusals := gate.Compare(planned, observed)
-			if !s.hasApplyHooks() { // a hook may still log in
+			if !s.hasApplyHooks() { // with hooks, the comparison waits, because a hook may still log in to the cluster or project
 				refusals = append(refusals, gate.CompareTargets(planned.Targets, observed.Targets)...)
 			}
 			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.UnitDetails.AtCommand())
@@ -86,9 +87,10 @@ func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error
 	return s.explainRefusal(refusal, planned, now, false)
 }
 
-// hasEditedFile ignores a module's files that only one side has, because init may not have listed the modules yet.
+// hasEditedFile reports whether two lists of file digests differ. It ignores a child
+// module's file that only one list has, because init may not have recorded the modules yet.
 func hasEditedFile(was, now map[string]string) bool {
-	if was == nil || now == nil { // too many to list
+	if was == nil || now == nil { // the configuration has too many files to list
 		return false
 	}
 	return slices.ContainsFunc(slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now)), func(name string) bool {
@@ -97,8 +99,8 @@ func hasEditedFile(was, now map[string]string) bool {
 	})
 }
 
-// Recheck compares the inputs again without running the tool. The tool's version and
-// the state are taken from observed.
+// Recheck compares the current inputs with the planned inputs again, without running the
+// tool. The tool's version and the state are taken from observed.
 func (s *Stack) Recheck(planned, observed api.Binding) error {
 	now, err := s.Binder.HashInputs(planned)
 	if err != nil {
@@ -110,8 +112,8 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 	return run.Refuse(gate.Compare(planned, now))
 }
 
-// VerifyPreviewAddress refuses a preview whose apply would reach another place, as far as that is certain
-// before its upstreams are applied. Any other failure is left to that apply.
+// VerifyPreviewAddress refuses a preview whose apply would reach another backend, cluster or project than its plan did,
+// as far as that is certain before the upstreams are applied. It ignores any other failure, which the apply reports.
 func (s *Stack) VerifyPreviewAddress(ctx context.Context, planned api.Binding, stored rootmodule.Values) error {
 	needsUpstream := s.IsUnit() || len(s.Work.Settings.Inputs) > 0
 	if needsUpstream || planned.Address == nil || s.RestoreVariables(planned, stored) != nil {

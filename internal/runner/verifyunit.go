@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// ResumeUnit starts Terragrunt for a saved plan, if its files are still those of the plan. With
-// apply, the dependency outputs must be too; otherwise a replan can follow.
+// ResumeUnit starts Terragrunt for a saved plan, if the unit's files have not changed since the plan. If apply is
+// true, the outputs of the dependencies must be unchanged too. If it is false, Terragrunt is started for a new plan.
 func (s *Stack) ResumeUnit(ctx context.Context, planned api.Binding, apply bool) (err error) {
 	if !s.IsUnit() {
 		return nil
@@ -46,7 +46,8 @@ func (s *Stack) verifyUnitFiles(ctx context.Context, planned api.Binding) (err e
 	return run.Refuse(gate.CompareWithoutTool(planned, now))
 }
 
-// runHooksFirst runs the before hooks ahead of the verification, if they may restore the plan's inputs.
+// runHooksFirst runs a Terragrunt unit's before hooks ahead of the plan's verification, if
+// the inputs differ only in files or a workspace that those hooks may restore.
 func (s *Stack) runHooksFirst(ctx context.Context, planned, query api.Binding) error {
 	if !s.UnitDetails.HasHooks() {
 		return nil
@@ -55,7 +56,7 @@ func (s *Stack) runHooksFirst(ctx context.Context, planned, query api.Binding) e
 	if err != nil || gate.Unsafe(slices.DeleteFunc(gate.CompareWithoutTool(planned, now), func(r problem.Notice) bool { return r.What == "workspace" })) {
 		return err
 	}
-	if s.prepareFor(ctx, planned) != nil { // the verification reports it
+	if s.prepareFor(ctx, planned) != nil { // the verification reports this error
 		return nil
 	}
 	if now, err = s.Binder.HashInputs(query); err != nil || !s.Unit.HooksMayRestore(planned, append(gate.CompareWithoutTool(planned, now), gate.CompareConfiguration(planned, now)...)) {
@@ -64,7 +65,8 @@ func (s *Stack) runHooksFirst(ctx context.Context, planned, query api.Binding) e
 	return s.Wrapper.Continue()
 }
 
-// BindRemoteUnit returns the digests that the apply of a remote unit compares. The server has bound the committed files.
+// BindRemoteUnit returns the digests of a Terragrunt unit that a remote apply compares with
+// those of its plan. The server has already tied the plan to the committed files.
 func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 	if b, err = s.Unit.BindValues(salt); err != nil {
 		return b, err
@@ -73,14 +75,14 @@ func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 	return b, err
 }
 
-// VerifyRemoteUnit compares a unit with [Stack.BindRemoteUnit]. The configuration counts once the
-// before hooks have run, because they may write some of it.
+// VerifyRemoteUnit refuses a unit whose digests differ from those that [Stack.BindRemoteUnit] returned for the plan.
+// The configuration is compared only after the before hooks have run, because they may write some of its files.
 func (s *Stack) VerifyRemoteUnit(planned api.Binding) error {
 	now, err := s.BindRemoteUnit(planned.Salt)
 	if err != nil {
 		return err
 	}
-	for name, v := range planned.Values { // extra_arguments may set one for the plan alone
+	for name, v := range planned.Values { // extra_arguments may set a variable for the plan alone
 		now.Values[name] = cmp.Or(now.Values[name], v)
 	}
 	refusals := append(gate.CompareOutputs(planned.Outputs, now.Outputs), gate.CompareInputs(planned, now)...)
