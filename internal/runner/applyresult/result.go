@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// Facts are a plan and what its apply has printed and stored.
+// Facts hold a plan, and the progress lines, errors and state that its apply has produced.
 type Facts struct {
 	Plan     *plan.Plan
 	Progress *diagnostic.Progress
@@ -58,8 +58,8 @@ func (a Facts) Result() *api.ApplyResult {
 	return r
 }
 
-// outcomeOf returns how far a failed apply got with a change, and a note about half a
-// replacement. deposed are the keys that the plan has under the same address.
+// outcomeOf returns how far a failed apply got with a change, and a note if a replacement is
+// half done. deposed lists the keys of the plan's deposed objects at the change's address.
 func (a Facts) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
 	operations := slices.DeleteFunc(slices.Clone(a.Progress.Of(c.Address)), func(o diagnostic.Operation) bool {
 		// Creating before destroying deposes the old object under a new key.
@@ -73,12 +73,12 @@ func (a Facts) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
 	if len(calls) == 0 || a.Progress.Empty() {
 		complete = a.stateShowsChange(c)
 	}
-	// A condition fails before or after the provider is called. With deposed objects, the
-	// error could be about any of them.
+	// An error can name a resource before or after its provider is called, as a failed condition
+	// does. If the address has deposed objects, the error could be about any of these objects.
 	silentlyIncomplete := a.Progress.Empty() && !complete
 	blamed := a.Blamed[c.Address] && (len(deposed) == 0 || silentlyIncomplete)
 	tainted := a.State != nil && a.State.IsTainted(c.Address) && slices.Contains(calls, "create")
-	if tainted && c.Reason == "replace_because_tainted" { // the mark may still be that of the old object
+	if tainted && c.Reason == "replace_because_tainted" { // the taint may still belong to the old object
 		tainted = completed("delete") || a.State.HasOtherDeposed(c.Address, deposed)
 	}
 	switch {
@@ -106,8 +106,8 @@ func (a Facts) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
 	return notStarted, ""
 }
 
-// stateShowsChange reports whether the state shows a change. The tools print no progress for moves
-// and forgotten objects, and none at all with -concise.
+// stateShowsChange reports whether the state after the apply has the result of a planned change. It is needed
+// because the tools print no progress for moved and forgotten objects, and none at all with -concise.
 func (a Facts) stateShowsChange(c *plan.Change) bool {
 	switch {
 	case a.State == nil:
@@ -120,9 +120,9 @@ func (a Facts) stateShowsChange(c *plan.Change) bool {
 	return a.State.Matches(c.Address, c.After) && (c.Before == nil || !a.State.Matches(c.Address, c.Before))
 }
 
-// ChangedNothing reports whether the apply, whose result is r, certainly changed no resource.
-// Missing progress does not prove that, so the tool must have refused the plan, or the
-// state must be as it was planned from.
+// ChangedNothing reports whether a failed apply, whose result is r, certainly changed no
+// resource. Missing progress lines do not prove that. Either the tool must have refused the
+// plan, or the state must still have the values that the plan started from.
 func (a Facts) ChangedNothing(r *api.ApplyResult, errs []api.Diagnostic) bool {
 	if !a.Failed || !a.Progress.Empty() || r.Done.Count+r.Failed.Count > 0 {
 		return false
@@ -137,7 +137,7 @@ func (a Facts) ChangedNothing(r *api.ApplyResult, errs []api.Diagnostic) bool {
 	}
 	for i := range a.Plan.Changes {
 		switch c := &a.Plan.Changes[i]; {
-		case c.Mode != "managed" || c.Action == plan.NoOp: // r counts moves and imports
+		case c.Mode != "managed" || c.Action == plan.NoOp: // completed moves and imports are already counted in r
 		case c.Before == nil || c.Importing != nil || c.PreviousAddress != "":
 			if a.State.Has(c.Address, c.Deposed) {
 				return false
@@ -176,7 +176,7 @@ func (a Facts) changedOutputs() (changed []api.OutputResult) {
 		switch {
 		case o.Action == plan.Delete:
 			text = "(removed)"
-		case !mask && o.Public && mark.Any(o.AfterSensitive): // the plan still treats its value as a secret
+		case !mask && o.Public && mark.Any(o.AfterSensitive): // the plan still treats the output's value as a secret
 			text = "(no longer sensitive; see the stack's outputs)"
 		case marked || a.Plan.HasSecret(value) || secrets.HoldsEncoded(text):
 			text = "(sensitive)"
