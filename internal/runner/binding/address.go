@@ -16,9 +16,11 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file binds a plan to the places that its apply writes to (docs/concepts/warrant.md#addresses-and-logins).
+// This file records the backend, accounts and servers that a plan's apply will write to, so
+// that the apply can refuse others (docs/concepts/warrant.md#addresses-and-logins).
 
-// providerVariables direct a provider to an account or a server, which a plan file does not record.
+// providerVariables lists, by provider, the environment variables that select an account or
+// a server. A plan file does not record their values.
 var providerVariables = map[string][]string{
 	"aws":        {"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL*"},
 	"awscc":      {"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION"},
@@ -29,7 +31,8 @@ var providerVariables = map[string][]string{
 	"postgresql": {"PGHOST", "PGPORT", "PGDATABASE"},
 }
 
-// hashAddress returns the current value of [api.Binding.Address], or nil if b has none.
+// hashAddress returns digests of the backend's address and of the [providerVariables], in
+// the form of [api.Binding.Address]. It returns nil if b has no address.
 func (bd *Binder) hashAddress(b api.Binding) (map[string]string, error) {
 	if b.Address == nil {
 		return nil, nil
@@ -61,7 +64,8 @@ func (bd *Binder) ReadAddress(getenv func(string) string) (map[string]string, er
 	return address, nil
 }
 
-// VerifyAddress refuses a plan that was made for another address than the initialised one.
+// VerifyAddress refuses a plan that was made for another state address than the initialised
+// backend has, or with other [providerVariables].
 func (bd *Binder) VerifyAddress(planned api.Binding) (err error) {
 	now := planned
 	if now.Address, err = bd.hashAddress(planned); err != nil {
@@ -77,8 +81,8 @@ var credentials = []string{
 	"headers", "client_certificate_pem", "client_private_key_pem",
 }
 
-// backendDigest returns [api.Binding.Backend], which only the plans of earlier releases are compared by.
-// It, [credentials] and [toolenv.SteersBackend] must therefore stay as they are; see [Binder.hashAddress].
+// backendDigest returns [api.Binding.Backend], which is compared only for plans that earlier releases saved. This
+// function, [credentials] and [toolenv.SteersBackend] must therefore not change. Newer plans use [Binder.hashAddress].
 func (bd *Binder) backendDigest(b api.Binding) (string, error) {
 	kind, config, err := bd.work.Backend()
 	if err != nil {
@@ -95,7 +99,7 @@ func (bd *Binder) backendDigest(b api.Binding) (string, error) {
 	fmt.Fprintf(h, "assize.backend/v1\n%q\n%q %q\n", b.Salt, kind, settings)
 	vars := bd.env.AsPlanned(b).Matching(toolenv.SteersBackend)
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
-		if vars[name] != "" { // empty is unset, to every backend
+		if vars[name] != "" { // every backend treats an empty variable as unset
 			fmt.Fprintf(h, "%q=%q\n", name, vars[name])
 		}
 	}

@@ -20,8 +20,8 @@ import (
 
 // A Binder hashes the inputs of one stack.
 type Binder struct {
-	// Written returns globs, from the root, of the files that the repository's stacks write.
-	// It is called only for a plan with watched paths. It and FirstApply may be nil.
+	// Written returns globs, relative to the root, of the files that the repository's stacks
+	// write. It is called only for a plan with watched paths. Written and FirstApply may be nil.
 	Written    func() []string
 	FirstApply *FirstApply
 	Opened     time.Time // a time before any hook ran, or zero
@@ -40,7 +40,7 @@ type Sources struct {
 	Passed interface {
 		Digests(salt string) map[string]string
 	}
-	// Spec is asked only if the stack is a specification.
+	// Spec is called only if the stack is a CUE specification.
 	Spec interface{ Texts() map[string]string }
 	Unit Unit
 }
@@ -67,7 +67,8 @@ func New(work *workdir.Dir, env *toolenv.Layers, sources Sources) *Binder {
 	return &Binder{work: work, env: env, sources: sources}
 }
 
-// Origin returns the caller's choices, which determine the inputs that [Binder.HashInputs] hashes.
+// Origin returns the start of a new plan's binding: the mode, salt, flags and variable
+// files. These choices determine which inputs [Binder.HashInputs] hashes.
 func (bd *Binder) Origin(flags plan.Flags, salt string, from api.Provenance) api.Binding {
 	return api.Binding{
 		Mode: string(bd.work.Mode), Salt: cmp.Or(salt, rand.Text()), VarFiles: bd.work.VarFiles(), Values: map[string]api.BoundVariable{},
@@ -120,8 +121,8 @@ func (bd *Binder) HashInputs(b api.Binding) (api.Binding, error) {
 	return now, nil
 }
 
-// Complete adds the inputs that only the plan reveals, and checks that none of the inputs
-// changed since planning started.
+// Complete adds to a new plan's binding the inputs that only the plan reveals: upstream
+// outputs, files and remote modules. It fails if any input has changed since planning started.
 func (bd *Binder) Complete(p *Result, started time.Time) (err error) {
 	if p.Binding.Outputs, err = bd.HashOutputs(p.Reads, p.Binding.Salt); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
-// isCommandInput reports whether a file that a local command names is its input. Commands also
-// name their outputs, which another stack's apply may change. A file that Git tracks is never one.
+// isCommandInput reports whether a file that a local command names, as in local-exec, is an input of that command. Commands
+// also name their output files, which another stack's apply may change. A file that Git tracks always counts as an input.
 func (bd *Binder) isCommandInput(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
 	if !disk.IsInside(bd.work.CheckoutRoot(), in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
 		return false
@@ -36,9 +36,9 @@ func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[st
 	return in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[disk.RealPath(in.Path)]
 }
 
-// BindRemoteFiles adds the files that a unit's hooks could write again for the apply: those
-// that its commands read, and those that its module reads in Terragrunt's cache.
-// pausedAt is when Terragrunt called the tool.
+// BindRemoteFiles adds to b the files that a Terragrunt unit's hooks could write again for a
+// remote apply: the files that local commands read, and the files that the module reads in
+// Terragrunt's cache. pausedAt is when Terragrunt called the tool.
 func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
 	workspace, err := bd.work.Session().Workspace()
 	if err != nil {
@@ -46,15 +46,16 @@ func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
 	}
 	m := bd.work.Module()
 	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.work.Tool().Variables(), bd.work.Session().Variables())))
-	if dirs == nil { // syntax that only the tool knows leaves the other inputs
+	if dirs == nil { // only an unreadable module list is fatal; after a scan error, the inputs that were found still count
 		return err
 	}
-	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(nil, inputs) }) // no resource has written here
+	// No resource has written a file in this sandbox.
+	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(nil, inputs) })
 	for _, in := range inputs {
 		namesOneFile := !in.Guessed && in.Pattern == ""
 		switch {
 		case !namesOneFile || !disk.Exists(in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
-		case disk.IsInside(bd.work.Session().DataDir(), in.Path): // the plan brings its modules
+		case disk.IsInside(bd.work.Session().DataDir(), in.Path): // downloaded modules are stored with the plan
 		case in.Mentioned && disk.IsInside(bd.work.Root, in.Path) && isReadByCommand(in, pausedAt, outputs),
 			!in.Mentioned && disk.IsInside(bd.work.CopyRoot(), in.Path) && !disk.ModifiedSince(in.Path, pausedAt):
 			b.Reads = append(b.Reads, api.FileRead{Path: bd.portablePath(in.Path)})
@@ -64,8 +65,8 @@ func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
 	return err
 }
 
-// RestoreBoundFiles calls restore, which brings back the files that planning wrote, and binds b
-// to their restored content: [Binder.BindRemoteFiles] runs before the tool plans.
+// RestoreBoundFiles calls restore, which brings back the files that the plan command wrote, and updates their
+// digests in b. That is needed because [Binder.BindRemoteFiles] hashed the files before the tool planned.
 func (bd *Binder) RestoreBoundFiles(b api.Binding, restore func() error) error {
 	before, err := bd.HashFiles(b)
 	if err != nil {
@@ -106,7 +107,7 @@ func (bd *Binder) findOutputFiles(document []byte, inputs []scan.FileInput) map[
 			}
 		} `json:"resource_changes"`
 	}
-	_ = json.Unmarshal(document, &p) // it skips the attributes that have other types in other resources
+	_ = json.Unmarshal(document, &p) // Unmarshal skips attributes of the same name that have another type
 	for _, c := range p.Changes {
 		switch after := c.Change.After; {
 		case c.Mode != "managed":

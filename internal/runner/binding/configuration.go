@@ -28,7 +28,8 @@ func (bd *Binder) HashConfiguration(b api.Binding) (digest string, files map[str
 	if err != nil {
 		return "", nil, err
 	}
-	// Terragrunt writes the job's login into the backend block, whose other settings are in the address.
+	// Terragrunt writes each job's credentials into the backend block, so a unit's block is not
+	// hashed. The block's other settings are compared as part of the state's address.
 	skipsBackend := bd.work.IsUnit() && b.Address != nil
 	files = map[string]string{}
 	h := sha256.New()
@@ -57,7 +58,7 @@ func (bd *Binder) HashConfiguration(b api.Binding) (digest string, files map[str
 			}
 		}
 	}
-	if bd.work.Specified() { // its configuration is generated
+	if bd.work.Specified() { // a specification's configuration is generated, so its CUE files are listed instead
 		files = bd.sources.Spec.Texts()
 	}
 	if len(files) > filesMax {
@@ -66,7 +67,8 @@ func (bd *Binder) HashConfiguration(b api.Binding) (digest string, files map[str
 	return hashing.Format(h), files, nil
 }
 
-// filesMax limits the files listed in a warrant: enough for a reader, and small next to the plan.
+// filesMax limits the number of configuration files that a warrant lists by name. It is
+// enough to tell a reader what has changed, and keeps the warrant small next to the plan.
 const filesMax = 300
 
 // lockFile returns the lock file's digest, or "" if there is none.
@@ -100,7 +102,7 @@ func (bd *Binder) hashFile(h io.Writer, name string) error {
 	return nil
 }
 
-// hashWithoutBackend is [Binder.hashFile] for a configuration file whose backend block does not count.
+// hashWithoutBackend is like [Binder.hashFile], but leaves the file's backend block out of the digest.
 func (bd *Binder) hashWithoutBackend(h io.Writer, name string) error {
 	data, err := disk.ReadRegular(bd.work.ResolvePath(name))
 	if err != nil {
@@ -110,13 +112,14 @@ func (bd *Binder) hashWithoutBackend(h io.Writer, name string) error {
 	return nil
 }
 
-// RefusePipes rejects files that could block the tool forever. The tool reads them during init,
-// before inputs are observed. Only the local modules from the last init are checked.
+// RefusePipes rejects a named pipe or device in the place of a configuration, variable, lock
+// or state file. The tool reads these files during init, before the inputs are hashed, and
+// could block forever. Only the local modules from the last init are checked.
 func (bd *Binder) RefusePipes(varFiles []string) error {
 	files := slices.Concat([]string{disk.LockFileName, "terraform.tfstate"}, varFiles)
 	dirs, err := bd.work.LocalModules()
 	if err != nil {
-		dirs = []string{"."} // init will rewrite this record
+		dirs = []string{"."} // init will rewrite the unreadable module manifest
 	}
 	for _, dir := range dirs {
 		names, err := bd.work.ListFiles(dir, func(name string) bool { return tfconfig.IsConfiguration(name) || tfconfig.IsAutoVarFile(name) })

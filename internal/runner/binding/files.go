@@ -42,7 +42,8 @@ func (bd *Binder) bindFiles(p *Result, started time.Time) error {
 	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(p.Plan.Raw, inputs) })
 	for _, in := range inputs {
 		switch {
-		case disk.IsInside(bd.work.ModulesDir(), in.Path) && bd.work.Session().DataDir() != bd.work.ToolDir(): // bound as a module
+		case disk.IsInside(bd.work.ModulesDir(), in.Path) && bd.work.Session().DataDir() != bd.work.ToolDir():
+			// A file of a downloaded module is hashed with that module.
 		case in.Mentioned && !bd.isCommandInput(in, started, outputs):
 		case !in.Guessed:
 			reads[api.FileRead{Path: bd.portablePath(in.Path), Pattern: in.Pattern}] = true
@@ -102,7 +103,8 @@ func (bd *Binder) fileInputs(p *Result) ([]scan.FileInput, scan.Watched, error) 
 		}
 	}
 	for i, in := range inputs {
-		if in.Guessed && !bd.work.IsUnit() && in.Path == disk.RealPath(bd.work.ToolDir()) { // a specification's files are not where the tool runs
+		if in.Guessed && !bd.work.IsUnit() && in.Path == disk.RealPath(bd.work.ToolDir()) {
+			// A specification's files are in its own directory, not where the tool runs.
 			inputs[i].Path = disk.RealPath(bd.work.Own())
 		}
 	}
@@ -160,12 +162,13 @@ func (bd *Binder) HashFiles(b api.Binding) (digests map[string]string, err error
 	return digests, bd.hashWatched(b, digests, bd.FirstApply)
 }
 
-// addDigest adds the salted digest of a file, if it is a regular one.
+// addDigest stores the salted digest of file in digests, under name. It skips a file that is missing or not a regular file.
 func addDigest(digests map[string]string, name, file, salt string) error {
 	digest, err := hashing.File(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, disk.ErrIrregular):
-	case err != nil && !errors.Is(err, fs.ErrPermission): // the tool cannot read it either
+	case err != nil && !errors.Is(err, fs.ErrPermission):
+		// A file without read permission is no error, because the tool cannot read it either.
 		return err
 	default:
 		digests[strings.ToValidUTF8(name, "?")] = hashing.Values(salt, digest)
@@ -173,8 +176,9 @@ func addDigest(digests map[string]string, name, file, salt string) error {
 	return nil
 }
 
-// refuseEditedFiles rejects a plan if a bound file was written while it ran, because the
-// tool may have read other content. Archives, ignored files and watched ones count as its products.
+// refuseEditedFiles rejects a plan if one of its input files was written while the plan ran,
+// because the tool may have read other content. Archives, files that Git ignores and files
+// that are only watched are exempt, because the plan itself may have produced them.
 func (bd *Binder) refuseEditedFiles(b api.Binding, started time.Time) error {
 	for _, name := range slices.Sorted(maps.Keys(b.Inputs)) {
 		file := bd.inputPath(name)
@@ -188,7 +192,8 @@ func (bd *Binder) refuseEditedFiles(b api.Binding, started time.Time) error {
 	return nil
 }
 
-// readsDirectly reports whether the configuration reads a file of b's inputs, which is otherwise only watched.
+// readsDirectly reports whether the configuration itself reads the named input file of b.
+// The other input files are bound only because they lie in a watched path.
 func readsDirectly(b api.Binding, name string) bool {
 	return slices.ContainsFunc(b.Reads, func(r api.FileRead) bool {
 		return doublestar.MatchUnvalidated(path.Join(quotePath(r.Path), r.Pattern), name)
@@ -210,7 +215,7 @@ func globFiles(dir, pattern string) (names []string, err error) {
 	return names, err
 }
 
-// A sourceFS hides working directories from listings.
+// A sourceFS is a file system whose listings omit the directories that tools write, such as .git and .terraform.
 type sourceFS struct{ fs.FS }
 
 func (f sourceFS) ReadDir(name string) ([]fs.DirEntry, error) {
@@ -226,7 +231,8 @@ func tooManyFiles(dir string) error {
 		WithHint("narrow the path or pattern that refers to this directory")
 }
 
-// portablePath names a file so that the name holds in another checkout.
+// portablePath returns a name for a file that stays valid in another checkout: relative to the
+// stack or to Terragrunt's copy of the source. A file outside the checkout keeps its absolute path.
 func (bd *Binder) portablePath(file string) string {
 	if root := bd.work.CopyRoot(); root != "" && disk.IsInside(root, file) {
 		rel, _ := filepath.Rel(root, file)
@@ -238,7 +244,7 @@ func (bd *Binder) portablePath(file string) string {
 	return filepath.ToSlash(file)
 }
 
-// inputPath reverses [Binder.portablePath].
+// inputPath returns the absolute path for a name from [Binder.portablePath].
 func (bd *Binder) inputPath(name string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -249,9 +255,9 @@ func (bd *Binder) inputPath(name string) string {
 	return filepath.Join(disk.RealPath(bd.work.Own()), name)
 }
 
-// ReadOutside returns a read of the initialised configuration whose relative path leaves
-// root, or nil. Its path is relative to the stack's directory.
-// A read of one of the edited files, which are in the working directory, counts too.
+// ReadOutside returns the first file that the initialised configuration reads by a relative
+// path that leaves root, or nil. It also returns a read of a file in edited, which names
+// files in the working directory. The result's path is relative to the stack's directory.
 func (bd *Binder) ReadOutside(root string, edited ...string) (*scan.FileInput, error) {
 	workspace, err := bd.work.Session().Workspace()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
-// A kubeconfig has the parts of such a file that lead to an API server.
+// A kubeconfig has the fields of a kubeconfig file that determine the Kubernetes API server.
 type kubeconfig struct {
 	CurrentContext string `yaml:"current-context"`
 	Contexts       []struct {
@@ -26,8 +26,8 @@ type kubeconfig struct {
 	}
 }
 
-// findCluster returns the API server that the kubernetes backend reaches with these settings, or "".
-// It uses the environment of the present mode, because a job has only its own kubeconfig.
+// findCluster returns the API server that the kubernetes backend reaches with the settings in config, or "". It
+// uses the current command's environment instead of the plan's, because each CI job has only its own kubeconfig.
 func (bd *Binder) findCluster(config map[string]any) string {
 	getenv := bd.work.Tool().Getenv
 	setting := func(name, variable string) string {
@@ -51,7 +51,8 @@ func (bd *Binder) findCluster(config map[string]any) string {
 	return strings.TrimSuffix(strings.TrimRight(server, "/"), ":443")
 }
 
-// listKubeconfigs returns the files that count, given config_path and config_paths.
+// listKubeconfigs returns the kubeconfig files in use. single is the config_path setting,
+// which takes precedence, and several is config_paths.
 func (bd *Binder) listKubeconfigs(single string, several any) (files []string) {
 	if single != "" {
 		return []string{single}
@@ -66,8 +67,8 @@ func (bd *Binder) listKubeconfigs(single string, several any) (files []string) {
 	return files
 }
 
-// readServer returns the server of a cluster, or else of a context, or else of the current context.
-// The first file that defines a name counts.
+// readServer returns the API server that kubeconfig files give for the named cluster, or else for the
+// named context, or else for the current context. If several files define a name, the first file wins.
 func (bd *Binder) readServer(files []string, context, cluster string) string {
 	home := cmp.Or(bd.work.Tool().Getenv("HOME"), bd.work.Tool().Getenv("USERPROFILE"))
 	clusters := map[string]string{}
@@ -78,7 +79,7 @@ func (bd *Binder) readServer(files []string, context, cluster string) string {
 		}
 		var config kubeconfig
 		data, err := disk.ReadRegular(bd.work.ResolvePath(file))
-		if err != nil || yaml.Unmarshal(data, &config) != nil { // the tool skips or reports it
+		if err != nil || yaml.Unmarshal(data, &config) != nil { // the tool skips or reports an unreadable file
 			continue
 		}
 

@@ -36,10 +36,10 @@ func (bd *Binder) packageFiles(called func(key string) bool) (map[string][]strin
 	return packages, nil
 }
 
-// bindModules selects the remote modules that a plan is bound to. Files that the plan
-// wrote into them, such as archives, are excluded: a new download does not have them.
+// bindModules records the remote modules whose content a plan depends on. Files that the plan
+// wrote into a module, such as archives, are excluded, because a new download does not have them.
 func (bd *Binder) bindModules(p *Result, started time.Time) error {
-	packages, err := bd.packageFiles(func(key string) bool { // modules.json keeps removed calls
+	packages, err := bd.packageFiles(func(key string) bool { // modules.json also lists the module calls that were removed
 		prefix := tfconfig.ModulePrefix(key)
 		return slices.ContainsFunc(p.Plan.Modules, func(c plan.ModuleCall) bool { return c.Address+"." == prefix })
 	})

@@ -38,7 +38,8 @@ func (bd *Binder) HashOutputs(reads []plan.StateRead, salt string) (map[string]s
 	return digests, nil
 }
 
-// unusedOutputsMax keeps the list within a runner's result. Outputs beyond it count as used.
+// unusedOutputsMax limits the result of [UnusedOutputs], so that it fits into the result
+// that a remote job reports. Outputs beyond the limit count as used.
 const unusedOutputsMax = 800
 
 // usedOutputs returns a test for the outputs of a state read that the configuration refers to.
@@ -47,8 +48,8 @@ func usedOutputs(graph *tfconfig.Graph, r plan.StateRead) func(name string) bool
 	return func(name string) bool { return all || slices.Contains(names, name) }
 }
 
-// UnusedOutputs returns the [run.OutputID] of each upstream output that a plan read and its
-// configuration does not refer to. It returns none without sources.
+// UnusedOutputs returns the [run.OutputID] of each upstream output that a plan has read but that its
+// configuration does not refer to. The outputs that a module reads count as used if sources lacks that module.
 func UnusedOutputs(sources tfconfig.Sources, document []byte) (ids []string) {
 	reads, err := plan.StateReads(document)
 	if err != nil || len(reads) == 0 {
@@ -66,7 +67,8 @@ func UnusedOutputs(sources tfconfig.Sources, document []byte) (ids []string) {
 	return ids
 }
 
-// PlannedSources is [workdir.Dir.Sources] for the copy of the configuration in a plan file. It fails for an encrypted one.
+// PlannedSources returns the configuration files that a plan file contains, by module key
+// and name, as [workdir.Dir.Sources] does for a directory. It fails for an encrypted plan.
 func PlannedSources(planFile string) (tfconfig.Sources, error) {
 	archive, err := zip.OpenReader(planFile)
 	if err != nil {

@@ -37,7 +37,8 @@ func (bd *Binder) SettingsDigest(salt string) (string, error) {
 	return hashing.Format(h), nil
 }
 
-// bindVariables returns the current variables in the form that b has them.
+// bindVariables returns the digests of the current variables, in the same form as in b. That
+// is one digest per variable, or a single digest of all sources if b has no Values.
 func (bd *Binder) bindVariables(b api.Binding) (digest string, bound map[string]api.BoundVariable, err error) {
 	if b.Values == nil {
 		digest, err = bd.hashVariableSources(b)
@@ -47,8 +48,8 @@ func (bd *Binder) bindVariables(b api.Binding) (digest string, bound map[string]
 	return digest, bound, nil
 }
 
-// hashVariableSources returns the digest of all variable files and TF_VAR_* entries, which
-// is what warrants without Values bind.
+// hashVariableSources returns one digest of all variable files and TF_VAR_* entries. It is
+// for older warrants, which have no digest per variable.
 func (bd *Binder) hashVariableSources(b api.Binding) (string, error) {
 	auto, err := bd.work.ListFiles(".", tfconfig.IsAutoVarFile)
 	if err != nil {

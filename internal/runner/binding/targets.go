@@ -11,19 +11,23 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// This file binds a plan to the cluster or the project that a provider finds when it starts (docs/concepts/warrant.md#addresses-and-logins).
+// This file records the Kubernetes cluster or Google Cloud project that a provider finds in its
+// environment, so that an apply can refuse another (docs/concepts/warrant.md#addresses-and-logins).
 
-// clusterArguments select the API server, as they do for the kubernetes backend.
+// clusterArguments are the provider arguments that select a Kubernetes API server. The
+// kubernetes backend has settings with the same names.
 var clusterArguments = []string{"host", "config_path", "config_paths", "config_context", "config_context_cluster"}
 
-// googleVariables supply an unset argument. The first one that is set counts.
+// googleVariables lists the environment variables that supply each argument of the Google
+// provider if it is unset. The first variable that is set wins.
 var googleVariables = map[string][]string{
 	"project": {"GOOGLE_PROJECT", "GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT", "CLOUDSDK_CORE_PROJECT"},
 	"region":  {"GOOGLE_REGION", "GCLOUD_REGION", "CLOUDSDK_COMPUTE_REGION"},
 	"zone":    {"GOOGLE_ZONE", "GCLOUD_ZONE", "CLOUDSDK_COMPUTE_ZONE"},
 }
 
-// hashTargets returns the current value of [api.Binding.Targets].
+// hashTargets returns digests of the cluster, project, region and zone that each provider
+// would use now, in the form of [api.Binding.Targets].
 func (bd *Binder) hashTargets(salt string) map[string]string {
 	blocks := sync.OnceValue(func() *rootmodule.ProviderSettings {
 		m := bd.work.Module()
@@ -60,7 +64,8 @@ func (bd *Binder) findGoogleDefault(config map[string]any, argument string) stri
 	return value
 }
 
-// VerifyTargets refuses a plan whose providers would reach another place. Hooks that may log in must have run.
+// VerifyTargets refuses a plan whose providers would now reach another cluster, project,
+// region or zone. Call it after the hooks, because a hook may log in.
 func (bd *Binder) VerifyTargets(planned api.Binding) error {
 	return run.Refuse(gate.CompareTargets(planned.Targets, bd.hashTargets(planned.Salt)))
 }

@@ -26,8 +26,8 @@ type Unfetched struct {
 	binder *Binder
 }
 
-// CheckFetched refuses a stack that calls a module in a submodule that is not checked out. The result
-// checks the plan for missing content that only it can reveal.
+// CheckFetched refuses a stack that calls a module in a Git submodule that is not checked out.
+// Call [Unfetched.CheckPlan] on the result to find the missing content that only the plan reveals.
 func (bd *Binder) CheckFetched(ctx context.Context) (u Unfetched, err error) {
 	u.binder = bd
 	root := disk.RealPath(bd.work.CheckoutRoot())
@@ -35,7 +35,8 @@ func (bd *Binder) CheckFetched(ctx context.Context) (u Unfetched, err error) {
 		return u, nil
 	}
 	if u.Unfetched, err = git.At(root).Unfetched(ctx); err != nil {
-		// Git may be absent, or distrust the directory's owner. That matters only with submodules or LFS.
+		// Git may not be installed, or may distrust the directory's owner. Its failure matters only
+		// if the repository uses submodules or LFS.
 		attributes, _ := disk.ReadRegular(filepath.Join(root, ".gitattributes"))
 		if _, absent := os.Lstat(filepath.Join(root, ".gitmodules")); absent != nil && !strings.Contains(string(attributes), "filter=lfs") {
 			return u, nil
@@ -46,7 +47,7 @@ func (bd *Binder) CheckFetched(ctx context.Context) (u Unfetched, err error) {
 		return u, nil
 	}
 	dirs := scan.LocalModules(bd.work.ModuleDir(), bd.work.Tool().Name)
-	if bd.work.IsUnit() { // if its source were empty, the generated files alone would be planned
+	if bd.work.IsUnit() { // if a unit's source were empty, only the generated files would be planned
 		dirs = append(dirs, bd.work.ModuleDir())
 	}
 	return u, u.checkModules(dirs)
@@ -61,13 +62,13 @@ func (u Unfetched) checkModules(dirs []string) error {
 	return nil
 }
 
-// CheckPlan refuses a plan that was made from missing content.
+// CheckPlan refuses a plan that has used a Git submodule that is not checked out, or an LFS pointer in place of a file.
 func (u Unfetched) CheckPlan(p *Result) error {
 	if len(u.Submodules)+len(u.Pointers) == 0 {
 		return nil
 	}
 	bd := u.binder
-	dirs, err := bd.work.LocalModules() // init has also found those whose sources depend on variables
+	dirs, err := bd.work.LocalModules() // after init, this includes the modules whose sources depend on variables
 	if err != nil {
 		return err
 	}
@@ -79,8 +80,8 @@ func (u Unfetched) CheckPlan(p *Result) error {
 	}
 	warnings := p.Warnings
 	inputs, _, err := bd.fileInputs(p)
-	p.Warnings = warnings
-	if err != nil { // binding the plan has added the same ones
+	p.Warnings = warnings // binding the plan has already added the same warnings
+	if err != nil {
 		return err
 	}
 	for _, submodule := range u.Submodules {
@@ -103,8 +104,8 @@ func (u Unfetched) CheckPlan(p *Result) error {
 	return nil
 }
 
-// readsDirectory reports whether an input can include a file below dir. A wholly computed
-// path counts only inside dir, or a root stack could not have an unrelated submodule.
+// readsDirectory reports whether an input can include a file below dir. A wholly computed path counts only if its
+// base is inside dir. Otherwise a stack at the repository's root would be refused for any unrelated submodule.
 func readsDirectory(in scan.FileInput, dir string) bool {
 	base := resolveExisting(in.Path)
 	if disk.IsInside(dir, base) {
@@ -128,8 +129,8 @@ func readsDirectory(in scan.FileInput, dir string) bool {
 	return true
 }
 
-// namesFile reports whether a string in a plan's JSON has a file name. Providers and
-// provisioners read such files themselves.
+// namesFile reports whether a string in a plan's JSON contains the given file name.
+// Providers and provisioners read such files themselves, without a file function.
 func namesFile(document []byte, name string) bool {
 	name = strings.ToValidUTF8(name, "?")
 	if !bytes.Contains(document, []byte(name)) {
@@ -152,6 +153,6 @@ func (u Unfetched) missingSubmodule(use, dir string) error {
 }
 
 func (u Unfetched) relativePath(name string) string {
-	rel, _ := filepath.Rel(disk.RealPath(u.binder.work.CheckoutRoot()), name) // both are absolute
+	rel, _ := filepath.Rel(disk.RealPath(u.binder.work.CheckoutRoot()), name) // Rel cannot fail, because both paths are absolute
 	return filepath.ToSlash(rel)
 }

@@ -20,13 +20,15 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// This file binds a plan to the paths that the scan watches for its stack. Unlike the argument of
-// a file function, such a path may also hold outputs (docs/concepts/warrant.md#watched-paths).
+// This file records the files in a stack's watched paths, which are the paths that its
+// settings, commands and resources mention. Unlike the argument of a file function, a watched
+// path may also hold the outputs of an apply (docs/concepts/warrant.md#watched-paths).
 
-// A FirstApply records when a command began to apply. Its stacks share one.
+// A FirstApply records when the first apply of an Assize command began. All the stacks of the command share one FirstApply.
 type FirstApply struct{ at atomic.Pointer[time.Time] }
 
-// fileClockLag is how far the time that a kernel gives to a file may be behind the real one.
+// fileClockLag is how far a file's modification time, which the kernel takes from a coarse
+// clock, may be behind the real time.
 const fileClockLag = 10 * time.Millisecond
 
 // Begin records the time, unless an apply has begun before.
@@ -36,7 +38,7 @@ func (f *FirstApply) Begin() {
 	}
 }
 
-// mayHaveWritten reports whether a file has changed since then.
+// mayHaveWritten reports whether a file was modified after the command's first apply began.
 func (f *FirstApply) mayHaveWritten(file string) bool {
 	return f != nil && f.at.Load() != nil && disk.ModifiedSince(file, *f.at.Load())
 }
@@ -50,10 +52,11 @@ const (
 	gitTracked
 )
 
-// A listing caches the files below directories, other than those that Git ignores.
+// A listing caches the files below each directory, and whether Git tracks them. It omits the files that Git ignores.
 type listing map[string]map[string]tracking
 
-// filesBelow returns slash-separated names. It follows links to directories, as providers do.
+// filesBelow returns the files below dir, by slash-separated relative name. It follows links
+// to directories, as providers do.
 func (l listing) filesBelow(dir string) (map[string]tracking, error) {
 	dir = disk.RealPath(dir)
 	if files, listed := l[dir]; listed || !disk.IsDirectory(dir) {
@@ -123,7 +126,7 @@ func (l listing) match(name, pattern string) (map[string]tracking, error) {
 	return found, err
 }
 
-// bindWatched records the watched paths of a new plan, and their files.
+// bindWatched adds a new plan's watched paths, and the digests of their files, to its binding.
 func (bd *Binder) bindWatched(p *Result, watched scan.Watched, started time.Time) error {
 	b := &p.Binding
 	paths := bd.watchedPaths(&watched)
@@ -131,7 +134,7 @@ func (bd *Binder) bindWatched(p *Result, watched scan.Watched, started time.Time
 		return nil
 	}
 	b.Written = bd.findWritten(paths, watched.Written, p.Plan.Raw)
-	if !bd.Opened.IsZero() { // hooks ran before the tool
+	if !bd.Opened.IsZero() { // files that hooks wrote before the plan also count as written by this command
 		started = bd.Opened
 	}
 
@@ -154,7 +157,8 @@ func (bd *Binder) bindWatched(p *Result, watched scan.Watched, started time.Time
 	return bd.hashWatched(*b, b.Inputs, nil)
 }
 
-// watchedPaths completes w, and returns its paths in the checkout. A directory has a pattern.
+// watchedPaths adds the paths of the Terragrunt unit and of the watch setting to w, and
+// returns the paths that lie in the checkout. Each directory in the result has a pattern.
 func (bd *Binder) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
 	bd.sources.Unit.AddWatched(w)
 	w.AddGlobs(disk.RealPath(bd.work.Root), bd.work.Settings.Watch...)
@@ -165,12 +169,13 @@ func (bd *Binder) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
 			rel, _ := filepath.Rel(top, p.Path)
 			switch {
 			case !filepath.IsLocal(rel) || slices.ContainsFunc(strings.Split(filepath.ToSlash(rel), "/"), disk.IsWorkingDir):
-			case p.Source != scan.FromSetting && p.Path != disk.RealPath(bd.work.Own()) && disk.IsInside(p.Path, disk.RealPath(bd.work.Own())): // a working directory
+			case p.Source != scan.FromSetting && p.Path != disk.RealPath(bd.work.Own()) && disk.IsInside(p.Path, disk.RealPath(bd.work.Own())):
+				// A mention of a directory above the stack is taken for a working directory, and is not watched.
 			case p.Pattern != "" || disk.IsDirectory(p.Path):
 				paths = append(paths, scan.WatchedPath{Path: p.Path, Pattern: cmp.Or(p.Pattern, "**"), Source: p.Source})
 			case disk.Exists(p.Path):
 				paths = append(paths, p)
-			case p.Source == scan.FromSetting: // it may become a file or a directory
+			case p.Source == scan.FromSetting: // the missing path may become a file or a directory
 				paths = append(paths, scan.WatchedPath{Path: filepath.Dir(p.Path), Pattern: settings.QuoteGlob(filepath.Base(p.Path)), Source: p.Source})
 			}
 		}
@@ -178,7 +183,7 @@ func (bd *Binder) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
 	return paths
 }
 
-// findWritten returns the globs, relative to the stack, of the outputs of any stack that paths may hold.
+// findWritten returns globs, relative to the stack, of the files in the watched paths that any stack's apply may write.
 func (bd *Binder) findWritten(paths []scan.WatchedPath, own []string, document []byte) (globs []string) {
 	all := slices.Concat(own, bd.writtenByStacks())
 	for file := range bd.findOutputFiles(document, nil) {
@@ -218,8 +223,8 @@ func (bd *Binder) writtenByStacks() (globs []string) {
 
 func quotePath(name string) string { return settings.QuoteGlob(filepath.ToSlash(name)) }
 
-// watchedReads returns the reads that bind a path. A pattern also notices new files, so a
-// directory that receives outputs is bound file by file.
+// watchedReads returns the entries that a binding stores for a watched path. A stored pattern
+// would also match new files, so a directory that receives output files is stored file by file.
 func (bd *Binder) watchedReads(l listing, w scan.WatchedPath, written []string, started time.Time) (reads []api.FileRead, err error) {
 	files, err := l.match(w.Path, w.Pattern)
 	if err != nil {
@@ -227,7 +232,8 @@ func (bd *Binder) watchedReads(l listing, w scan.WatchedPath, written []string, 
 	}
 	maps.DeleteFunc(files, bd.unboundFilter(written))
 
-	holdsStack := w.Pattern == "**" && disk.IsInside(w.Path, disk.RealPath(bd.work.Own())) // users save reports there
+	// Users save reports in the stack's directory.
+	holdsStack := w.Pattern == "**" && disk.IsInside(w.Path, disk.RealPath(bd.work.Own()))
 	byFile := w.Pattern == "" || holdsStack
 	hasSource := false
 	for file, state := range files {
@@ -251,8 +257,9 @@ func (bd *Binder) watchedReads(l listing, w scan.WatchedPath, written []string, 
 	return []api.FileRead{{Path: bd.portablePath(w.Path), Pattern: w.Pattern}}, nil
 }
 
-// unboundFilter returns a test for outputs, and for the stack's files that are bound in another way.
-// A file that Git tracks is an output only if its whole name is known.
+// unboundFilter returns a test for the files that a watched path leaves out: the outputs of
+// applies, and the stack's configuration and variable files, which have their own digests. A
+// file that Git tracks is an output only if written names it without a wildcard.
 func (bd *Binder) unboundFilter(written []string) func(file string, state tracking) bool {
 	dir := disk.RealPath(bd.work.Own())
 	data := disk.RealPath(bd.work.Session().DataDir()) + string(filepath.Separator)
@@ -272,8 +279,8 @@ func (bd *Binder) unboundFilter(written []string) func(file string, state tracki
 	}
 }
 
-// hashWatched adds the files that b's watched paths match now. An untracked file that the
-// applies of this command may have written counts as it was at the plan.
+// hashWatched adds to digests the files that b's watched paths match now. An untracked file that an earlier
+// apply of the same command may have written keeps its digest from the plan, or is skipped if it is new.
 func (bd *Binder) hashWatched(b api.Binding, digests map[string]string, applies *FirstApply) error {
 	l := listing{}
 	isUnbound := bd.unboundFilter(b.Written)
