@@ -42,16 +42,17 @@ type Check struct {
 	ServerStack string   // the stack's name, in a remote run
 	Generated   []string // the sorted files that a hook has changed, in a remote run
 
-	Environ  []string // in a checkout, the environment of this process; see [readCheckSecrets]
+	Environ  []string // in a checkout, this process's environment, for [readCheckSecrets]
 	VarFiles []string // the absolute paths of the stack's var files, in a checkout
 
-	CopyBase  func(ctx context.Context, dir string) error // writes Root as the base commit has it; nil unless a checkout compares with one
-	FormerDir string                                      // the directory that a renamed stack has in the base commit
-	onBase    bool                                        // Root is a copy of the base commit
+	// CopyBase writes Root, as the base commit has it, into dir. It is nil unless a checkout compares with a base commit.
+	CopyBase  func(ctx context.Context, dir string) error
+	FormerDir string // the directory that a renamed stack has in the base commit
+	onBase    bool   // Root is a copy of the base commit
 }
 
 const (
-	checkGrace      = 2 * time.Second // between the interrupt and the kill
+	checkGrace      = 2 * time.Second // the time between interrupting a check and killing it
 	checkErrorLines = 10              // how many lines of output the error of a check quotes
 	checkStderrMax  = 1 << 20
 	checkPlanFile   = "plan.json"
@@ -61,7 +62,8 @@ const (
 var checkVariables = lazy.Regexp(`(?i)^(PATH|HOME|USER|TMPDIR|TZ|LANG|LC_\w+|TF_DATA_DIR|TF_WORKSPACE|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR)|` +
 	`GIT_SSL_CAINFO|(CURL|REQUESTS)_CA_BUNDLE|NODE_EXTRA_CA_CERTS|SYSTEMROOT|COMSPEC|PATHEXT|TE?MP|USERPROFILE|(LOCAL)?APPDATA)$`)
 
-// RunInCheckout is [Check.Run], but also records the check's files and compares with the base commit.
+// RunInCheckout is like [Check.Run], but also records a digest of the check's scripts and
+// configuration. If the report needs a comparison, it runs the check on the base commit too.
 func (c Check) RunInCheckout(ctx context.Context, scratch string) checkspec.Result {
 	before := c.readOwnFiles()
 	result := c.Run(ctx, scratch)
@@ -72,8 +74,8 @@ func (c Check) RunInCheckout(ctx context.Context, scratch string) checkspec.Resu
 	return result
 }
 
-// runOnce executes the command and reads its report. The
-// command's output is never printed: it can quote the plan, whose secrets only a verdict masks.
+// runOnce executes the check's command and reads its report. The command's output is never
+// printed, because it can quote the plan's secrets, which are masked only in the final verdict.
 func (c Check) runOnce(ctx context.Context, scratch string) checkspec.Result {
 	shown := check.PlanLines{JSON: c.PlanJSON}
 	if c.Format == check.SARIF && c.PlanJSON != nil {
@@ -91,12 +93,13 @@ func (c Check) runOnce(ctx context.Context, scratch string) checkspec.Result {
 	var report check.Report
 	script := checkScript{command: c.Command, format: c.Format, scratch: scratch}
 	var stamps map[string]fileStamp
-	if (c.ServerStack != "" || c.onBase) && c.Format == check.SARIF { // for a checkout, which can be large, its base suffices
+	if (c.ServerStack != "" || c.onBase) && c.Format == check.SARIF {
+		// A checkout can be large, so only the copy of its base commit is stamped.
 		stamps = stampFiles(c.Root)
 	}
 	inputs := c.watchInputs()
 	code, err := c.executeCommand(ctx, script, env, stdout, stderr)
-	if names := inputs.listChanges(); len(names) > 0 { // its report is not about the planned code
+	if names := inputs.listChanges(); len(names) > 0 { // the check's report is then not about the planned code
 		result := checkspec.Failure(c.changedInputsError(names))
 		result.Error = secrets.Text(result.Error)
 		result.ChangedInputs = true
@@ -159,23 +162,24 @@ func (c Check) prepareEnvironment(scratch string, planJSON []byte) (env []string
 		env = append(env, name+"="+filepath.Join(scratch, "no-credentials"))
 	}
 	env = append(env, search, "AWS_EC2_METADATA_DISABLED=true", "CKV_PARSE_ERROR_FAIL=true", "ASSIZE_STACK="+c.Key,
-		"ASSIZE_ROOT="+filepath.Join(c.Root, filepath.Dir(c.Name)), // the name of an outer assize.yaml's check leads there
+		// A check from an outer assize.yaml has a name that leads to that file's directory.
+		"ASSIZE_ROOT="+filepath.Join(c.Root, filepath.Dir(c.Name)),
 		"ASSIZE_REPORT="+reportFile(scratch))
 	return env, secret.Given(values...).ForLog(), nil
 }
 
-// readSensitiveTexts returns the sensitive values that a command can quote from the stack's files.
-// A plan masks only its own, and none if the check stops it.
+// readSensitiveTexts returns the sensitive values that a check's command can quote from the stack's files. The plan
+// cannot be relied on to mask them: it knows only its own values, and there is no plan if the check stops the run.
 func (c Check) readSensitiveTexts() []string {
 	texts := rootmodule.Load(filepath.Join(c.Root, filepath.FromSlash(c.Dir)), c.Tool.Name).SensitiveTexts(c.VarFiles)
 	if c.BeforePlan {
 		return texts
 	}
-	return slices.DeleteFunc(texts, secret.IsCommon) // the plan knows which of these to mask
+	return slices.DeleteFunc(texts, secret.IsCommon) // the plan knows which of the common words to mask
 }
 
-// readCheckSecrets returns the value of each ASSIZE_CHECK_NAME_SECRET, by NAME. The tool and hooks
-// get no variable of that form. See also [WithholdSecrets].
+// readCheckSecrets returns the value of each environment variable ASSIZE_CHECK_NAME_SECRET,
+// by NAME. The tool and hooks get no variable of that form. See also [WithholdSecrets].
 func readCheckSecrets(environ []string) map[string]string {
 	secrets := map[string]string{}
 	for _, entry := range environ {
@@ -189,8 +193,9 @@ func readCheckSecrets(environ []string) map[string]string {
 	return secrets
 }
 
-// WithholdSecrets returns environ without the named secrets of checks, and the values to mask.
-// A variable stays if checks get their own value for it, because a provider may need it too.
+// WithholdSecrets returns environ without the named variables, which only checks may get,
+// and the removed values that must be masked. A variable stays if checks get their own value
+// from ASSIZE_CHECK_NAME_SECRET, because a provider may need the variable too.
 func WithholdSecrets(environ, names []string) (kept, secrets []string) {
 	own := readCheckSecrets(environ)
 	for _, entry := range environ {
@@ -226,7 +231,8 @@ func (c Check) executeCommand(ctx context.Context, script checkScript, env []str
 	switch {
 	case ctx.Err() != nil:
 		return 0, problem.New(api.Unavailable, "interrupted")
-	case limited.Err() != nil && !script.endedBefore(deadline): // even if it handled the interrupt and succeeded
+	case limited.Err() != nil && !script.endedBefore(deadline):
+		// A timeout counts even if the command handled the interrupt and succeeded.
 		return 0, problem.New(api.Invalid, "the command did not finish within %v", c.Timeout).WithHint("raise the check's timeout")
 	case exited && !errors.Is(err, tofu.ErrKilled):
 		return exit.ExitCode(), nil
@@ -234,11 +240,11 @@ func (c Check) executeCommand(ctx context.Context, script checkScript, env []str
 	return 0, err
 }
 
-// readReport reads the file that the command was offered, or else its standard output. SARIF
-// counts in both places, because a command can run several scanners.
+// readReport parses the file $ASSIZE_REPORT, or the command's standard output if that file
+// does not exist. SARIF is read from both places, because a command can run several scanners.
 func (c Check) readReport(script checkScript, text []byte, code int, secrets *redact.Set) (check.Report, error) {
 	const notFound = 127
-	if script.hasTrace(missingFile) { // even if a pipeline or a condition hid that
+	if script.hasTrace(missingFile) { // a missing program counts even if a pipeline or a condition hid its exit code
 		code = notFound
 	}
 	if script.hasTrace(fixFile) {
@@ -276,11 +282,12 @@ func (c Check) readReport(script checkScript, text []byte, code int, secrets *re
 		}
 	}
 	var last []byte
-	if len(text) <= check.MaxReportSize { // a cut report must stay above the limit
+	if len(text) <= check.MaxReportSize { // a truncated report must stay above the limit, so that parsing rejects it
 		text, last = splitOutput(text)
 		text = addPrintedReport(text, printed)
 	}
-	if (len(c.Secrets) > 0 || c.Format == check.ExitCode) && len(text) <= check.MaxReportSize { // masking must not shorten a cut report below the limit
+	if (len(c.Secrets) > 0 || c.Format == check.ExitCode) && len(text) <= check.MaxReportSize {
+		// Masking must not shorten a truncated report to less than the limit.
 		text = []byte(secrets.Text(string(text)))
 	}
 	report, err := check.Parse(c.Format, bytes.NewReader(text))
@@ -290,7 +297,7 @@ func (c Check) readReport(script checkScript, text []byte, code int, secrets *re
 	if err != nil {
 		return report, err
 	}
-	report.Output = secrets.Text(report.Output) // colour codes or the report's encoding may have hidden one
+	report.Output = secrets.Text(report.Output) // colour codes or the report's encoding may have hidden a secret from the first masking
 	report.Warning = secrets.Text(report.Warning)
 	for i := range report.Results {
 		report.Results[i].Message = secrets.Text(report.Results[i].Message)
@@ -304,12 +311,13 @@ func (c Check) readReport(script checkScript, text []byte, code int, secrets *re
 
 var sarifRuns = lazy.Regexp(`"runs"\s*:`)
 
-// addPrintedReport joins the report in the file with one on standard output, which may include it.
+// addPrintedReport joins the SARIF report from $ASSIZE_REPORT with the report on standard output.
+// If standard output already includes the file's report, that report is not added twice.
 func addPrintedReport(file, printed []byte) []byte {
 	switch {
 	case len(printed) == 0, !sarifRuns().Match(file): // a file without a report stays an error
 		return file
-	case len(printed) > check.MaxReportSize: // it was cut, and must stay above the limit
+	case len(printed) > check.MaxReportSize: // the printed report was truncated, and must stay above the limit
 		return printed
 	}
 	printed, _ = splitOutput(printed)
@@ -319,7 +327,8 @@ func addPrintedReport(file, printed []byte) []byte {
 	return slices.Concat(printed, []byte("\n"), file)
 }
 
-// readSource reads a file that a report names. One that is too large to be configuration is empty.
+// readSource reads a source file that a report names, and reports whether the file could be
+// read. It returns no content for a file that is too large to be configuration.
 func readSource(root *os.Root, name string) ([]byte, bool) {
 	info, err := root.Stat(name)
 	if err != nil || !info.Mode().IsRegular() {
@@ -348,7 +357,8 @@ func (o *checkOutput) lastLines(secrets *redact.Set) string {
 	return strings.Join(lines[max(0, len(lines)-checkErrorLines):], "\n")
 }
 
-// maskedLines returns only whole lines, because part of a secret would not be masked.
+// maskedLines returns the captured lines with their secrets masked. It drops truncated
+// lines, because part of a secret would not be masked.
 func (o *checkOutput) maskedLines(secrets *redact.Set) []string {
 	text := o.data[max(0, len(o.data)-checkStderrMax):]
 	lines := strings.Split(strings.ToValidUTF8(secrets.Text(ansi.Strip(secrets.Text(string(text)))), "?"), "\n")

@@ -14,14 +14,15 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
-// Run executes the check and returns its report. scratch is an empty, private directory.
-// An estimator that prices a single state runs again for the prior one.
+// Run executes the check and returns its report. scratch is an empty, private directory. A cost
+// estimator that prices only the planned state runs a second time, for the state before the plan.
 func (c Check) Run(ctx context.Context, scratch string) checkspec.Result {
 	result := c.runOnce(ctx, scratch)
 	if !result.Report.Cost.LacksPrior() {
 		return result
 	}
-	if c.PlanJSON == nil || !strings.Contains(c.Command, "ASSIZE_PLAN_JSON") { // two equal estimates would pass any limit
+	if c.PlanJSON == nil || !strings.Contains(c.Command, "ASSIZE_PLAN_JSON") {
+		// A command that ignores the plan gives two equal estimates, which would pass any limit.
 		return checkspec.Failure(check.NoPriorCost())
 	}
 
@@ -48,7 +49,8 @@ func (c Check) RunWithoutChanges(ctx context.Context, scratch string) checkspec.
 	return c.runOnce(ctx, scratch)
 }
 
-// runOnCopyOfBase gives the base the checkout's downloaded modules, because a check cannot run init.
+// runOnCopyOfBase runs the check on a temporary copy of the base commit. The copy gets the
+// checkout's downloaded modules, because a check cannot run init.
 func (c Check) runOnCopyOfBase(ctx context.Context, scratch string) checkspec.Result {
 	top, err := os.MkdirTemp("", "assize-base-") // scanners skip hidden directories, such as scratch
 	if err != nil {
@@ -77,7 +79,8 @@ func (c Check) runOnCopyOfBase(ctx context.Context, scratch string) checkspec.Re
 	return c.RunWithoutChanges(ctx, scratch)
 }
 
-// isPlainDirectory is false for a path through a link, which could lead back to the checkout.
+// isPlainDirectory reports whether dir exists and its path has no symbolic link. A link
+// could lead from the copy of the base commit back to the checkout.
 func isPlainDirectory(dir string) bool {
 	resolved, err := filepath.EvalSymlinks(dir)
 	return err == nil && resolved == dir

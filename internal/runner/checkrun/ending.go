@@ -11,15 +11,17 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A shell can exit with 0 before it has run the scanner: bash 3.2 does after an unset variable if there is an
-// exit trap. So a script leaves traces of how far it got, and passes only if that was its end.
+// A shell can exit with 0 before it has run the scanner. For example, bash 3.2 does so after
+// an unset variable if there is an exit trap. A check's script therefore creates these trace
+// files as it runs, and passes only if they show that it reached its end.
 const (
-	finishedFile = "finished" // it has run past its last line, or to an exit under a condition
-	endingFile   = "ending"   // its last statement that runs a program has started
-	leftFile     = "left"     // it has ended itself, with exit or exec
+	finishedFile = "finished" // the script has run past its last line, or to an exit under a condition
+	endingFile   = "ending"   // the script's last statement that runs a program has started
+	leftFile     = "left"     // the script has ended itself, with exit or exec
 )
 
-// leaveTrace returns a redirection that creates a trace. Unlike a command, it keeps $? and PIPESTATUS.
+// leaveTrace returns a shell redirection that creates the named trace file. Unlike a
+// command, a redirection keeps $? and PIPESTATUS.
 func leaveTrace(name string) string { return ` 8>"$assize_scratch/` + name + `"` }
 
 // checkEndReached returns an error unless a script that exited with 0 has run to its end.
@@ -31,8 +33,8 @@ func (s checkScript) checkEndReached() error {
 		WithHint("resolve any error that it printed; to skip the rest on purpose, write a condition in the command itself, such as test -f FILE || exit 0")
 }
 
-// addTraces returns the script with the traces of its end. For a shell that is not current,
-// it also adds the guards that a current one has. Line numbers stay the same.
+// addTraces returns the script with redirections that record whether it reached its end. For a shell other than bash
+// 4.4 or later, it also adds guards against the failures that the shell would ignore. Line numbers stay the same.
 func addTraces(script string, sh shell) string {
 	finish := "\nexit $?" + leaveTrace(finishedFile)
 	file, err := syntax.NewParser().Parse(strings.NewReader(script), "")
@@ -45,7 +47,7 @@ func addTraces(script string, sh shell) string {
 	edits.wrap(int(file.Stmts[ending].Pos().Offset()), len(script), "{ ", "\n}"+leaveTrace(endingFile))
 	for i, statement := range file.Stmts {
 		function, isFunction := statement.Cmd.(*syntax.FuncDecl)
-		isTrap := isFunction && isTrapHandler(script, file, function) // it also runs after a failure
+		isTrap := isFunction && isTrapHandler(script, file, function) // a trap handler also runs after a failure
 		if i < ending {
 			for _, exit := range findConditionalExits(statement) {
 				edits.wrapNode(exit, "", leaveTrace(finishedFile))
@@ -88,7 +90,8 @@ func findConditionalExits(statement *syntax.Stmt) (exits []*syntax.CallExpr) {
 	return exits
 }
 
-// findExits returns the exits below a node that end the script. An exit in a subshell ends only that.
+// findExits returns the exit commands below a syntax node that end the whole script. It
+// skips an exit in a subshell, which ends only the subshell.
 func findExits(root syntax.Node) (exits []*syntax.CallExpr) {
 	syntax.Walk(root, func(node syntax.Node) bool {
 		switch node := node.(type) {
@@ -127,7 +130,8 @@ func isTrapHandler(script string, file *syntax.File, function *syntax.FuncDecl) 
 	})
 }
 
-// findEnding returns the index of the last statement that does more than print and exit, as in "scan && exit 0; echo failed; exit 1".
+// findEnding returns the index of the last statement that does more than print or exit. In
+// "scan && exit 0; echo failed; exit 1", that is the first statement.
 func findEnding(statements []*syntax.Stmt) int {
 	for i, s := range slices.Backward(statements) {
 		call, isCall := s.Cmd.(*syntax.CallExpr)
@@ -142,7 +146,8 @@ func hasSubstitution(s *syntax.Stmt) bool {
 	return containsNode(s, func(*syntax.CmdSubst) bool { return true })
 }
 
-// commandName returns "" for an assignment and for a name that is computed.
+// commandName returns the name of the program that a simple command runs. It returns "" for
+// an assignment and for a name that is computed.
 func commandName(call *syntax.CallExpr) string {
 	if len(call.Args) == 0 {
 		return ""
@@ -154,18 +159,19 @@ func mayEndScript(call *syntax.CallExpr) bool {
 	switch commandName(call) {
 	case "exit", "eval", "source", ".":
 		return true
-	case "exec": // without a program, it only redirects
+	case "exec": // exec without a program only redirects
 		return len(call.Args) > 1
 	}
 	return false
 }
 
-// insertions are texts to add to a script, outer ones first.
+// insertions are texts to add to a script. The texts around an outer syntax node must be
+// added before the texts around an inner node.
 type insertions []insertion
 
 type insertion struct {
 	offset int
-	order  int // among those at one offset: inner ends, outer ends, outer starts, inner starts
+	order  int // the order at equal offsets: inner ends, outer ends, outer starts, inner starts
 	text   string
 }
 

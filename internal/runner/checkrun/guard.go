@@ -8,15 +8,16 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// needFunction notes a missing program where command_not_found_handle does not. It keeps $?.
+// needFunction defines a shell function that creates a trace file if a program is missing,
+// for the cases that command_not_found_handle does not cover. The function keeps $?.
 const needFunction = `assize_need() { set -- $? "$1"; command -v "$2" >/dev/null 2>&1 || : >"$assize_scratch/` + missingFile + `"; return $1; }; `
 
-// addGuard makes a shell notice the failure of a node that it would ignore.
+// addGuard adds shell code around a syntax node whose failure the shell would otherwise ignore.
 func (edits *insertions) addGuard(script string, node syntax.Node, sh shell) {
 	switch node := node.(type) {
 	case *syntax.Stmt:
 		edits.requirePrograms(script, node, sh)
-	case *syntax.TestClause, *syntax.ArithmCmd: // set -e ignores these before bash 4.1
+	case *syntax.TestClause, *syntax.ArithmCmd: // set -e ignores [[ ]] and (( )) before bash 4.1
 		if !sh.isCurrent {
 			edits.wrapNode(node, "{ ", " || false; }")
 		}
@@ -55,7 +56,7 @@ func (edits *insertions) requirePrograms(script string, statement *syntax.Stmt, 
 func listLaunchedPrograms(call *syntax.CallExpr) (programs []string) {
 	var words []string
 	for _, word := range call.Args[1:] {
-		words = append(words, word.Lit()) // "" if it is quoted or computed
+		words = append(words, word.Lit()) // "" if the word is quoted or computed
 	}
 	switch path.Base(commandName(call)) {
 	case "find":
@@ -71,7 +72,8 @@ func listLaunchedPrograms(call *syntax.CallExpr) (programs []string) {
 	return slices.DeleteFunc(programs, func(program string) bool { return program == "" || strings.ContainsAny(program, "{%") })
 }
 
-// findXargsProgram returns the first word after the options of xargs, or "" if they leave a doubt.
+// findXargsProgram returns the program that xargs runs, which is the first word after its
+// options. It returns "" if an unknown option might take a value.
 func findXargsProgram(words []string) string {
 	for i := 0; i < len(words); i++ {
 		switch word := words[i]; {

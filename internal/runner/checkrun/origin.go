@@ -10,12 +10,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// scannerWrappers holds the end of the script that stands in for each known scanner.
+// scannerWrappers holds, by scanner, the end of the shell script that replaces the scanner
+// on a check's PATH. Each script begins with [wrapperStart].
 var scannerWrappers = map[string]string{"checkov": checkovWrapper, "tflint": tflintWrapper, "trivy": plainWrapper, "tfsec": plainWrapper}
 
 const (
-	// wrapperStart records the directory of a scan, because a report's paths are relative to it.
-	// The scanner does not get the wrappers' PATH, in which a shim would find its wrapper again.
+	// wrapperStart begins each scanner's wrapper script. It records the directory of the scan,
+	// because a report's paths are relative to that directory. It also removes the wrappers from
+	// PATH, so that a version manager's shim does not call the wrapper again.
 	wrapperStart = `#!/bin/sh
 wrapper=${0%/*}
 PATH=${PATH#"$wrapper":}
@@ -29,7 +31,8 @@ case $1 in --init | --version | -v) ;; *) pwd -P >>"$0.dirs" ;; esac
 // changesDirectory matches a script that may start a program in another directory.
 var changesDirectory = lazy.Regexp(`(^|[^\w./-])(cd|pushd|-execdir|--directory|--workdir|terragrunt)\s|\bchdir\(|\bcwd\b|\b(make|env)\s[^\n;|&]*(-C|--chdir)`)
 
-// wrapScanners returns a PATH entry under which the installed scanners are their [scannerWrappers].
+// wrapScanners writes a script from [scannerWrappers] for each installed scanner, and
+// returns a PATH entry that finds these scripts first.
 func wrapScanners(scratch, search string, format check.Format) (string, error) {
 	dirs := strings.TrimPrefix(search, "PATH=")
 	wrappers := filepath.Join(scratch, wrappersDir)
@@ -37,7 +40,7 @@ func wrapScanners(scratch, search string, format check.Format) (string, error) {
 		return "", err
 	}
 	for name, end := range scannerWrappers {
-		if format != check.SARIF && end != tflintWrapper { // the others only serve a report
+		if format != check.SARIF && end != tflintWrapper { // the other wrappers are needed only for a SARIF report
 			continue
 		}
 		for _, dir := range filepath.SplitList(dirs) {
@@ -55,19 +58,19 @@ func wrapScanners(scratch, search string, format check.Format) (string, error) {
 	return "PATH=" + wrappers + string(filepath.ListSeparator) + dirs, nil
 }
 
-// readOrigin returns where the scanners of a finished command have started.
+// readOrigin returns the directories in which the scanners of a finished command have started.
 func (c Check) readOrigin(scratch string) check.Origin {
 	origin := check.Origin{Dirs: map[string][]string{}, ChangesDir: changesDirectory().MatchString(c.Command)}
 	for _, f := range c.Files {
 		origin.ChangesDir = origin.ChangesDir || changesDirectory().Match(f.Data)
 	}
-	// If these fail, no directory is inside the root.
+	// If a path cannot be resolved, no recorded directory counts as inside the root.
 	given, _ := filepath.Abs(c.Root)
 	root, _ := filepath.EvalSymlinks(given)
 	stack, _ := filepath.EvalSymlinks(filepath.Join(given, filepath.FromSlash(c.Dir)))
 	origin.Roots = []string{filepath.ToSlash(given), filepath.ToSlash(root)}
 	for name := range scannerWrappers {
-		recorded, _ := disk.ReadRegular(filepath.Join(scratch, wrappersDir, name+".dirs")) // absent if it did not run
+		recorded, _ := disk.ReadRegular(filepath.Join(scratch, wrappersDir, name+".dirs")) // absent if the scanner did not run
 		for line := range strings.Lines(string(recorded)) {
 			started := strings.TrimSuffix(line, "\n")
 			dir, err := filepath.Rel(root, started)

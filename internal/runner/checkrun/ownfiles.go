@@ -22,21 +22,22 @@ type ownFile struct {
 	executable bool
 }
 
-// cacheDirs hold no file that a check's author has written.
+// cacheDirs are skipped in the search for a check's scripts and configuration, because only tools write to them.
 var cacheDirs = []string{".git", ".terraform", ".terragrunt-cache", ".infracost"}
 
-// HasSameFiles reports whether a check's scripts and configuration are still those of a result.
+// HasSameFiles reports whether a check's scripts and configuration are unchanged since the run that produced r.
 func (c Check) HasSameFiles(r checkspec.Result) bool {
 	return digestOwnFiles(c.readOwnFiles(), r.Files.Outputs) == r.Files.Digest
 }
 
-// describeOwnFiles returns the state of the files that a finished command has started with.
+// describeOwnFiles returns a digest of the scripts and configuration that a check had before it ran.
+// Files that the command has written meanwhile are listed as its outputs, and left out of the digest.
 func (c Check) describeOwnFiles(before map[string]ownFile) checkspec.FileState {
 	var outputs []string
 	isCertain := c.CertainOwner()
 	for name, now := range c.readOwnFiles() {
 		if now != before[name] && !now.executable && !isCertain(name) {
-			outputs = append(outputs, path.Base(name)) // other stacks write theirs
+			outputs = append(outputs, path.Base(name)) // only the base name counts, because other stacks write files of that name too
 		}
 	}
 	outputs = slices.Compact(slices.Sorted(slices.Values(outputs)))
@@ -53,11 +54,11 @@ func digestOwnFiles(files map[string]ownFile, outputs []string) string {
 	return fmt.Sprintf("sha256:%x", h.Sum(nil))
 }
 
-// readOwnFiles returns the files that a server would take from the default branch, and those that
-// the command names outside the root. A file that cannot be read is left out, as if deleted.
+// readOwnFiles returns the scripts and configuration of a check: the files that a server would take from the default
+// branch, and the files outside the root that the command names. A file that cannot be read is left out, as if deleted.
 func (c Check) readOwnFiles() map[string]ownFile {
-	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // the command gets this as $ASSIZE_ROOT
-	c.Scans = nil                                       // a script may be scanned too
+	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // the command gets this directory as $ASSIZE_ROOT
+	c.Scans = nil                                       // a script belongs to the check even if it is also scanned
 	files := map[string]ownFile{}
 	owns := c.Owner()
 	walked := map[string]bool{}
@@ -71,7 +72,7 @@ func (c Check) readOwnFiles() map[string]ownFile {
 		if mode.IsRegular() || slices.Contains(cacheDirs, path.Base(name)) {
 			return
 		}
-		if !mode.IsDir() { // only a link to rules is followed, and only once
+		if !mode.IsDir() { // a link is followed only to a directory of the check's rules, and only once
 			if file = disk.RealPath(file); walked[file] || !checkspec.OwnsDirectory(owns, name) {
 				return
 			}

@@ -15,21 +15,21 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A checkScript runs a check's command so that a failure cannot pass for a finished scan.
-// Scanners exit with a nonzero code when they have results, so that code alone says nothing.
+// A checkScript runs a check's command so that a failure cannot be mistaken for a finished scan. The exit
+// code alone cannot tell them apart, because scanners also exit with a nonzero code when they have findings.
 type checkScript struct {
 	command string
 	format  check.Format
 	scratch string
 }
 
-// The traces that a script leaves: files in its scratch directory, and a line of its output.
+// A check's script records what has happened in these traces: files in its scratch directory, and a mark in its output.
 const (
 	missingFile    = "missing"     // a program was not found
 	unparsedFile   = "unparsed"    // checkov could not parse a file
 	fixFile        = "fix"         // tflint was asked to rewrite files
 	lastFile       = "last"        // the last command has started
-	earlyFile      = "early"       // $ASSIZE_REPORT was written before that
+	earlyFile      = "early"       // $ASSIZE_REPORT was written before the last command started
 	endedFile      = "ended"       // the shell has exited
 	lastOutputMark = "assize-last" // precedes the last command's output, between two 0x1e bytes
 )
@@ -38,9 +38,10 @@ var (
 	// testedPipeline matches a pipeline that is a condition. With pipefail,
 	// `scan | grep -q HIGH && exit 1` would pass whenever scan fails because it found something.
 	testedPipeline = lazy.Regexp(`(^|[\s;&({])(!|if|elif|while|until)\s[^;\n]*[^|]\|[^|]|[^|]\|\s*[^|\s][^;\n]*(&&|\|\|)`)
-	// copyingStage matches a stage of a pipeline that tests nothing.
+	// copyingStage matches a tee or cat stage of a pipeline, which only copies the output and tests nothing.
 	copyingStage = lazy.Regexp(`([^|])\|&?\s*(tee|cat)\b`)
-	// severalCommands matches a simple command that may stop halfway through others.
+	// severalCommands matches a simple command that runs other commands, such as make or a
+	// script, and so may fail before it has run them all.
 	severalCommands = lazy.Regexp(`^(eval|source|\.)\s|(^|[\s/])((ba|da|z)?sh|make|xargs|-exec)\s|\.(sh|bash)\b`)
 	exitCommand     = lazy.Regexp(`^exit\b`)
 )
@@ -51,14 +52,14 @@ func (s checkScript) buildArguments(sh shell) (args []string) {
 	prelude := `assize_scratch=${ASSIZE_REPORT%/*}; trap ': >"$assize_scratch/` + endedFile + `"' EXIT; `
 	if sh.isBash {
 		args = []string{"--norc"}
-		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` // echo and set -e then work as in sh
+		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` // these options make echo and set -e work as in sh
 	}
 	if sh.isCurrent {
 		prelude += `command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
 	}
 	prelude += needFunction
 	tested := strings.ReplaceAll(s.command, "\\\n", " ")
-	if s.format == check.ExitCode { // with a report, a nonzero code may only mean that it has results
+	if s.format == check.ExitCode { // in other formats, a nonzero code may only mean that the scanner has findings
 		tested = copyingStage().ReplaceAllString(tested, "$1 ")
 	}
 	if !testedPipeline().MatchString(tested) {
@@ -79,7 +80,8 @@ func (s checkScript) hasTrace(name string) bool {
 	return err == nil
 }
 
-// endedBefore reports whether the shell exited in time, though a background process kept its output open.
+// endedBefore reports whether the shell exited before the deadline. The command can seem to
+// time out even then, if a background process keeps its output open.
 func (s checkScript) endedBefore(deadline time.Time) bool {
 	const clockLag = 100 * time.Millisecond // file times lag, and an interrupted shell leaves the trace too
 	info, err := os.Lstat(filepath.Join(s.scratch, endedFile))
@@ -87,7 +89,8 @@ func (s checkScript) endedBefore(deadline time.Time) bool {
 	return err == nil && info.ModTime().Nanosecond() != 0 && info.ModTime().Add(clockLag).Before(deadline)
 }
 
-// splitOutput returns a report without the mark, and its part that follows the mark.
+// splitOutput returns a command's output without [lastOutputMark], and the part after the
+// mark, which the script's last command has printed.
 func splitOutput(text []byte) (whole, last []byte) {
 	before, after, marked := bytes.Cut(text, []byte("\x1e"+lastOutputMark+"\x1e"))
 	if !marked {
@@ -96,8 +99,8 @@ func splitOutput(text []byte) (whole, last []byte) {
 	return append(before[:len(before):len(before)], after...), after
 }
 
-// checkFinished returns an error unless a nonzero code comes from the script's last command,
-// and that command reported results or is exit. last is the end of the report, from [splitOutput].
+// checkFinished returns an error unless a nonzero exit code comes from the script's last command, and that command
+// either reported findings or is an explicit exit. last is the output of that command, from [splitOutput].
 func (s checkScript) checkFinished(code int, last []byte) error {
 	const hint = "only a scanner that is the last command may exit with a nonzero code; " +
 		"elsewhere, use an option such as tflint's --force or checkov's --soft-fail"
@@ -117,8 +120,8 @@ func (s checkScript) checkFinished(code int, last []byte) error {
 	return nil
 }
 
-// findLastCommand returns the offset of a script's last pipeline. ok is false if that is
-// a compound command or another script, or if the syntax leaves a doubt.
+// findLastCommand returns the offset of a script's last pipeline. ok is false if the script
+// ends with a compound command or with a call of another script, or if it cannot be parsed.
 func findLastCommand(script string) (at int, ok bool) {
 	file, err := syntax.NewParser().Parse(strings.NewReader(script), "")
 	if err != nil || len(file.Stmts) == 0 {

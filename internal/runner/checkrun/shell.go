@@ -13,12 +13,12 @@ import (
 type shell struct {
 	path   string
 	isBash bool
-	// isCurrent is true from bash 4.4 on, which reports every missing program and stops at every
-	// failure. Apple ships bash 3.2, so a newer one is usually only on PATH.
+	// isCurrent is true for bash 4.4 or later, which reports every missing program and stops at every
+	// failure. Apple ships bash 3.2, so on macOS a newer bash is usually found only through PATH.
 	isCurrent bool
 }
 
-// findShell returns the first current bash, or else an old one, or else sh.
+// findShell returns the first bash of version 4.4 or later, or else an older bash, or else /bin/sh.
 func findShell(ctx context.Context, searchPath string) shell {
 	dirs := append([]string{"/bin"}, filepath.SplitList(searchPath)...)
 	return chooseShell(ctx, append(dirs, "/opt/homebrew/bin", "/usr/local/bin"))

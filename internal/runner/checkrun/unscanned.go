@@ -14,9 +14,9 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// checkovWrapper runs checkov so that results never set its exit code. Its SARIF omits the files
-// that it cannot parse, and with CKV_PARSE_ERROR_FAIL, code 1 then stands for those alone.
-// The --hard-fail-on that matches no rule replaces that of a configuration file.
+// checkovWrapper runs checkov so that findings never set its exit code. The SARIF report omits the files that
+// checkov cannot parse, and with CKV_PARSE_ERROR_FAIL, exit code 1 then means only that there are such files.
+// The option --hard-fail-on NO_RULE matches no rule, and overrides the same option in a configuration file.
 const checkovWrapper = `previous=
 for argument do
 	shift
