@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// requestTimeout keeps an unreachable server from holding up a command whose own work is done.
+// requestTimeout limits a request to the server, so that an unreachable server does not
+// delay a command that has finished its own work.
 const requestTimeout = 15 * time.Second
 
 // Discard ends the run, so that nobody can apply it. A run that has ended or is being applied stays as it is.
@@ -36,7 +37,7 @@ func (b Bookmark) post(ctx context.Context, token, path string, document any) (s
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	body, _ := json.Marshal(document) // it has only strings
+	body, _ := json.Marshal(document) // the document has only strings, so it always encodes
 	address := (&url.URL{Scheme: "https", Host: b.Host, Path: "/api/v2/runs"}).JoinPath(url.PathEscape(b.Run), path)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address.String(), bytes.NewReader(body))
 	if err != nil {

@@ -49,9 +49,9 @@ var ErrRemotePreview = errors.New("a remote run cannot read planned outputs")
 // refusedParallelism is the tools' error for the option that [LocalOnlyOptions] returns.
 const refusedParallelism = "Custom parallelism values are currently not supported"
 
-// LocalOnlyOptions returns options that keep a plan from starting a remote run. Only the server
-// knows a stack's execution mode, but in remote mode the tools refuse any parallelism except
-// their default of 10, before they upload anything.
+// LocalOnlyOptions returns options that make a plan fail instead of starting a remote run.
+// Only the server knows a stack's execution mode. In remote mode, however, the tools refuse
+// any parallelism except their default of 10, before they upload anything.
 func LocalOnlyOptions(work *workdir.Dir, given []string) []string {
 	isCustom := func(option string) bool {
 		return strings.HasPrefix(option, "-parallelism=") && option != "-parallelism=10"
@@ -73,8 +73,8 @@ var cloudPolicyFailure = lazy.Regexp(`(?im)^\W*Error: \w+ policy check (hard fai
 // cloudRunLink matches the address of a remote run, which the tools print before its log.
 var cloudRunLink = lazy.Regexp(`/runs/(run-[0-9A-Za-z]+)`)
 
-// ExplainFailure returns a [run.PolicyError] in place of err if policies stopped the remote
-// plan. The tool exits 1 for both.
+// ExplainFailure returns a [run.PolicyError] in place of err if the output shows that policies
+// stopped the remote plan. The tool's exit code is 1 for a policy failure and for any other error.
 func ExplainFailure(err error, output *OutputHead) error {
 	match := cloudPolicyFailure().FindStringSubmatch(output.lastLines())
 	if match == nil {
@@ -98,8 +98,8 @@ func ExplainFailure(err error, output *OutputHead) error {
 	return &run.PolicyError{Err: problem.New(api.Refused, "%s", message).WithHint("%s", hint)}
 }
 
-// Apply runs the tool's apply. The tool refuses a remote plan without changes, although
-// it accepts such a local one, so that refusal counts as success.
+// Apply runs the tool's apply command. The tool refuses to apply a remote plan without changes,
+// although it accepts a local plan without changes. Apply treats that refusal as success.
 func Apply(ctx context.Context, session tofu.Session, planFile string, summary api.Summary) error {
 	if summary.BlastRadius > 0 || ID(planFile) == "" {
 		return session.Apply(ctx, planFile)
@@ -116,7 +116,7 @@ func Apply(ctx context.Context, session tofu.Session, planFile string, summary a
 		}
 		return nil
 	}
-	_, _ = stderr.WriteTo(session.Err()) // the tool's output never fails a command
+	_, _ = stderr.WriteTo(session.Err()) // a failure to print the tool's output is ignored
 	return err
 }
 
@@ -140,8 +140,8 @@ func Watch(work *workdir.Dir, session tofu.Session) (tofu.Session, *OutputHead) 
 	return session, head
 }
 
-// CheckTool refuses a remote plan by another tool or version than the stack's settings
-// or version file ask for. The server does not see those above the uploaded directory.
+// CheckTool refuses a remote plan that the server made with another tool or version than the stack's settings
+// or version file ask for. The server does not see settings and version files above the uploaded directory.
 func CheckTool(work *workdir.Dir, choice selection.Choice, planFile, output, workspace string) error {
 	banner := remoteBanner().FindStringSubmatch(output)
 	if banner == nil || ID(planFile) == "" {
@@ -166,7 +166,8 @@ func CheckTool(work *workdir.Dir, choice selection.Choice, planFile, output, wor
 		fix = "--tool " + tool + " --tool-version " + versionSetting(pin)
 	case pin.Text == "" || banner[1] != selection.Product(tool) || (selection.Candidate{Requirements: []selection.Requirement{pin}}).Allows(banner[2]):
 		return nil
-	case pin.Kind == selection.FromVersionFile && strings.Contains(output, ", "+selection.OverridesMarker): // the server saw the file
+	case pin.Kind == selection.FromVersionFile && strings.Contains(output, ", "+selection.OverridesMarker):
+		// The server has read the version file and overridden it on purpose.
 		return nil
 	default:
 		requirement = pin.Source + " asks for " + pin.Text

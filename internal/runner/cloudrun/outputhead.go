@@ -22,7 +22,7 @@ type OutputHead struct {
 // Watch returns the two streams of a command, each with a copy to h.
 func (h *OutputHead) Watch(out, errs io.Writer) (watchedOut, watchedErrs io.Writer) {
 	watchedOut = h.tee(out)
-	if out == errs { // two writers would change the order
+	if out == errs { // separate writers would reorder the lines of a shared stream
 		return watchedOut, watchedOut
 	}
 	return watchedOut, h.tee(errs)
@@ -51,7 +51,7 @@ func (h *OutputHead) lastLines() string {
 	return ansi.Strip(string(h.tail))
 }
 
-// String returns the text without colours.
+// String returns the start of the output, without colours.
 func (h *OutputHead) String() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
