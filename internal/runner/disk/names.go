@@ -12,11 +12,11 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// PrivateName is the subdirectory of a stack that holds plans. They contain secrets in clear text, so
-// it is private to its owner and ignored by git (docs/concepts/warrant.md#files).
+// PrivateName is the subdirectory of a stack that holds plans. Plans contain secrets in clear text,
+// so only the owner can read the directory, and Git ignores it (docs/concepts/warrant.md#files).
 const PrivateName = ".assize"
 
-// LockFileName is the dependency lock file of both tools.
+// LockFileName is the dependency lock file of OpenTofu and Terraform.
 const LockFileName = ".terraform.lock.hcl"
 
 // IsWorkingDir reports whether Git, a tool or Assize writes the directories with this name.

@@ -35,7 +35,8 @@ func RealPath(file string) string {
 	return file
 }
 
-// ModifiedSince ignores times in the future, which archives can carry.
+// ModifiedSince reports whether a file was modified after t. It ignores a time in the
+// future, which a file from an archive can have.
 func ModifiedSince(file string, t time.Time) bool {
 	info, err := os.Stat(file)
 	return err == nil && info.ModTime().After(t) && !info.ModTime().After(time.Now())
@@ -57,8 +58,8 @@ func GitFiles(dir string, flags ...string) (names []string, ok bool) {
 	return names, err == nil
 }
 
-// Commit returns the commit of the checkout that contains dir, or "". It is only displayed, never
-// compared, so a git failure is not an error.
+// Commit returns the commit of the checkout that contains dir, or "". The commit is only
+// displayed and never compared, so a failure of Git is not an error.
 func Commit(dir string) string {
 	head, _ := git.At(dir).Head(context.Background())
 	return head

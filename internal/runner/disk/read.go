@@ -1,5 +1,5 @@
-// Package disk reads and writes the files of a checkout, which may hold links, pipes and devices
-// in their place, and tells configuration from the files that tools write.
+// Package disk reads and writes the files of a checkout safely, although a link, pipe or device may
+// stand in the place of a file. It also recognises the files that Git, the tools and Assize write.
 package disk
 
 import (
@@ -16,8 +16,8 @@ import (
 // ErrIrregular is the error for a directory, pipe or device in the place of a file.
 var ErrIrregular = errors.New("not a regular file")
 
-// OpenRegular rejects a pipe or device without opening it, since its content differs between
-// readers and may never end. If the file becomes one after the check, the open does not block.
+// OpenRegular opens a regular file for reading. It rejects a pipe or device without opening it, because such content
+// differs between readers and may never end. If the file is replaced by a pipe after that check, the open does not block.
 func OpenRegular(path string) (*os.File, error) {
 	info, err := os.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
@@ -58,7 +58,7 @@ func ReadRegular(path string) ([]byte, error) {
 func ReadError(name string, err error) error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {
-		err = pe.Err // its path is not the one the user knows
+		err = pe.Err // the error's own path is not the name that the user knows
 	}
 	return problem.New(api.Unavailable, "%s cannot be read: %w", name, err)
 }

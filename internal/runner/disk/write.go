@@ -30,8 +30,9 @@ func WriteWithMode(mode fs.FileMode, r io.Reader, path string) error {
 	if err != nil {
 		return WriteError(path, err)
 	}
-	defer tmp.Close() // also unlocks, which must wait until the file is in place
-	// The lock protects the file from sweeps, which do not run without lock support.
+	defer tmp.Close() // closing also unlocks the file, which must wait until it has been renamed
+	// The lock keeps the cleanup of leftover files from removing this file. Where locks are
+	// unsupported, that cleanup removes nothing.
 	_ = filelock.TryLock(tmp, filelock.Exclusive)
 	_, err = io.Copy(tmp, r)
 	err = errors.Join(err, tmp.Chmod(mode), tmp.Sync())
@@ -45,7 +46,7 @@ func WriteWithMode(mode fs.FileMode, r io.Reader, path string) error {
 	return nil
 }
 
-// CopyOver makes to match from, removing it if from does not exist.
+// CopyOver copies the file from to the path to. If from does not exist, it removes the file at to.
 func CopyOver(from, to string) error {
 	data, err := os.ReadFile(from)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -71,7 +72,7 @@ func WriteError(path string, err error) error {
 	}
 	var le *os.LinkError
 	if errors.As(err, &le) {
-		err = le.Err // omit its names too; one is temporary
+		err = le.Err // omit a rename's two paths as well; one of them is temporary
 	}
 	return problem.New(api.Unavailable, "%s cannot be written: %w", path, err)
 }
