@@ -19,12 +19,12 @@ import (
 func Values(values ...any) string {
 	h := sha256.New()
 	if err := json.NewEncoder(h).Encode(values); err != nil {
-		return rand.Text() // equal to no other digest
+		return rand.Text() // a random result never matches another digest
 	}
 	return Format(h)
 }
 
-// Parts returns a digest of each part of an address that is set.
+// Parts returns a salted digest of each non-empty value in address, which holds settings such as a backend's bucket and key.
 func Parts(salt string, address map[string]string) map[string]string {
 	digests := map[string]string{}
 	for name, value := range address {
@@ -49,8 +49,8 @@ func File(path string) (string, error) {
 	return Format(h), nil
 }
 
-// CopyFile hashes the bytes as it writes them, so that the digest matches the copy even if the
-// source changes.
+// CopyFile copies a file and returns its digest. It hashes the bytes as it writes them, so
+// that the digest matches the copy even if the source changes.
 func CopyFile(from, to string) (digest string, err error) {
 	src, err := os.Open(from)
 	if err != nil {
