@@ -93,7 +93,8 @@ func (s *Scripts) Run(ctx context.Context, name string, h Input) error {
 	readable := s.secrets.ReadableByHook(name, h.PlanJSON)
 	session = session.WithSecrets(s.secrets.Given().With(readable).ForLog())
 	err = session.Hook(ctx, name, script, env)
-	// The variables come first, and also after a failure: the section may quote a secret one.
+	// The hook's variables are read first, even after a failure, because the hook's comment
+	// section may quote a secret variable that must be masked.
 	errVariables := s.setHookVariables(name, variables)
 	errSection := s.recordSection(name, section)
 	if err != nil || disk.Exists(section) {
@@ -121,7 +122,8 @@ func (s *Scripts) RunPostApply(ctx context.Context, h Input) error {
 	return problem.New(problem.Code(err), diagnostic.AppliedBut+"%w", err).WithHint("%s", problem.Join(problem.Hint(err), hint))
 }
 
-// Warnings names the files that look like a hook which does not exist. Any other may be a helper.
+// Warnings returns a warning for each file that seems to be a misnamed hook, such as
+// pre_plan.sh. Other files get no warning, because they may be helper scripts.
 func (s *Scripts) Warnings() (warnings []string) {
 	if s.work.Root == "" {
 		return nil
@@ -140,7 +142,8 @@ func (s *Scripts) Warnings() (warnings []string) {
 	return warnings
 }
 
-// hookScript returns the hook's script, or "". A link must stay within the root.
+// hookScript returns the path of a hook's script, or "" if there is none. It refuses a
+// symbolic link that leads outside the root.
 func (s *Scripts) hookScript(name string) (string, error) {
 	path := filepath.Join(s.work.Root, disk.PrivateName, "hooks", name+".sh")
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
@@ -170,7 +173,7 @@ func (s *Scripts) hookScript(name string) (string, error) {
 	return real, nil
 }
 
-// Has reports whether [Scripts.Run] would do anything.
+// Has reports whether the named hook exists, even as an invalid file for which [Scripts.Run] would fail.
 func (s *Scripts) Has(name string) bool {
 	script, err := s.hookScript(name)
 	return s.work.Root != "" && (script != "" || err != nil)

@@ -19,7 +19,8 @@ import (
 // hookOutputMax limits each file that a hook writes for Assize, in bytes.
 const hookOutputMax = 64 << 10
 
-// readHookOutput returns the text of such a file, or "" if the hook did not write it.
+// readHookOutput returns the text that a hook wrote to $ASSIZE_ENV or $ASSIZE_COMMENT, or ""
+// if the hook did not write the file.
 func readHookOutput(hook, variable, file string) (string, error) {
 	info, err := os.Lstat(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -36,14 +37,14 @@ func readHookOutput(hook, variable, file string) (string, error) {
 }
 
 var (
-	// controlsTool matches the variables that select options, providers, a workspace or files,
-	// which are checked before any hook runs.
+	// controlsTool matches the environment variables that select options, providers, a workspace
+	// or files. A hook may not set them, because they are checked before any hook runs.
 	controlsTool = lazy.Regexp(`(?i)^((TF|TFE|TG|TOFU|TERRAFORM|TERRAGRUNT|LD)_\w*|TMPDIR|SSL_CERT_DIR)$`)
 	feedsTool    = lazy.Regexp(`^TF_(VAR|TOKEN)_\w+$`)
 )
 
-// setHookVariables gives later commands the NAME=VALUE lines of a file. An error names only
-// the line, because any part of an invalid one may be a secret.
+// setHookVariables adds the NAME=VALUE lines that a hook wrote to $ASSIZE_ENV to the environment of later
+// commands. An error gives only the line's number, because any part of an invalid line may be a secret.
 func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 	text, err := readHookOutput(hook, "ASSIZE_ENV", file)
 	if text == "" || err != nil {
@@ -59,7 +60,7 @@ func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 		case !wellFormed || isReserved:
 			invalid = problem.New(api.Invalid, "the hook %s wrote an invalid line %d to $ASSIZE_ENV: must be NAME=VALUE, with a name that is not reserved", hook, i+1).
 				WithHint("see docs/reference/configuration.md#hooks")
-		case toolenv.SteersBackend(name): // an apply compares them before any hook runs
+		case toolenv.SteersBackend(name): // an apply compares the backend's variables before any hook runs
 			invalid = problem.New(api.Invalid, "the hook %s cannot set the variable in line %d of $ASSIZE_ENV, because it selects the backend", hook, i+1).
 				WithHint("set it under env in assize.yaml")
 		default:
@@ -70,7 +71,8 @@ func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 	return invalid
 }
 
-// recordSection adds the text of a file to the report. [Scripts.redactHookText] must follow.
+// recordSection adds the text that a hook wrote to $ASSIZE_COMMENT to the report. The text
+// is not masked yet, so [Scripts.redactHookText] must follow.
 func (s *Scripts) recordSection(hook, file string) error {
 	text, err := readHookOutput(hook, "ASSIZE_COMMENT", file)
 	if r := s.work.Session().Recorder(); text != "" && r != nil {
@@ -79,18 +81,18 @@ func (s *Scripts) recordSection(hook, file string) error {
 	return err
 }
 
-// redactHookText removes secrets from a hook's section and quoted output. A hook can print
-// anything in the plan or the state.
+// redactHookText removes secrets from a hook's comment section and from the output that the
+// report quotes. A hook can print any value in the plan or the state.
 func (s *Scripts) redactHookText(hook string, readable secret.Catalog) {
 	r := s.work.Session().Recorder()
 	if r == nil {
 		return
 	}
-	// The hook may have set variables.
+	// The secrets are collected again, because the hook may have set secret variables.
 	r.Report = r.Report.Redact(s.secrets.Given().ForMessage()).Redact(r.Secrets().Text).Redact(readable.With(s.secrets.SensitiveVariables()).ForMessage())
 
-	// The log has the whole section, of which the report keeps the start. The rule ends the part
-	// of the log that comments quote as the plan.
+	// The log gets the whole section, because the report keeps only its start. The horizontal
+	// line ends the part of the log that pull request comments quote as the plan.
 	if n := len(r.Report.Sections); n > 0 && r.Report.Sections[n-1].Hook == hook && s.work.Session().Err() != nil {
 		fmt.Fprintf(s.work.Session().Err(), "─── From the %s hook:\n%s\n", hook, strings.TrimRight(r.Report.Sections[n-1].Text, "\n"))
 	}
