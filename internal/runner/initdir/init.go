@@ -46,7 +46,8 @@ type Binder interface {
 	VerifyAddress(planned api.Binding) error
 }
 
-// A Spec connects the tool's directory to the specification, if the stack is a specification.
+// A Spec handles the lock file, errors and state of a CUE specification during init. For any
+// other stack, its methods do nothing.
 type Spec interface {
 	LendLock(dir string) error
 	ReturnLock() error
@@ -55,7 +56,7 @@ type Spec interface {
 	CheckStateIsDurable() error
 }
 
-// A Unit keeps the state out of Terragrunt's cache.
+// A Unit refuses a local state that would be stored in Terragrunt's cache.
 type Unit interface{ RefuseCachedState() error }
 
 // New returns the Initialiser of the stack in work.
@@ -63,11 +64,12 @@ func New(work *workdir.Dir, env *toolenv.Layers, binder Binder, spec Spec, unit 
 	return &Initialiser{work: work, env: env, binder: binder, spec: spec, unit: unit}
 }
 
-// Run initialises the directory with the stack's backend settings and workspace, unless it still is.
+// Run initialises the directory with the stack's backend settings and workspace. It skips
+// init if nothing has changed since the last init.
 func (in *Initialiser) Run(ctx context.Context) error { return in.initialiseDirectory(ctx, false) }
 
 // RunLocked initialises the directory for an apply, with exactly the locked modules and providers.
-// If planned has an address, a backend with a new login must have that address.
+// If planned records a state address, a backend with new credentials must still have that address.
 func (in *Initialiser) RunLocked(ctx context.Context, planned api.Binding) error {
 	in.verifying = planned
 	defer func() { in.verifying = api.Binding{} }()
@@ -121,7 +123,7 @@ func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (er
 	if in.spec.ProvidersFetched() {
 		session = session.WithTerseInit()
 	}
-	if workspace != "" { // the tools do not select a workspace while the variable is set
+	if workspace != "" { // the tools refuse to select a workspace while TF_WORKSPACE is set
 		session = session.WithEnv(stack.WorkspaceVariable + "=")
 	}
 	if err := in.spec.LendLock(session.Dir()); err != nil {
@@ -133,7 +135,7 @@ func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (er
 		}
 	}
 	current := !in.upgrade && in.isInitialised(flags)
-	if workspace != "" { // so that init and select both notice a deleted workspace
+	if workspace != "" { // clear the selection, so that init and select both notice a deleted workspace
 		err = in.unselectWorkspace()
 	}
 	if err == nil && !current && len(flags) == 0 { // backend settings may move the state
@@ -158,7 +160,7 @@ func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (er
 var AboutWorkspace = lazy.Regexp(`(?i)\s(TF_)?workspaces?\b[^/]`)
 
 // initInWorkspace runs init in the configured workspace, whose state may need providers that the
-// configuration no longer has. If the workspace does not exist yet, it uses the default one.
+// configuration no longer has. If that workspace does not exist yet, init runs in the default workspace.
 func (in *Initialiser) initInWorkspace(ctx context.Context, session tofu.Session, flags []string, locked bool) error {
 	workspace := in.env.ConfiguredTarget(in.work.Mode).Enforced()
 	if workspace == "" || workspace == "default" {
@@ -179,7 +181,7 @@ func (in *Initialiser) initInWorkspace(ctx context.Context, session tofu.Session
 		in.upgrade = upgrade
 		return in.runInit(ctx, session, flags, locked)
 	}
-	_, _ = out.WriteTo(session.Out()) // the tool's output never fails a command
+	_, _ = out.WriteTo(session.Out()) // a failure to print the tool's output is ignored
 	_, _ = errs.WriteTo(session.Err())
 	return err
 }
@@ -206,8 +208,9 @@ func (in *Initialiser) runInit(ctx context.Context, session tofu.Session, flags 
 	return note(err)
 }
 
-// Flags returns the init flags for the settings. Two instances may share a user-set data
-// directory, so the backend is taken as it is configured now, and no state is migrated.
+// Flags returns the options of init for the stack's backend settings. With backend_config
+// they include -reconfigure, because two instances may share a data directory that the user
+// has set, and init must not migrate one instance's state to the other.
 func (in *Initialiser) Flags() ([]string, error) {
 	var flags []string
 	for _, entry := range slices.Concat(in.work.Settings.BackendConfig, in.work.Settings.ExtraBackendConfig) {
@@ -230,8 +233,9 @@ func (in *Initialiser) Flags() ([]string, error) {
 	return flags, nil
 }
 
-// unselectWorkspace reselects the default workspace. A previously selected one may have been deleted, which
-// would make init prompt for input. HCP Terraform has no default workspace.
+// unselectWorkspace selects the default workspace again. The workspace that was selected
+// before may have been deleted, which would make init prompt for input. The cloud and remote
+// backends keep their selection, because HCP Terraform has no default workspace.
 func (in *Initialiser) unselectWorkspace() error {
 	if in.work.BackendSelects() {
 		return nil
@@ -243,7 +247,8 @@ func (in *Initialiser) unselectWorkspace() error {
 	return nil
 }
 
-// BackendFlags returns the backend settings of every source, with absolute paths.
+// BackendFlags returns the -backend-config options from the settings, TF_CLI_ARGS and the
+// command line, with absolute file paths.
 func (in *Initialiser) BackendFlags() (flags []string, _ error) {
 	given, errGiven := in.work.Session().Effective("init")
 	configured, errConfigured := in.Flags()

@@ -17,11 +17,11 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// MarkerName holds the fingerprint of the last successful init, in the stack's home.
+// MarkerName is the file in the stack's home directory that holds the fingerprint of the last successful init.
 const MarkerName = "assize-init"
 
-// initFingerprint hashes the inputs and results of init. While it is unchanged, another
-// init would do nothing (docs/concepts/warrant.md#tool-calls).
+// initFingerprint hashes the inputs and results of init. While that digest is unchanged,
+// another init would do nothing (docs/concepts/warrant.md#tool-calls).
 func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 	inputs, err := in.binder.HashInputs(api.Binding{Mode: string(in.work.Mode), Values: map[string]api.BoundVariable{}})
 	if err != nil {
@@ -52,10 +52,10 @@ func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 	}
 	contents := map[string]string{}
 	for _, file := range files {
-		contents[file], _ = hashing.File(in.work.ResolvePath(file)) // "" if it is absent
+		contents[file], _ = hashing.File(in.work.ResolvePath(file)) // "" if the file is absent
 	}
 	installed, _ := fs.Glob(os.DirFS(data), "providers/*/*/*/*/*/*")
-	for i, name := range installed { // so that init replaces a changed provider
+	for i, name := range installed { // a changed provider file must change the fingerprint, so that init replaces it
 		if info, err := os.Stat(filepath.Join(data, name)); err == nil {
 			installed[i] = fmt.Sprint(name, info.Size(), info.Mode(), info.ModTime().UnixNano(), tofu.FileVersion(info))
 		}
@@ -88,7 +88,8 @@ func (in *Initialiser) isInitialised(flags []string) bool {
 	return err == nil && current == string(stored)
 }
 
-// markInitialised ignores errors: without the marker, init runs again.
+// markInitialised stores the fingerprint of a successful init. It ignores errors, because a
+// missing fingerprint only makes init run again.
 func (in *Initialiser) markInitialised(flags []string) {
 	if _, err := in.work.PrepareHome(); err != nil || os.MkdirAll(in.work.Session().DataDir(), 0o755) != nil {
 		return
@@ -101,16 +102,17 @@ func (in *Initialiser) markInitialised(flags []string) {
 // Forget makes the next init run even if nothing has changed.
 func (in *Initialiser) Forget() { _ = os.Remove(filepath.Join(in.work.Home(), MarkerName)) }
 
-// stateProvidersName is the file with the providers of the last plan's state, in the stack's home.
+// stateProvidersName is the file in the stack's home directory that lists the providers
+// which the state had at the last plan.
 const stateProvidersName = "state-providers"
 
-// StateProvidersChanged reports whether init could change the lock file, because the state has
-// a provider that is not locked, or has lost one since the last plan.
+// StateProvidersChanged reports whether init could change the lock file, because the state has a provider that
+// is not locked, or has lost a locked provider since the last plan. It also stores providers for the next call.
 func (in *Initialiser) StateProvidersChanged(providers []string) bool {
 	file := filepath.Join(in.work.Home(), stateProvidersName)
 	earlier, _ := disk.ReadRegular(file)
 	if text := strings.Join(providers, "\n"); text != string(earlier) {
-		_ = disk.WriteFile(file, []byte(text)) // without it, only an unused entry stays locked
+		_ = disk.WriteFile(file, []byte(text)) // if the write fails, an unused provider merely stays in the lock file
 	}
 	locked, _ := disk.ReadRegular(in.work.ResolvePath(disk.LockFileName))
 	isLocked := func(source string) bool { return bytes.Contains(locked, []byte(`"`+source+`"`)) }

@@ -19,17 +19,17 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// loginBackends often have a short-lived login among their settings.
+// loginBackends are the backend types whose settings often include short-lived credentials.
 var loginBackends = []string{"azurerm", "consul", "gcs", "kubernetes", "pg", "s3"}
 
-// indirectBackends can take their address from a login: a kubeconfig or a connection string. That may be
-// gone by the next init, so addressName in the data directory keeps digests of the address.
+// indirectBackends can take the state's address from their credentials: a kubeconfig or a connection string. The
+// credentials may be gone by the next init, so the file addressName in the data directory keeps digests of the address.
 var indirectBackends = []string{"kubernetes", "pg"}
 
 const addressName = "assize-address.json"
 
-// initWithLogin runs init. The tools take a new login for a new backend, and ask to migrate the
-// state. If the address is still the same, the directory is reconfigured instead.
+// initWithLogin runs init. The tools mistake new backend credentials for a new backend, and ask to migrate
+// the state. If the state's address is still the same, initWithLogin repeats init with -reconfigure instead.
 func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tofu.Session, flags ...string) error) (err error) {
 	defer func() {
 		if err == nil {
@@ -53,7 +53,7 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 	}
 
 	var errs bytes.Buffer
-	defer errs.WriteTo(session.Err()) // the tool's output never fails a command
+	defer errs.WriteTo(session.Err()) // a failure to print the tool's output is ignored
 	session = session.WithErr(&errs)
 	err = init(session)
 	asksToMigrate := func(d tofu.Diagnostic) bool { return d.Summary == "Backend configuration changed" }
@@ -64,7 +64,7 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 	quiet := session.WithOut(io.Discard).WithoutDiagnostics()
 	errReconfigure := init(quiet, "-reconfigure")
 	now := in.digestAddress(session, salt)
-	forApply := in.verifying.Address != nil // then the plan's address counts, and no state must be migrated
+	forApply := in.verifying.Address != nil // an apply compares with the plan's address, and must never migrate a state
 	if errReconfigure != nil || (!forApply && !maps.Equal(was, now)) {
 		return errors.Join(nameNewAddress(err, was, now), disk.WriteFile(recordFile, record)) // a migration needs the old record
 	}
@@ -81,13 +81,15 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 	return nil
 }
 
-// digestAddress returns a digest of each part of the initialised backend's address, or none if that is unreadable.
+// digestAddress returns a digest of each part of the initialised backend's address. The
+// result is empty if the backend record is unreadable.
 func (in *Initialiser) digestAddress(session tofu.Session, salt string) map[string]string {
 	address, _ := in.binder.ReadAddress(session.Tool().Getenv)
 	return hashing.Parts(salt, address)
 }
 
-// storeAddress ignores errors: without the file, the next login may need --reconfigure.
+// storeAddress saves digests of the state's address for the [indirectBackends]. It ignores
+// errors: without the file, the user may need --reconfigure when the credentials change.
 func (in *Initialiser) storeAddress(session tofu.Session) {
 	kind, config, _ := in.work.Backend()
 	if slices.Contains(indirectBackends, kind) {
@@ -96,8 +98,8 @@ func (in *Initialiser) storeAddress(session tofu.Session) {
 	}
 }
 
-// loadAddress returns the digests of the address at the last init. salt is the digest of the recorded
-// settings, so a stored address no longer counts after the bare tool has changed them.
+// loadAddress returns the digests of the state's address at the last init. salt is the digest of the recorded
+// backend settings, so the stored digests are ignored after an init outside Assize has changed those settings.
 func (in *Initialiser) loadAddress(session tofu.Session, salt string) map[string]string {
 	current := in.digestAddress(session, salt)
 	text, _ := disk.ReadRegular(filepath.Join(in.work.Session().DataDir(), addressName))
@@ -108,7 +110,7 @@ func (in *Initialiser) loadAddress(session tofu.Session, salt string) map[string
 	return stored
 }
 
-// nameNewAddress adds the settings that differ to the error of init.
+// nameNewAddress extends the error of init with the names of the backend settings that have changed since the last init.
 func nameNewAddress(err error, was, now map[string]string) error {
 	changed := gate.DescribeDifferences(was, now)
 	if changed == "" {

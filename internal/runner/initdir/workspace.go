@@ -27,13 +27,15 @@ func (in *Initialiser) checkWorkspace(want stack.Target) error {
 	return refusal.WithHint("set workspace in the stack's .assize.yaml to the one that you mean")
 }
 
-// impliesDefault reports whether the workspace is default only because of backend_config.
+// impliesDefault reports whether the stack uses the default workspace only because it has
+// backend_config and no workspace setting.
 func (in *Initialiser) impliesDefault() bool {
 	return in.env.ConfiguredTarget(in.work.Mode).ChosenBy == stack.ByBackendConfig
 }
 
-// NewWorkspaceWarnings reports a new workspace that the stack's key names, or TF_WORKSPACE in a
-// destroy, because no setting would catch a typo. The local backend creates it in init, without a state.
+// NewWorkspaceWarnings warns of a new workspace whose name comes from the stack's key, or from
+// TF_WORKSPACE in a destroy, because no setting would catch a typo in that name. A workspace without
+// a state counts as new, because the local backend creates the workspace silently during init.
 func (in *Initialiser) NewWorkspaceWarnings(b api.Binding) []string {
 	_, fromVariable := in.env.ExternalWorkspace()
 	unchecked := in.work.Settings.WorkspaceFromKey() || (fromVariable && slices.Contains(b.Flags, "-destroy"))
@@ -43,7 +45,8 @@ func (in *Initialiser) NewWorkspaceWarnings(b api.Binding) []string {
 	return []string{fmt.Sprintf("the workspace %q is new; check its spelling", b.Workspace)}
 }
 
-// CheckImpliedWorkspace refuses to use the default workspace where the bare tool would use another.
+// CheckImpliedWorkspace refuses to use the default workspace that backend_config implies if
+// the tool, run without Assize, would use another workspace.
 func (in *Initialiser) CheckImpliedWorkspace() error {
 	if !in.impliesDefault() {
 		return nil
@@ -56,15 +59,16 @@ func (in *Initialiser) CheckImpliedWorkspace() error {
 		source = "the tool"
 		undo = "run " + in.work.Session().UserCommand() + " workspace select default"
 	}
-	if name == "" || (bare.ChosenBy == stack.BySelection && in.work.Settings.Instance != "") { // the bare tool has another data directory
+	if name == "" || (bare.ChosenBy == stack.BySelection && in.work.Settings.Instance != "") {
+		// Without Assize, the tool does not use the instance's data directory.
 		return nil
 	}
 	return problem.New(api.Conflict, "%s: %s selects the workspace %q, but with backend_config and no workspace setting the stack uses default", in.work.Key(), source, name).
 		WithHint("set workspace: %s in the stack's .assize.yaml, or %s", name, undo)
 }
 
-// keepSelection returns a function that restores the user's selection after an init for
-// the implied default workspace.
+// keepSelection returns a function that selects the user's workspace again, after an init
+// has switched to the default workspace that backend_config implies.
 func (in *Initialiser) keepSelection() (restore func() error) {
 	name := in.work.UsersSelection()
 	return func() error {
