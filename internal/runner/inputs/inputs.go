@@ -1,5 +1,5 @@
-// Package inputs gives variables the outputs of other stacks (docs/guides/inputs.md). Like the inputs of
-// a Terragrunt unit, they are passed in the environment, and a preview makes them unknown.
+// Package inputs sets a stack's variables from the outputs of other stacks (docs/guides/inputs.md). Like the
+// inputs of a Terragrunt unit, the values are passed in the environment, and can be unknown in a preview.
 package inputs
 
 import (
@@ -31,7 +31,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// A Set is the inputs in one stack's settings.
+// A Set reads and holds the values for the inputs setting of one stack.
 type Set struct {
 	Upstreams Upstreams
 
@@ -55,7 +55,7 @@ func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, readO
 // ErrNoOutput marks the error of an input whose output does not exist.
 var ErrNoOutput = errors.New("has no output")
 
-// Upstreams gives a stack access to those that its inputs name.
+// Upstreams gives a stack access to the settings and stored outputs of the stacks that its inputs name.
 type Upstreams struct {
 	Settings func(stack.Input) (settings.Effective, error)
 
@@ -63,8 +63,9 @@ type Upstreams struct {
 	StoredOutputs func(key string) ([]byte, error)
 }
 
-// Read sets the variables under inputs. planned, by stack key, replaces the current outputs.
-// It leaves out the variables that --var sets, or did set for the plan with the bound values.
+// Read sets the variables that the inputs setting lists. planned holds, by stack key,
+// planned outputs to use instead of the current outputs. Read skips a variable that --var
+// sets now, or that --var set for the saved plan whose variables are in bound.
 func (s *Set) Read(ctx context.Context, planned map[string]map[string]plan.Output, bound map[string]api.BoundVariable) error {
 	if len(s.work.Settings.Inputs) == 0 {
 		return nil
@@ -92,7 +93,8 @@ func (s *Set) Read(ctx context.Context, planned map[string]map[string]plan.Outpu
 	return nil
 }
 
-// readInput adds the outputs that it has to read to known.
+// readInput sets the variable of one input. known caches outputs by stack key, and gets the
+// upstream's outputs if they have to be read.
 func (s *Set) readInput(ctx context.Context, m *rootmodule.Module, in stack.Input, known map[string]map[string]plan.Output) error {
 	switch _, declared := m.Variables[in.Variable]; {
 	case s.work.IsUnit():
@@ -134,19 +136,21 @@ func (s *Set) readInput(ctx context.Context, m *rootmodule.Module, in stack.Inpu
 		WithHint("apply %s first, or plan both together; for an output that can be null, set optional: true", key)
 }
 
-// mayDeclare reports whether the stack in dir may have an output. A unit's code can be elsewhere.
+// mayDeclare reports whether the stack in dir may declare the named output. That is always
+// true for a Terragrunt unit, whose module can be in another directory.
 func (s *Set) mayDeclare(dir, output string) bool {
 	dir = filepath.Join(s.work.Root, dir)
 	names := rootmodule.DeclaredOutputs(dir)
 	return names == nil || slices.Contains(names, output) || disk.Exists(filepath.Join(dir, terragrunt.ConfigName))
 }
 
-// setInput refuses a declaration that would lose the output's type or sensitivity.
+// setInput records an output's value for the variable v. It refuses a variable whose
+// declaration would lose the output's type or sensitivity.
 func (s *Set) setInput(m *rootmodule.Module, v rootmodule.Variable, output plan.Output) error {
 	value := unitrun.WithPlaceholders(output)
 	text, fits := m.Text(v.Name, rootmodule.JSONValues(map[string]any{v.Name: value})[v.Name])
 	_, isString := value.(string)
-	if output.AfterUnknown == true { // every type accepts it
+	if output.AfterUnknown == true { // a wholly unknown output is passed as null, which every type accepts
 		text = "null"
 		fits = true
 		isString = true
@@ -169,7 +173,8 @@ func (s *Set) setInput(m *rootmodule.Module, v rootmodule.Variable, output plan.
 	return nil
 }
 
-// Check refuses a plan in which another value would replace an input. It follows init.
+// Check refuses a plan in which another source of variables would override an input, or in
+// which an upstream has this stack's own state. Call it after init.
 func (s *Set) Check() error {
 	if len(s.work.Settings.Inputs) == 0 {
 		return nil
@@ -216,7 +221,8 @@ func (s *Set) Digests(salt string) map[string]string {
 // Unknown returns the variables of a preview whose outputs are not known yet.
 func (s *Set) Unknown() map[string]unitrun.UnknownInput { return s.unknown }
 
-// UsedNames returns the outputs of a stack that the inputs pass to this one, or all if any may be.
+// UsedNames returns the names of the outputs that the inputs take from the stack with the
+// given key. all is true if that cannot be determined, so any output may be used.
 func (s *Set) UsedNames(key string) (names []string, all bool) {
 
 	for _, in := range s.work.Settings.Inputs {
@@ -248,7 +254,7 @@ func (s *Set) readUpstream(ctx context.Context, key string, source settings.Effe
 	var stored map[string]unitrun.Output
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
-	if decoder.Decode(&stored) != nil { // its error may quote a secret
+	if decoder.Decode(&stored) != nil { // the decoder's error is dropped, because it may quote a secret
 		return nil, problem.New(api.Unavailable, "they are not JSON")
 	}
 	outputs := map[string]plan.Output{}
