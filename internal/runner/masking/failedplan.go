@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// RedactWithoutPlan masks the report of a plan that has Failed: a provider's error
-// can quote any sensitive value. show returns the JSON of the plan file, if the tool left one.
+// RedactWithoutPlan masks the report of a plan that has failed, because a provider's error can quote
+// any sensitive value. show returns the JSON of the plan file, if the tool has left that file.
 func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
 	r := s.work.Session().Recorder()
 	if r == nil || len(r.Report.Diagnostics)+len(r.Report.Sections) == 0 {
@@ -30,14 +30,14 @@ func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(
 	}
 }
 
-// redactPartialPlan notes the secrets that a failed plan had read, and withholds the messages
-// about arguments whose secrets it does not record.
+// redactPartialPlan collects the secrets in the partial plan file that a failed plan has left.
+// It also withholds the diagnostics about sensitive arguments, whose values that file may lack.
 func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
 	r := s.work.Session().Recorder()
 	if len(r.Report.Errors()) == 0 {
 		return
 	}
-	unread := disk.Exists(file) // a plan that fails before it reads anything leaves none
+	unread := disk.Exists(file) // a plan that fails before it reads anything leaves no file
 	if unread {
 		document, _ := show(ctx)
 		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {

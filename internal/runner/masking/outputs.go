@@ -11,20 +11,22 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
-// MaskAppliedOutputs returns a session that hides the outputs that derive from a dependency's secret
-// in the list that ends an apply. A value that was unknown in the plan cannot be searched for.
+// MaskAppliedOutputs returns a session that edits the list of outputs at the end of an
+// apply. It hides the outputs that derive from a Terragrunt dependency's secret. They are
+// hidden by name, because a value that was unknown in the plan cannot be searched for.
 func (s *Secrets) MaskAppliedOutputs(session tofu.Session) (_ tofu.Session, flush func()) {
 	if len(s.secretOutputs) == 0 {
 		return session, func() {}
 	}
 	w := &outputListWriter{to: session.Out(), hidden: s.secretOutputs}
-	if tofu.SameStream(session.Out(), session.Err()) { // two writers would change the order
+	if tofu.SameStream(session.Out(), session.Err()) { // separate writers would reorder the lines of a shared stream
 		session = session.WithErr(w)
 	}
 	return session.WithOut(w), func() { _ = w.writeLine(w.partial) }
 }
 
-// An outputListWriter replaces some values in the tool's list of outputs.
+// An outputListWriter passes on the tool's text, and prints "(sensitive)" for the values of
+// the hidden outputs in the final list of outputs.
 type outputListWriter struct {
 	to     io.Writer
 	hidden []string

@@ -20,11 +20,11 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Secrets holds the secrets that a stack's run has met so far, and owns the mask of its output.
-// ownSecrets has the secrets that the environment and the settings do not show.
+// Secrets holds the secrets that a stack's run has met so far, and owns the mask for the output of its
+// commands. The field ownSecrets has the values that can no longer be found in the environment or the settings.
 type Secrets struct {
-	// SensitiveReads names the outputs of other states whose values stay out of diffs and the
-	// report. It is called only for a plan that reads a state, and may be nil.
+	// SensitiveReads returns the outputs of other states whose values must be masked in diffs
+	// and in the report. It is called only for a plan that reads another state, and may be nil.
 	SensitiveReads func() []string
 	// OnMask, if set, receives the new mask after each [Secrets.Mask].
 	OnMask func(*redact.Set)
@@ -35,9 +35,10 @@ type Secrets struct {
 
 	found secret.Catalog // the secrets of the latest plan, and of the state if it was read since
 
-	// Terragrunt passes sensitive outputs to the tool in clear.
-	fromDependencies []string            // the texts in those outputs
-	secretOutputs    []string            // the names of the module's outputs that depend on them
+	// Terragrunt passes the sensitive outputs of dependencies to the tool as ordinary values, so
+	// the following fields track them.
+	fromDependencies []string            // the texts in the sensitive outputs of dependencies
+	secretOutputs    []string            // the module's outputs that depend on a dependency's secret
 	redactPlan       func(string) string // masks the secrets of the latest plan; nil if the tool knows them all
 }
 
@@ -46,12 +47,13 @@ func New(work *workdir.Dir, ownSecrets []string) *Secrets {
 	return &Secrets{work: work, ownSecrets: ownSecrets}
 }
 
-// Given returns the values to keep out of the tool's output: those of environment variables, env
-// settings of every mode, backend settings and -var options with secret-like names, and of sensitive inputs.
+// Given returns the secrets that the stack was given, which must stay out of the tool's output.
+// They are the values of sensitive inputs, and the values with secret-like names among the
+// environment variables, the env settings of every mode, the backend settings and the -var options.
 func (s *Secrets) Given() secret.Catalog {
 	options := slices.Concat(s.work.Session().Variables(), s.work.Session().Options())
 	for _, command := range []string{"init", "plan", "apply"} {
-		fromEnvironment, _ := s.work.Session().EnvironmentOptions(command) // invalid ones never reach the tool
+		fromEnvironment, _ := s.work.Session().EnvironmentOptions(command) // invalid options never reach the tool
 		options = append(options, fromEnvironment...)
 	}
 
@@ -61,7 +63,8 @@ func (s *Secrets) Given() secret.Catalog {
 	return secret.Given(slices.Concat(named, s.ownSecrets, s.fromDependencies)...)
 }
 
-// Mask keeps the current [Secrets.Given] and more out of the output of later commands.
+// Mask rebuilds the mask for the output of later commands, from the current [Secrets.Given]
+// and the additional secrets in more.
 func (s *Secrets) Mask(more ...string) {
 	s.ownSecrets = append(s.ownSecrets, more...)
 	s.mask = s.Given().ForLog()
@@ -92,23 +95,25 @@ func (s *Secrets) variableSecrets(selects func(rootmodule.Variable) bool) secret
 	return collected.Catalog().Distinctive()
 }
 
-// OfState returns the secrets of the current state. They are incomplete if its format is unknown.
+// OfState returns the secrets in the current state. The result is marked as incomplete if the state's format is unknown.
 func (s *Secrets) OfState(ctx context.Context) secret.Catalog {
 	contents, _ := s.readStateContents(ctx, s.work.Session())
 	return contents.Secrets().Distinctive()
 }
 
 func (s *Secrets) readStateContents(ctx context.Context, session tofu.Session) (*statediff.Contents, error) {
-	state, raw, err := s.work.ReadState(ctx, session.WithoutDiagnostics()) // before init, the failure is expected
-	if err != nil || *state == (api.State{}) {                             // then no plan or hook has read a state either
+	// The read prints no error, because it is expected to fail before init.
+	state, raw, err := s.work.ReadState(ctx, session.WithoutDiagnostics())
+	if err != nil || *state == (api.State{}) {
+		// Without a readable state, no plan or hook has seen its secrets.
 		raw = nil
 	}
 	return statediff.Read(raw)
 }
 
-// MaskFormerInputs keeps the earlier values of sensitive inputs out of the tool's text, which shows
-// their unmarked copies. That text is streamed, so it cannot wait for the plan as [Secrets.MaskLog] does.
-// The earlier values are read from the state of session.
+// MaskFormerInputs masks the earlier values of sensitive inputs, which it reads from the state of session.
+// The tool's text of a plan shows copies of those values that the state does not mark as sensitive. That
+// text is streamed, so masking cannot wait for the finished plan, as [Secrets.MaskLog] does.
 func (s *Secrets) MaskFormerInputs(ctx context.Context, session tofu.Session) error {
 	if !slices.ContainsFunc(s.work.Settings.Inputs, func(in stack.Input) bool { return s.work.Module().Variables[in.Variable].Sensitive }) {
 		return nil
@@ -119,33 +124,35 @@ func (s *Secrets) MaskFormerInputs(ctx context.Context, session tofu.Session) er
 	return err
 }
 
-// markedSecrets returns the secrets of which the tool may have printed unmarked copies. No plan
-// records an ephemeral variable.
+// markedSecrets returns the values that the plan or the state marks as sensitive, of which the tool
+// may have printed unmarked copies. It adds the values of ephemeral variables, which no plan records.
 func (s *Secrets) markedSecrets() secret.Catalog {
 	return s.found.With(s.variableSecrets(func(v rootmodule.Variable) bool { return v.Ephemeral }))
 }
 
-// RedactReport removes the [Secrets.markedSecrets] from the report. The recorder has removed the given secrets.
+// RedactReport removes the sensitive values of the plan and the state from the report. The
+// recorder has already removed the secrets of [Secrets.Given].
 func (s *Secrets) RedactReport() {
 	if r := s.work.Session().Recorder(); r != nil && len(r.Report.Diagnostics)+len(r.Report.Sections) > 0 {
 		r.Report = r.Report.Redact(s.markedSecrets().ForMessage())
 	}
 }
 
-// MaskLog removes the [Secrets.markedSecrets] from the output of finished commands, before it is published.
+// MaskLog removes the sensitive values of the plan and the state from the output of finished
+// commands, before that output is published.
 func (s *Secrets) MaskLog(text string) string {
 	return s.markedSecrets().Distinctive().ForMessage()(text)
 }
 
-// ReadableByHook returns the sensitive values of a hook's inputs, which it does not hide as the tool
-// does. planJSON may be nil.
+// ReadableByHook returns the sensitive values that a hook can read from its variables and from the
+// plan. Unlike the tool, a hook does not hide such values when it prints. planJSON may be nil.
 func (s *Secrets) ReadableByHook(hook string, planJSON []byte) secret.Catalog {
 	secrets := s.found.With(s.SensitiveVariables())
 	p, err := plan.Decode(planJSON)
 	if err == nil {
 		secrets = secrets.With(p.WithSensitiveReads(s.SensitiveReads).Secrets())
 	}
-	if hook != "post-apply" { // the plan has the state
+	if hook != "post-apply" { // before the apply, the plan includes the state's secrets
 		secrets.Incomplete = planJSON != nil && err != nil
 	}
 	return secrets
@@ -157,8 +164,8 @@ func (s *Secrets) SetFromDependencies(texts []string) {
 	s.Mask()
 }
 
-// NotePlan records the secrets of a decoded plan. If a unit's marks were added to it, the tool does
-// not know them all, so they are also masked in its output.
+// NotePlan records the secrets of a decoded plan. If marks has added sensitive values for a Terragrunt
+// unit, the tool does not know all the secrets, so they are also masked in the tool's output.
 func (s *Secrets) NotePlan(p *plan.Plan, marks unitmarks.Uses) {
 	s.found = p.Secrets()
 	if !marks.IsEmpty() {
@@ -173,7 +180,8 @@ func (s *Secrets) NoteApply(p *plan.Plan, state *statediff.Contents) {
 	s.found = p.Secrets().With(state.Secrets().Distinctive())
 }
 
-// MaskPlanText removes the secrets that the tool does not know from its text of the noted plan.
+// MaskPlanText masks the tool's text of the plan that was passed to [Secrets.NotePlan]. It
+// is needed for a Terragrunt unit's secrets, which the tool does not know to be sensitive.
 func (s *Secrets) MaskPlanText(text []byte) []byte {
 	if s.redactPlan == nil {
 		return text
