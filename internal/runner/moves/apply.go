@@ -20,7 +20,7 @@ import (
 
 // This file applies a stack's part of the moves between stacks.
 
-// Recheck compares a saved plan with the present entries, which may be newer than the plan.
+// Recheck checks a saved plan against the current entries of the moved setting, which may be newer than the plan.
 func (mv *Mover) Recheck(ctx context.Context, p *plan.Plan) error {
 	m := mv.newMoveReader(ctx)
 	doubtful := slices.DeleteFunc(slices.Clone(mv.Declared), func(e statemove.Entry) bool { return !e.MayBeMisspelt() })
@@ -32,7 +32,8 @@ func (mv *Mover) Recheck(ctx context.Context, p *plan.Plan) error {
 	return m.checkTurnover(p)
 }
 
-// resolveAgain resolves the entries of a plan against the states that it has read, as they are now.
+// resolveAgain resolves the moved entries that a plan has recorded, against the current
+// content of the states that the plan read.
 func (mv *Mover) resolveAgain(ctx context.Context, note moveNote) (*moveReader, *statemove.Resolution, error) {
 	m := mv.newMoveReader(ctx)
 	for _, e := range note.Entries {
@@ -50,7 +51,8 @@ func readMoveNote(planFile string) (note moveNote, _ error) {
 	return note, err
 }
 
-// Verify refuses a plan unless the other states still hold what it relies on, and makes the backups.
+// Verify refuses a plan with moves unless the other stacks' states still hold the objects
+// that the plan relies on. It then backs up the states that the apply will write.
 func (mv *Mover) Verify(ctx context.Context, planFile string) (err error) {
 	if mv.verified, err = readMoveNote(planFile); err != nil || len(mv.verified.Moves) == 0 {
 		return err
@@ -71,8 +73,8 @@ func (mv *Mover) Verify(ctx context.Context, planFile string) (err error) {
 	return m.backUpStates(r)
 }
 
-// backUpStates keeps the states that the stack writes for its moves. A partner keeps its own,
-// because other people may have access to it.
+// backUpStates backs up the states that this stack writes for its moves. The other stack of
+// a move backs up its own state, because other people may have access to that stack.
 func (m *moveReader) backUpStates(r *statemove.Resolution) error {
 	for side, read := range m.states {
 		writes := func(e statemove.Entry) bool {
@@ -104,12 +106,13 @@ func (mv *Mover) backUpState(key string, data []byte) error {
 	return disk.WriteFile(filepath.Join(mv.work.Home(), name), data)
 }
 
-// Release removes the objects of applied moves from the initialised state, once their destinations have them.
+// Release removes the objects of applied moves from this stack's state, once the states of
+// the destination stacks have those objects. The directory must be initialised.
 func (mv *Mover) Release(ctx context.Context, applied []api.StateMove) error {
 	var leaving moveNote
 	for _, move := range applied {
 		if e := statemove.EntryOf(move, move.Destination); statemove.Leaves(move, mv.work.Key()) {
-			e.Settled = true // the apply may have created other objects at its address
+			e.Settled = true // the apply may have created other objects at the move's source address
 			leaving.Entries = append(leaving.Entries, e)
 		}
 	}
@@ -133,7 +136,8 @@ func (mv *Mover) Release(ctx context.Context, applied []api.StateMove) error {
 	return mv.work.Session().ReleaseObjects(ctx, filepath.Join(private.Path, "backup"), addresses)
 }
 
-// ReleaseRenamed empties the former states whose objects an apply has taken over. No stack is left to do that.
+// ReleaseRenamed empties the former states of renamed stacks, once an apply has taken over
+// their objects. The destination does this, because no stack uses those states any more.
 func (mv *Mover) ReleaseRenamed(ctx context.Context) error {
 	for _, e := range mv.verified.Entries {
 		if !e.TakesFormerState() {
@@ -166,7 +170,8 @@ func (mv *Mover) vacateState(ctx context.Context, e statemove.Entry, former map[
 	})
 }
 
-// listArrived returns the source's addresses of the moving objects, if their destinations have them all.
+// listArrived returns the addresses that the moving objects have in the source state. It
+// fails unless the destination states already have all the objects.
 func listArrived(moves ...api.StateMove) (addresses []string, _ error) {
 	for _, m := range moves {
 		if !m.Copied {

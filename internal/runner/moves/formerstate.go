@@ -22,7 +22,8 @@ import (
 
 // This file reaches the states that no stack uses any more, with the credentials of a stack that exists.
 
-// IsFormerStateEmpty reports whether the state that a key had at another address is known to have no objects.
+// IsFormerStateEmpty reports whether the state that a stack used to have in backend is known
+// to hold no objects. It is false if that state cannot be read.
 func (mv *Mover) IsFormerStateEmpty(ctx context.Context, key string, backend statemove.Backend) bool {
 	read := parseState(mv.pullFormerState(ctx, key, backend))
 	return read.err == nil && !read.state.Has("")
@@ -43,7 +44,8 @@ func (mv *Mover) pullFormerState(ctx context.Context, key string, backend statem
 	return file, err
 }
 
-// inFormerState calls use with a session for the state and a private directory, unless there is no such state.
+// inFormerState calls use with a session for a stack's former state, and with a temporary
+// private directory. It does not call use if there is no such state.
 func (mv *Mover) inFormerState(key string, backend statemove.Backend, use func(session tofu.Session, scratch string) error) error {
 	private, err := mv.work.NewScratch()
 	if err != nil {
@@ -69,7 +71,8 @@ func (mv *Mover) inFormerState(key string, backend statemove.Backend, use func(s
 	return use(*session, private.Path)
 }
 
-// openBackend takes the settings that former lacks, such as credentials, from the stack's own backend of that type.
+// openBackend returns a session for a former state in a remote backend. Settings that former
+// lacks, such as credentials, come from this stack's own backend if that has the same type.
 func (mv *Mover) openBackend(former statemove.Backend, scratch string) (*tofu.Session, error) {
 	kind, config, err := mv.work.Backend()
 	if err != nil {
@@ -90,7 +93,7 @@ func (mv *Mover) openBackend(former statemove.Backend, scratch string) (*tofu.Se
 		return nil, err
 	}
 	workspace := cmp.Or(former.Workspace, stack.DefaultWorkspace)
-	if former.Type == "cloud" { // it has no default workspace
+	if former.Type == "cloud" { // the cloud backend has no default workspace
 		workspace = cmp.Or(former.Settings["workspaces.name"], workspace)
 	}
 	return new(session.WithEnv(stack.WorkspaceVariable + "=" + workspace)), nil
@@ -112,15 +115,16 @@ func setBackendAttribute(config map[string]any, name, text string) {
 	case name == "config_paths":
 		config[name] = strings.Split(text, ":")
 	default:
-		config[name] = text // the tools convert it to the attribute's type
+		config[name] = text // the tools convert the text to the attribute's type
 	}
 }
 
-// addressSettings are the backend settings in which a stack's path can stand.
+// addressSettings are the backend settings whose values can contain a stack's directory path.
 var addressSettings = []string{"key", "prefix", "path", "address", "lock_address", "unlock_address"}
 
-// openByFormerPath is for a former key whose address no commit gives. It opens the stack's own backend
-// with the former path in place of its own, and returns nil if that gives no other state.
+// openByFormerPath guesses the former state of a renamed stack whose address no commit
+// gives. It returns a session for this stack's own backend, with the former directory path
+// in place of the current path. It returns nil if that leads to no other state.
 func (mv *Mover) openByFormerPath(key, scratch string) (*tofu.Session, error) {
 	former, errKey := stack.ParseKey(key)
 	kind, config, errBackend := mv.work.Backend()
@@ -153,8 +157,8 @@ func (mv *Mover) openByFormerPath(key, scratch string) (*tofu.Session, error) {
 	return &session, err
 }
 
-// replacePath replaces the one occurrence of dir in a state's address. The address may start below a
-// directory that both paths share, as with Terragrunt's root configuration.
+// replacePath replaces dir with former in a state's address, and reports whether dir occurred exactly once. The
+// address may omit leading directories that both paths share, as it does with Terragrunt's root configuration.
 func replacePath(address, dir, former string) (string, bool) {
 	for {
 		found := regexp.MustCompile(`(?:^|^/|[^/]/)(`+regexp.QuoteMeta(dir)+`)(?:$|/|\.tfstate$)`).FindAllStringSubmatchIndex(address, 2)

@@ -1,5 +1,5 @@
-// Package moves plans and applies one stack's part of the moves between stacks
-// (docs/guides/move-resources.md). It reads and writes the states, and package statemove decides.
+// Package moves plans and applies one stack's part of the moves of resources between stacks
+// (docs/guides/move-resources.md). It reads and writes the states, and leaves the decisions to package statemove.
 package moves
 
 import (
@@ -19,7 +19,7 @@ type Mover struct {
 	work        *workdir.Dir
 	openPartner Opener
 
-	observed []byte          // the stack's state file, from its binding until its plan
+	observed []byte          // the state file that was read for the binding, kept until the plan uses it
 	planned  []api.StateMove // the moves of the last plan
 	verified moveNote        // the note in the plan that is being applied
 }
@@ -27,10 +27,10 @@ type Mover struct {
 // A Planner has the tool plan against the state of a session, and write the plan to file.
 type Planner func(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error)
 
-// An Opener opens the other stack of a move, with the credentials of this one.
+// An Opener opens the other stack of a move, with the credentials of the stack that is being planned or applied.
 type Opener func(ctx context.Context, key string) (*Partner, error)
 
-// A Partner is the other stack of a move.
+// A Partner is the other stack of a move: the source or destination whose state the current stack reads.
 type Partner struct {
 	Work *workdir.Dir
 	// AttachState lets the session of Work read the state. It may write to the directory scratch, which a unit does not need.
@@ -52,11 +52,13 @@ type Config struct {
 	// Locate lists the possible addresses of a state, newest first. It is required if there are entries.
 	Locate func(statemove.Side) iter.Seq2[statemove.Backend, error]
 
-	// BackUp replaces the backups in the private directory, if it is set.
+	// BackUp, if set, stores each backup of a state. Otherwise the backups are written to the stack's private directory.
 	BackUp func(state []byte) error
-	// BackUpAtPlan is for an apply on a machine that keeps no files. The apply requires the planned state.
+	// BackUpAtPlan makes the backups during the plan, for an apply on a machine that keeps no
+	// files. They stay valid, because the apply requires the state that was planned against.
 	BackUpAtPlan bool
 
-	// StoredState is set in a remote run. It returns nil for a state that the tool must read.
+	// StoredState is set in a remote run, and returns a state that the server stores. It returns
+	// nil for a state that the tool must read from its backend.
 	StoredState func(key string) ([]byte, error)
 }

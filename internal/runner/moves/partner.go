@@ -32,7 +32,8 @@ func (mv *Mover) pullPartnerState(ctx context.Context, partner *Partner) ([]byte
 		return data, nil
 	}
 
-	// The tool reads no state while a module is missing. Elsewhere it cannot notice an outdated backend record.
+	// The tool reads no state while a module is missing, so the state is read from an empty directory instead. In
+	// that directory the tool cannot notice an outdated backend record, so the backend is configured again first.
 	partner.Reconfigure()
 	if err := mv.attachPartner(ctx, partner, private.Path); err != nil {
 		return nil, err

@@ -18,15 +18,16 @@ import (
 
 // This file plans a stack's part of the moves between stacks (docs/guides/move-resources.md).
 
-// A moveNote travels in the plan file, so the plan's digest covers it on every path.
+// A moveNote records the moves of a plan. It is stored inside the plan file, so the plan's
+// digest covers it wherever the plan is applied.
 type moveNote struct {
 	Entries  []statemove.Entry
 	Moves    []api.StateMove
 	Premises []string
-	Former   map[string]statemove.Backend `json:",omitempty"` // the states that it empties, by key
+	Former   map[string]statemove.Backend `json:",omitempty"` // the former states that the apply empties, by stack key
 }
 
-// NoteState saves the next plan from reading the stack's state file again.
+// NoteState keeps the stack's state file for the next plan, which then need not pull the state again.
 func (mv *Mover) NoteState(file []byte) {
 	if len(mv.Declared) > 0 {
 		mv.observed = file
@@ -36,7 +37,8 @@ func (mv *Mover) NoteState(file []byte) {
 // Planned returns the moves of the last plan.
 func (mv *Mover) Planned() []api.StateMove { return mv.planned }
 
-// Plan calls planner with a session of the stack, against the state that its moves will leave.
+// Plan has planner make the stack's plan. If the stack has unfinished moves, the plan is
+// made against a temporary copy of the state as the moves will leave it.
 func (mv *Mover) Plan(ctx context.Context, planner Planner, session tofu.Session, file string, args []string) (changes bool, err error) {
 	mv.planned = nil
 	if len(mv.Declared)+len(mv.Related) == 0 {
@@ -69,7 +71,7 @@ func (mv *Mover) Plan(ctx context.Context, planner Planner, session tofu.Session
 	return m.changes, err
 }
 
-// A movePlan is one plan of a stack that entries concern.
+// A movePlan is one plan of a stack that entries of the moved setting concern.
 type movePlan struct {
 	*moveReader
 	planner Planner
@@ -79,10 +81,11 @@ type movePlan struct {
 
 	resolution *statemove.Resolution
 	changes    bool
-	plan       *plan.Plan // nil without changes and moves
+	plan       *plan.Plan // nil if the plan has neither changes nor moves
 }
 
-// makePlan reads no other state for the entries that look finished, unless the plan shows a need.
+// makePlan resolves the moves and plans. For an entry that looks finished, it reads the other stack's state
+// only if the plan would create that entry's objects, and then plans again if they can be moved instead.
 func (m *movePlan) makePlan() error {
 	key := m.mover.work.Key()
 	declared := m.mover.Declared
@@ -124,7 +127,7 @@ func (m *movePlan) runTool() (err error) {
 		return err
 	}
 
-	session := m.session.WithSecrets(m.mover.work.Session().Secrets()) // the planner may have found more secrets
+	session := m.session.WithSecrets(m.mover.work.Session().Secrets()) // the planner may have added secrets to the mask
 	document, err := session.ShowAhead(m.ctx, m.file)
 	if err != nil {
 		return err
@@ -170,7 +173,8 @@ func (m *movePlan) planStaged() (bool, error) {
 	args := append(tofu.Options(m.args).Without(tofu.MinimalRefresh, "-refresh"), more...)
 	changes, err := m.planner(m.ctx, staged, m.file, args)
 	if err == nil {
-		note, _ := json.Marshal(moveNote{Entries: r.Unfinished, Moves: r.Moves, Premises: r.Premises(), Former: m.located}) // it has only plain values
+		// The note has only plain values, so it always encodes.
+		note, _ := json.Marshal(moveNote{Entries: r.Unfinished, Moves: r.Moves, Premises: r.Premises(), Former: m.located})
 		err = session.Unstage(m.file, note, r.Retain)
 	}
 	if err != nil {
@@ -184,7 +188,7 @@ func (m *moveReader) checkTurnover(p *plan.Plan) error {
 	return redactError(statemove.CheckTurnover(m.mover.work.Key(), p, entries, m), p)
 }
 
-// redactError masks the secrets that instance keys can hold.
+// redactError masks the plan's secrets in an error, whose resource addresses can hold a secret as a for_each key.
 func redactError(err error, p *plan.Plan) error {
 	if e, ok := errors.AsType[*problem.Error](err); ok {
 		e.Message = p.Redact(e.Message)

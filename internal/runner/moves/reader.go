@@ -47,7 +47,7 @@ func parseState(file []byte, err error) readState {
 
 func (m *moveReader) ownSide() statemove.Side { return statemove.Side{Key: m.mover.work.Key()} }
 
-// ReadState implements [statemove.Stacks].
+// ReadState returns the state of one side of a move, and reads each state only once. It implements [statemove.Stacks].
 func (m *moveReader) ReadState(side statemove.Side) (*statemove.State, error) {
 	read, known := m.states[side]
 	switch {
@@ -64,8 +64,8 @@ func (m *moveReader) ReadState(side statemove.Side) (*statemove.State, error) {
 	return read.state, read.err
 }
 
-// readFormerState returns the newest of a key's former states. For a stack without objects, which may
-// have missed several changes of address, it returns the newest that has some.
+// readFormerState returns the newest state that a stack had at an earlier address. A stack whose own state
+// is empty may have missed several changes of address, so it gets the newest former state that has objects.
 func (m *moveReader) readFormerState(side statemove.Side) readState {
 	if backend, planned := m.located[side.Key]; planned {
 		return parseState(m.mover.pullFormerState(m.ctx, side.Key, backend))
@@ -108,7 +108,8 @@ func (m *moveReader) readPartnerState(side statemove.Side) ([]byte, error) {
 	if partner.Work.EncryptsState() {
 		m.encrypted = append(m.encrypted, side.Key)
 	}
-	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() { // as in a new environment
+	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() {
+		// The partner's dependencies have no outputs yet, as in a new environment.
 		for backend := range m.mover.Locate(side) {
 			if backend.ID != "" {
 				return m.mover.pullFormerState(m.ctx, side.Key, backend)
@@ -118,7 +119,7 @@ func (m *moveReader) readPartnerState(side statemove.Side) ([]byte, error) {
 	return file, err
 }
 
-// FindDeclaration implements [statemove.Stacks].
+// FindDeclaration tells whether a stack's configuration declares an address. It implements [statemove.Stacks].
 func (m *moveReader) FindDeclaration(key, address string) statemove.Presence {
 	if d := m.loadDeclarations(key); d != nil {
 		return d.Find(d.FindRenamed(address))
@@ -126,7 +127,8 @@ func (m *moveReader) FindDeclaration(key, address string) statemove.Presence {
 	return statemove.Possible
 }
 
-// FindRenamed implements [statemove.Stacks].
+// FindRenamed returns the address that an object has after the moved blocks of a stack's
+// configuration. It implements [statemove.Stacks].
 func (m *moveReader) FindRenamed(key, address string) string {
 	if d := m.loadDeclarations(key); d != nil {
 		return d.FindRenamed(address)
@@ -134,7 +136,7 @@ func (m *moveReader) FindRenamed(key, address string) string {
 	return address
 }
 
-// loadDeclarations returns nil if the stack cannot be opened.
+// loadDeclarations returns the blocks that a stack's configuration declares, or nil if the stack cannot be opened.
 func (m *moveReader) loadDeclarations(key string) *rootmodule.Declarations {
 	if d, known := m.declarations[key]; known {
 		return d
