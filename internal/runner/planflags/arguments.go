@@ -38,7 +38,7 @@ func Arguments(f plan.Flags) []string {
 	return args
 }
 
-// Of parses a binding's flags. It rejects unknown ones, which might make the plan partial.
+// Of parses the flags that a plan's binding stores. It rejects an unknown flag, which might make the plan partial.
 func Of(b api.Binding) (plan.Flags, error) {
 	f := plan.Flags{Options: b.Options, Unrefreshed: b.Unrefreshed, Moves: b.Moves}
 	for _, arg := range b.Flags {

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Resolve returns the flags of a new plan: those given, plus those of the settings,
-// TF_CLI_ARGS and the session (docs/reference/tool-options.md).
+// Resolve returns the flags of a new plan. It combines the given flags with the options from
+// the settings, TF_CLI_ARGS and the command line (docs/reference/tool-options.md).
 func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
 	options, err := work.Session().Effective("plan")
 	if err != nil {
@@ -46,8 +46,8 @@ func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
 	return f, err
 }
 
-// Repeat returns the flags for repeating a plan, which must cover the same objects
-// whatever the environment says now.
+// Repeat returns the flags for repeating an earlier plan. The new plan must cover the same
+// objects, so only execution options such as -parallelism are taken from the current environment.
 func Repeat(work *workdir.Dir, earlier plan.Flags) (plan.Flags, error) {
 	options, err := work.Session().Effective("plan")
 	earlier.Options = options.Of(tofu.Execution).Without("-upgrade")
@@ -66,7 +66,8 @@ func Scope(work *workdir.Dir, options tofu.Options) (f plan.Flags, err error) {
 	return f, err
 }
 
-// optionAddresses returns the values of an option, and the lines of the files that its -file form names.
+// optionAddresses returns the addresses of an option such as -target, including the lines of
+// the files that -target-file names.
 func optionAddresses(work *workdir.Dir, options tofu.Options, name string) ([]string, error) {
 	addresses := options.Values(name)
 	for _, file := range options.Values(name + "-file") {
@@ -93,8 +94,8 @@ func Union(lists ...[]string) (all []string) {
 	return all
 }
 
-// CheckApplyOptions refuses options in TF_CLI_ARGS_apply that ask for another plan than
-// the one made with planned. The tools would ignore them for a saved plan.
+// CheckApplyOptions refuses options in TF_CLI_ARGS_apply, such as -target, that the plan's
+// flags lack. The tools would silently ignore such options for a saved plan.
 func CheckApplyOptions(work *workdir.Dir, planned plan.Flags) error {
 	options, err := work.Session().EnvironmentOptions("apply")
 	if err != nil {
