@@ -12,12 +12,12 @@ import (
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
-// A Backup holds links to the files of a saved or conditional plan, so that the plan can be
-// given back if the state's lock stops the tool before it begins.
+// A Backup holds hard links to the files of a saved or conditional plan. With them, a consumed
+// plan can be restored if a held state lock stops the tool before it changes anything.
 type Backup struct {
 	files   []string // the plan first and the warrant last
 	private *privatedir.Scratch
-	// incomplete is set if a file could not be linked, as on another file system.
+	// incomplete is set if a file could not be linked, for example because it is on another file system.
 	incomplete bool
 }
 
@@ -51,7 +51,8 @@ func (b *Backup) linkPath(i int) string {
 	return filepath.Join(b.private.Path, "backup-"+strconv.Itoa(i))
 }
 
-// Restore puts the files back and reports whether all of them are. It never replaces a newer plan's.
+// Restore puts the plan's files back, and reports whether all of them were restored. It
+// never replaces the files of a newer plan.
 func (b *Backup) Restore() (restored bool) {
 	if b.incomplete {
 		return false

@@ -16,12 +16,13 @@ import (
 // evaluatedPlanName is the file in a stack's home that stores a conditional plan.
 const evaluatedPlanName = "plan.judged.json"
 
-// A KeptPlan is a stored conditional plan.
+// A KeptPlan is a stored conditional plan: a preview that is later compared with the real plan, and never applied.
 type KeptPlan struct {
 	Warrant []byte `json:"warrant"`
 	Plan    []byte `json:"plan"` // the plan's JSON, with secrets in clear text; nil for a stack that uses encryption
 
-	// Such a stack has the tool's plan file instead, and the copy of the root that it was planned in.
+	// A stack that uses encryption stores File, the tool's plan file, instead of the JSON.
+	// Mirror is the path of the copy of the root in which that plan was made.
 	File   []byte `json:"file,omitempty"`
 	Mirror string `json:"mirror,omitempty"`
 }
@@ -48,7 +49,8 @@ func (s *Store) Kept() (kept KeptPlan, err error) {
 	defer f.Close()
 	err = json.NewDecoder(io.LimitReader(f, evaluatedPlanMax)).Decode(&kept)
 	if err != nil || len(kept.Plan)+len(kept.File) == 0 || len(kept.Warrant) == 0 {
-		return KeptPlan{}, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithAction(problem.Plan.Action()) // the content may be a secret
+		// The decoder's error is dropped, because it may quote a secret.
+		return KeptPlan{}, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithAction(problem.Plan.Action())
 	}
 	return kept, nil
 }

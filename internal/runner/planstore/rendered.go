@@ -18,13 +18,12 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// RenderedName caches the JSON of the saved plan, after a line with its MAC. Rendering
-// loads every provider and costs almost as much as planning.
+// RenderedName is the file that caches the JSON of the saved plan, after a line with its
+// MAC. Rendering the JSON again loads every provider and costs almost as much as planning.
 const RenderedName = "rendered"
 
-// renderedMAC ties a plan's JSON to its plan file, tool and providers. Warrants are not
-// signed, so their digests cannot vouch for that; the key stays outside the checkout.
-// It returns nil if there is no key.
+// renderedMAC returns a MAC that ties a plan's JSON to its plan file, tool and providers, or nil if there is no key. A
+// warrant is not signed, so its digests cannot prove that the JSON is genuine. The MAC's key is kept outside the checkout.
 func renderedMAC(planDigest string, b api.Binding, raw []byte) []byte {
 	dir := tofu.CacheDir("")
 	if dir == "" {
@@ -35,7 +34,8 @@ func renderedMAC(planDigest string, b api.Binding, raw []byte) []byte {
 		return nil
 	}
 	mac := hmac.New(sha256.New, key)
-	// A CI cache may carry the key to another machine, where it must not count.
+	// The MAC covers the host name and boot ID, because a CI cache may carry the key to another
+	// machine, where the cached JSON must not be trusted.
 	host, _ := os.Hostname()
 	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	fmt.Fprintf(mac, "%q %q %q %q %q\n", host, boot, planDigest, b.Tool, b.LockFile)
@@ -69,7 +69,7 @@ func (s *Store) CachePlan(p *plan.Plan, b api.Binding) {
 	}
 }
 
-// CachedPlan returns a saved plan without running the tool, or nil.
+// CachedPlan decodes a saved plan from its cached JSON, without running the tool. It returns nil if there is no valid cache.
 func (s *Store) CachedPlan(v *Taken, b api.Binding) *plan.Plan {
 	p, err := plan.Decode(s.LoadRendered(v, b))
 	if err != nil || p.Digest != b.Document {

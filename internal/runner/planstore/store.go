@@ -55,7 +55,7 @@ func PlanFile(dir, instance string) string {
 
 // PlannedInstances returns the instances of the stack in dir that have a default plan file.
 func PlannedInstances(dir string) (names []string) {
-	entries, _ := os.ReadDir(filepath.Join(privatedir.Of(dir), workdir.InstancesName)) // most stacks have none
+	entries, _ := os.ReadDir(filepath.Join(privatedir.Of(dir), workdir.InstancesName)) // most stacks have no instances
 	for _, entry := range entries {
 		if disk.Exists(PlanFile(dir, entry.Name())) {
 			names = append(names, entry.Name())
@@ -64,7 +64,8 @@ func PlannedInstances(dir string) (names []string) {
 	return names
 }
 
-// Files returns the two files of a saved plan; file is relative to the stack, "" for the default.
+// Files returns the paths of a saved plan and of its warrant. file is relative to the stack,
+// or "" for the default plan file.
 func (s *Store) Files(file string) (plan, warrant string) {
 	if plan = filepath.Join(s.work.Home(), PlanName); file == "" || s.work.DisplayPath(file) == plan {
 		return plan, filepath.Join(filepath.Dir(plan), "plan.warrant.json")
@@ -73,14 +74,15 @@ func (s *Store) Files(file string) (plan, warrant string) {
 	return plan, plan + ".warrant.json"
 }
 
-// OverrideFile returns the path of a saved plan's override, next to its warrant; file is as in
-// [Store.Files].
+// OverrideFile returns the path of the file with a saved plan's policy overrides, next to
+// its warrant. file is as in [Store.Files].
 func (s *Store) OverrideFile(file string) string {
 	_, warrant := s.Files(file)
 	return overrideBeside(warrant)
 }
 
-// companionFiles lists the files that are useless without the warrant of file.
+// companionFiles lists the files that belong to a saved plan besides its warrant, such as
+// its overrides, check results and cached JSON.
 func (s *Store) companionFiles(file string) []string {
 	plan, warrant := s.Files(file)
 	names := []string{overrideBeside(warrant), checksBeside(warrant), filepath.Join(s.work.Home(), RenderedName)}
@@ -99,10 +101,9 @@ func (s *Store) SaveOverride(path string, doc []byte) error {
 	return disk.WriteFrom(bytes.NewReader(doc), s.work.DisplayPath(path))
 }
 
-// Void removes the plan that was saved in file before, and reports whether there was one. A new
-// plan voids the old one regardless of its own outcome, so that a refused plan leaves nothing that
-// could be applied by accident (docs/concepts/warrant.md#files). A file without a matching warrant
-// is not Assize's and is left alone.
+// Void removes the plan that is saved in file, and reports whether there was a plan. It runs before each new
+// plan, whatever that plan's outcome, so that a refused plan leaves no older plan that could be applied by
+// accident (docs/concepts/warrant.md#files). A file without a matching warrant is not Assize's and is left alone.
 func (s *Store) Void(file string) (bool, error) {
 	if err := s.work.RefuseLinks(); err != nil {
 		return false, err
@@ -121,7 +122,8 @@ func (s *Store) Void(file string) (bool, error) {
 		return false, problem.New(api.Conflict, "%s exists and is not a plan saved by assize", plan).
 			WithHint("name another file with --out, or remove it")
 	}
-	for _, path := range append([]string{warrant, plan}, s.companionFiles(file)...) { // the warrant first: without it the plan cannot be applied
+	for _, path := range append([]string{warrant, plan}, s.companionFiles(file)...) {
+		// The warrant goes first, because the plan cannot be applied without it.
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return false, disk.WriteError(path, err)
 		}
@@ -129,7 +131,8 @@ func (s *Store) Void(file string) (bool, error) {
 	return hasPlan && hasWarrant, nil
 }
 
-// Save copies the plan file from to file. The warrant is last, because it makes the plan applicable.
+// Save copies the plan at the path from to file, and writes its warrant. The warrant is
+// written last, because it makes the plan applicable.
 func (s *Store) Save(from, file string, warrant []byte) error {
 	planPath, warrantPath := s.Files(file)
 	f, err := os.Open(from)
@@ -141,7 +144,7 @@ func (s *Store) Save(from, file string, warrant []byte) error {
 		return err
 	}
 	if err := disk.WriteFrom(bytes.NewReader(warrant), warrantPath); err != nil {
-		_ = os.Remove(planPath) // it holds secrets and is useless without its warrant
+		_ = os.Remove(planPath) // the plan holds secrets and is useless without its warrant
 		return err
 	}
 	return nil
@@ -158,8 +161,7 @@ func (s *Store) SaveChecks(file string, results []byte) error {
 	return disk.WriteFile(checksBeside(warrant), results)
 }
 
-// SavedRunID returns the run that the warrant beside [PlanFile] names, or "". It verifies nothing,
-// so it serves only to list plans.
+// SavedRunID returns the run ID in the warrant beside [PlanFile], or "". It verifies nothing, so use it only to list plans.
 func SavedRunID(dir, instance string) string {
 	var warrant struct{ Run string }
 	data, err := disk.ReadRegular(filepath.Join(filepath.Dir(PlanFile(dir, instance)), "plan.warrant.json"))
@@ -172,7 +174,7 @@ func SavedRunID(dir, instance string) string {
 // reserved lists names that a saved plan may not have, because the tools or warrants use them.
 var reserved = []string{"*.warrant.json", ".gitignore", "*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "*.tfvars", "*.tfvars.json", "*.tfstate", "*.tfstate.*", disk.LockFileName}
 
-// checkSavable rejects an unusable destination before the plan is created.
+// checkSavable rejects an unusable --out file before the plan is created.
 func (s *Store) checkSavable(file string) error {
 	if file == "" {
 		return nil
@@ -181,7 +183,7 @@ func (s *Store) checkSavable(file string) error {
 		return problem.New(api.Invalid, "--out %s looks like a flag", file).WithHint("write ./%s", file)
 	}
 	plan, _ := s.Files(file)
-	name := strings.ToLower(filepath.Base(plan)) // some file systems make no difference
+	name := strings.ToLower(filepath.Base(plan)) // some file systems ignore case
 	for _, pattern := range reserved {
 		if ok, _ := path.Match(pattern, name); ok {
 			return problem.New(api.Invalid, "--out %s: a plan cannot have the name of a %s file", file, strings.TrimPrefix(pattern, "*")).

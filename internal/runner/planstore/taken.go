@@ -35,19 +35,19 @@ type Taken struct {
 	beside        []string // the files that are useless without the warrant
 }
 
-// BackUp links the saved files before [Taken.Claim] removes them. The backup is closed with v.
+// BackUp makes hard links to the saved plan's files before [Taken.Claim] removes them. Closing v also removes the backup.
 func (v *Taken) BackUp() *Backup { return newPlanBackup(v.Scratch, v.plan, v.beside, v.warrant) }
 
 // Close removes the private copy.
 func (v *Taken) Close() { v.Scratch.Close() }
 
-// Claim consumes the saved plan: only one of several concurrent applies gets it, and a warrant under
-// which an apply has begun cannot be used again, unless the state's lock stopped it
-// (docs/concepts/warrant.md#apply-steps).
+// Claim consumes the saved plan, so that only one of several concurrent applies gets it. Once an apply has begun, its
+// warrant cannot be used again, unless a held state lock stopped that apply (docs/concepts/warrant.md#apply-steps).
 func (v *Taken) Claim() error {
 	if f, err := filelock.Open(v.warrant); err == nil {
 		defer f.Close()
-		// Excludes sweeps and other claims: on Windows, two concurrent renames can both succeed.
+		// The lock keeps out the cleanup of leftover files, and other claims. On Windows, two
+		// concurrent renames can both succeed.
 		_ = filelock.Lock(f, filelock.Exclusive)
 	}
 	claimed := v.warrant + "." + rand.Text()
@@ -64,7 +64,8 @@ func (v *Taken) Claim() error {
 		err = problem.New(problem.Code(err), "%s", strings.ReplaceAll(err.Error(), claimed, v.warrant)).WithAction(problem.Plan.Action())
 	}
 	if err == nil && !bytes.Equal(data, v.Warrant) {
-		// The stack was replanned: restore that warrant, unless a newer one exists.
+		// The stack was planned again, so the claimed warrant belongs to the new plan. Put it back,
+		// unless an even newer warrant exists.
 		_ = os.Link(claimed, v.warrant)
 		err = problem.New(api.Conflict, "another plan was saved meanwhile").WithAction(problem.Apply.Action())
 	}
@@ -72,13 +73,13 @@ func (v *Taken) Claim() error {
 	if err != nil {
 		return err
 	}
-	for _, path := range append(v.beside, v.plan) { // they are useless without the warrant
+	for _, path := range append(v.beside, v.plan) { // these files are useless without the warrant
 		_ = os.Remove(path)
 	}
 	return nil
 }
 
-// ReadChecks returns what [Store.SaveChecks] stored.
+// ReadChecks returns the results of the plan's checks, as [Store.SaveChecks] stored them.
 func (v *Taken) ReadChecks() ([]byte, error) { return disk.ReadRegular(checksBeside(v.warrant)) }
 
 // Take opens the plan saved in file.
