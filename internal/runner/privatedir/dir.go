@@ -33,7 +33,8 @@ func Create(dir string) (string, error) {
 	return home, keepFromGit(filepath.Join(home, ".gitignore"))
 }
 
-// Mkdir creates a directory or restricts an existing one to its owner. It refuses a link.
+// Mkdir creates a directory that only its owner can access, or restricts an existing
+// directory in that way. It refuses a symbolic link.
 func Mkdir(home string) error {
 	if err := os.Mkdir(home, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return disk.WriteError(home, err)
@@ -47,8 +48,8 @@ func Mkdir(home string) error {
 	return nil
 }
 
-// RefuseLink rejects a directory that is a link. A checkout could use one to expose plans to other
-// users or to delete unrelated files.
+// RefuseLink rejects a symbolic link or a file in the place of a directory. A checkout could
+// use such a link to expose plans to other users or to delete unrelated files.
 func RefuseLink(home string) error {
 	info, err := os.Lstat(home)
 	if err == nil && !info.IsDir() {
@@ -57,8 +58,8 @@ func RefuseLink(home string) error {
 	return nil
 }
 
-// keepFromGit rewrites the file unless it has the expected content, since a truncated or checked-in
-// one could let git track plans. The write is atomic and replaces a link rather than following it.
+// keepFromGit writes the .gitignore of a private directory, unless it has the expected content. A truncated or
+// committed .gitignore could let Git track plans. The write is atomic, and replaces a link instead of following it.
 func keepFromGit(path string) error {
 	info, err := os.Lstat(path)
 	if err == nil && info.Mode().IsRegular() {
@@ -69,7 +70,8 @@ func keepFromGit(path string) error {
 	return disk.WriteFrom(strings.NewReader(ignoreText), path)
 }
 
-// ignoreText ignores everything but hooks, because a stack may be at the repository root.
+// ignoreText is the .gitignore of a private directory. It spares the hooks, because a stack
+// at the repository's root shares its .assize with them.
 const ignoreText = "*\n!/hooks/\n!/hooks/*\n"
 
 // Lock locks a file in the private directory of dir until the result is closed.
@@ -88,7 +90,7 @@ func Lock(dir, name string) (*os.File, error) {
 	if f, err = filelock.Acquire(path); err != nil {
 		return nil, problem.New(api.Locked, "%s is locked: %w", path, err)
 	}
-	sweepLeftovers(home) // a root that is not a stack is swept nowhere else
+	sweepLeftovers(home) // nothing else removes the leftovers of a root that is not a stack
 	return f, nil
 }
 

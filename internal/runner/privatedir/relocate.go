@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
-// Relocate moves dir's private directory. Hooks are the repository's files and stay.
+// Relocate moves the contents of dir's .assize to [relocatedDir]. The hooks stay, because they are files of the repository.
 func Relocate(dir string) error {
 	to := relocatedDir(dir)
 	if to == "" {
@@ -28,7 +28,7 @@ func Relocate(dir string) error {
 	if !disk.Exists(filepath.Join(from, "hooks")) && os.Rename(from, to) == nil {
 		return nil
 	}
-	// A complete copy takes effect at once, so a crash loses nothing.
+	// The files are copied under a temporary name, and one rename then puts the copy in use, so a crash loses nothing.
 	copied := to + "." + rand.Text()
 	defer os.RemoveAll(copied)
 	if err := os.CopyFS(copied, os.DirFS(from)); err != nil {
@@ -47,15 +47,15 @@ func Relocate(dir string) error {
 	return err
 }
 
-// relocatedDir returns the other place for dir's files, or "" if there is none. It is
-// inside the checkout if possible, where CI jobs already collect saved plans.
+// relocatedDir returns the directory to which dir's .assize is moved, or "" if there is
+// none. If possible it is inside the checkout, where CI jobs already collect saved plans.
 func relocatedDir(dir string) string {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return ""
 	}
 	if top := disk.GitTop(dir); top != dir {
-		rel, _ := filepath.Rel(top, dir) // top is a parent
+		rel, _ := filepath.Rel(top, dir) // Rel cannot fail, because top is a parent of dir
 		return filepath.Join(Of(top), "stacks", url.PathEscape(filepath.ToSlash(rel)))
 	}
 	state := os.Getenv("XDG_STATE_HOME")

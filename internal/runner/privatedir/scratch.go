@@ -20,7 +20,7 @@ type Scratch struct {
 	lock *os.File
 }
 
-// Close removes the directory. Saved files are elsewhere by then.
+// Close removes the temporary directory. Any file that must last has been copied elsewhere by then.
 func (p *Scratch) Close() {
 	if p.lock != nil {
 		p.lock.Close()
@@ -29,7 +29,8 @@ func (p *Scratch) Close() {
 	_ = os.RemoveAll(p.Path)
 }
 
-// NewScratch creates a temporary directory in home, and removes those that killed processes have left.
+// NewScratch creates a temporary directory in home. It first removes the temporary files and
+// directories that killed processes have left in home.
 func NewScratch(home string) (*Scratch, error) {
 	sweepLeftovers(home)
 	path, err := os.MkdirTemp(home, ScratchPrefix)
@@ -39,8 +40,8 @@ func NewScratch(home string) (*Scratch, error) {
 	return HoldScratch(path), nil
 }
 
-// HoldScratch locks a directory, so that [sweepLeftovers] leaves it alone. Where a file system has no
-// locks, nothing is swept.
+// HoldScratch locks a directory, so that [sweepLeftovers] does not remove it. On a file
+// system without locks, sweepLeftovers removes nothing.
 func HoldScratch(path string) *Scratch {
 	p := &Scratch{Path: path}
 	p.lock, _ = filelock.Acquire(path)
@@ -57,8 +58,8 @@ func sweepLeftovers(home string) {
 	})
 }
 
-// SweepBeside removes leftovers from the --out directory. That belongs to the user, so only names unique
-// to Assize are removed.
+// SweepBeside removes the leftovers of killed processes from the directory of a warrant, which --out can
+// name. That directory belongs to the user, so only files with Assize's own temporary names are removed.
 func SweepBeside(warrant string) {
 	base := filepath.Base(warrant)
 	sweepNamed(filepath.Dir(warrant), func(name string) bool {
@@ -66,7 +67,7 @@ func SweepBeside(warrant string) {
 	})
 }
 
-// sweepNamed skips locked entries, whose process is still running.
+// sweepNamed removes the entries of dir whose names match ours. It skips a locked entry, whose process is still running.
 func sweepNamed(dir string, ours func(name string) bool) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
