@@ -51,7 +51,7 @@ func WriteFiles(t testing.TB, work *workdir.Dir, files map[string]string) {
 	}
 }
 
-// CheckError requires an error that contains want, or none if want is "".
+// CheckError fails the test unless err contains the text want. If want is "", err must be nil.
 func CheckError(t testing.TB, err error, want string) {
 	t.Helper()
 	got := fmt.Sprint(err)
