@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
-// lineMax is the number of bytes examined per line.
+// lineMax is the number of bytes that are searched for addresses in each line of the tool's output.
 const lineMax = 4 << 10
 
 // AnnotateDiagnostics returns a session that maps addresses in the tool's errors to CUE source positions.
@@ -30,7 +30,7 @@ func (s *Source) AnnotateDiagnostics(session tofu.Session) (_ tofu.Session, note
 // attachTo returns a session whose errors pass through h.
 func (h *diagnosticWriter) attachTo(session tofu.Session) (_ tofu.Session, note func(error) error) {
 	h.to = session.Err()
-	if session.Out() == session.Err() { // two writers would change the order
+	if session.Out() == session.Err() { // separate writers would reorder the lines of a shared stream
 		session = session.WithOut(h)
 	}
 	return session.WithErr(h), func(err error) error {
@@ -41,8 +41,8 @@ func (h *diagnosticWriter) attachTo(session tofu.Session) (_ tofu.Session, note 
 	}
 }
 
-// A diagnosticWriter forwards output immediately and records the specification items that it
-// mentions.
+// A diagnosticWriter forwards the tool's output immediately, and records the resources and
+// providers of the CUE specification that the tool's errors mention.
 type diagnosticWriter struct {
 	to        io.Writer
 	positions map[string]spec.Position
@@ -76,13 +76,13 @@ func (h *diagnosticWriter) Write(p []byte) (int, error) {
 // heading matches the start of a diagnostic, with or without a frame.
 var heading = lazy.Regexp(`^[│ ]*(Error|Warning): `)
 
-// dotted matches a possible address, with any trailing attributes.
+// dotted matches a dotted name that may be a resource address, with any trailing attributes.
 var dotted = lazy.Regexp(`[\pL\d_-]+(?:\.[\pL\d_-]+)+`)
 
 // lost matches a missing-file error from the tool or a provider.
 var lost = lazy.Regexp(`[Nn]o file exists|[Nn]o such file or directory`)
 
-// readLine records the items that a line of an error mentions, once each. The tool uses several forms:
+// readLine records the resources and providers that a line of an error mentions, once each. The tool uses several forms:
 //
 //	with random_pet.web--front,
 //	on main.tf.json line 12, in resource.random_pet.web--front:
@@ -110,7 +110,7 @@ func (h *diagnosticWriter) readLine(line []byte) {
 	}
 }
 
-// knownAddress returns the known address that a word equals or begins with, or "".
+// knownAddress returns the specification's resource address that a dotted word equals or begins with, or "".
 func (h *diagnosticWriter) knownAddress(word string) string {
 	for {
 		if _, ok := h.positions[word]; ok {
@@ -129,7 +129,8 @@ func mentionsName(text, name string) bool {
 	return regexp.MustCompile(regexp.QuoteMeta(name) + `([^\pL\d_-]|$)`).MatchString(text)
 }
 
-// writePositions prints the items' source locations, and the directory that paths are relative to.
+// writePositions prints the CUE source positions of the resources and providers that the errors
+// have mentioned. If a file was missing, it also says which directory paths are relative to.
 func (h *diagnosticWriter) writePositions() {
 	h.readLine(h.line)
 	slices.SortStableFunc(h.seen, func(a, b string) int { return strings.Compare(h.imports[a], h.imports[b]) })

@@ -21,7 +21,8 @@ func (s *Source) LendLock(dir string) error {
 	return disk.CopyOver(filepath.Join(s.work.Own(), disk.LockFileName), filepath.Join(dir, disk.LockFileName))
 }
 
-// ReturnLock copies the updated lock file back.
+// ReturnLock copies the lock file that init has updated from the tool's working directory
+// back to the specification's directory.
 func (s *Source) ReturnLock() error {
 	if !s.work.Specified() {
 		return nil
@@ -29,8 +30,8 @@ func (s *Source) ReturnLock() error {
 	return disk.CopyOver(filepath.Join(s.work.ToolDir(), disk.LockFileName), filepath.Join(s.work.Own(), disk.LockFileName))
 }
 
-// returnGained copies back the lock file entries that the tool added while fetching schemas in dir.
-// The tool had no state there, so it dropped providers that only the state needs.
+// returnGained merges the lock file entries that the tool added while fetching schemas in dir into the specification's
+// lock file. A plain copy would lose the providers that only the state needs, because the tool had no state in dir.
 func (s *Source) returnGained(dir string) error {
 	path := filepath.Join(s.work.Own(), disk.LockFileName)
 	was, err := os.ReadFile(path)
@@ -39,7 +40,7 @@ func (s *Source) returnGained(dir string) error {
 	}
 	from := filepath.Join(dir, disk.LockFileName)
 	now, err := os.ReadFile(from)
-	if errors.Is(err, fs.ErrNotExist) { // only built-in providers
+	if errors.Is(err, fs.ErrNotExist) { // the specification uses only built-in providers
 		return nil
 	}
 	if err != nil {
@@ -51,8 +52,9 @@ func (s *Source) returnGained(dir string) error {
 	return nil
 }
 
-// mergeLockFile returns the lock file was if the lock file now adds or changes no provider. Otherwise it returns
-// now, followed by the providers that only was has. The tool sorts the providers when it next writes the file.
+// mergeLockFile merges an old lock file, was, and a new lock file, now. If now adds or
+// changes no provider, the result is was. Otherwise it is now, followed by the providers
+// that only was has. The tool sorts the providers when it next writes the file.
 func mergeLockFile(was, now []byte) []byte {
 	before, _ := tfconfig.ParseLock(was) // the tool has accepted both files
 	after, _ := tfconfig.ParseLock(now)

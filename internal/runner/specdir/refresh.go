@@ -25,9 +25,8 @@ type refreshRecord struct {
 	At    time.Time `json:"at"`
 }
 
-// NeedsRefresh reports whether a plan must refresh the state. A specification sets whether it must, or
-// how long a refresh stays valid (docs/reference/spec.md#refresh). Refresh-only and drift plans always
-// refresh.
+// NeedsRefresh reports whether a plan must refresh the state. A CUE specification can turn the refresh off, or set
+// how long a refresh stays valid (docs/reference/spec.md#refresh). Refresh-only and drift plans always refresh.
 func (s *Source) NeedsRefresh(f plan.Flags, state api.State) bool {
 	limitsRefresh := s.work.Specified() && s.refresh != (spec.Refresh{})
 	looksForDrift := f.RefreshOnly || s.work.Mode == settings.Drift
@@ -56,8 +55,8 @@ func (s *Source) lastRefreshed(state api.State) time.Time {
 	return was.At
 }
 
-// NoteRefreshed records the result of a full refresh; any change invalidates the earlier record.
-// Failures are ignored, since the next plan then refreshes again.
+// NoteRefreshed records that a full refresh found no drift, so that later plans may skip their refresh. If the plan
+// found drift, it removes the earlier record. Failures are ignored, because the next plan then refreshes again.
 func (s *Source) NoteRefreshed(p *plan.Plan, state api.State, began time.Time) {
 	if !s.work.Specified() {
 		return

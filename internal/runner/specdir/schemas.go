@@ -20,9 +20,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// provideSchemas gives an evaluation its [spec.Tools] and returns them: the imported providers' schemas at
-// the locked versions, and the tool's functions. They are fetched once per lock file and cached per
-// user.
+// provideSchemas gives a CUE evaluation its [spec.Tools], and returns them encoded. They are the schemas of the imported
+// providers at the locked versions, and the tool's functions. They are fetched once per lock file, and cached per user.
 func (s *Source) provideSchemas(ctx context.Context, e *spec.Evaluation) ([]byte, error) {
 	required, err := e.Requirements()
 	if err != nil {
@@ -46,7 +45,8 @@ func (s *Source) provideSchemas(ctx context.Context, e *spec.Evaluation) ([]byte
 	return tools, err
 }
 
-// packSchemas encodes the tool's output for transfer and caching.
+// packSchemas encodes the provider schemas and function signatures that the tool has
+// printed, for the CUE evaluation and for the cache.
 func packSchemas(printed spec.Tools) ([]byte, error) {
 	tools, err := json.Marshal(printed)
 	if err != nil {
@@ -93,7 +93,8 @@ func (s *Source) schemaWorkDir() string {
 	return filepath.Join(s.work.Own(), disk.PrivateName, "schemas")
 }
 
-// ProvidersFetched reports whether providers were already fetched and the user was told.
+// ProvidersFetched reports whether an earlier init, for the specification's schemas, has
+// already downloaded the providers and shown that to the user.
 func (s *Source) ProvidersFetched() bool {
 	_, err := os.Stat(s.schemaWorkDir())
 	return s.work.Specified() && err == nil

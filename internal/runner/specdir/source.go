@@ -25,15 +25,16 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// A Source is a stack's specification. For any other stack, its steps of a plan or an apply do nothing.
+// A Source is a stack's CUE specification. If the stack is not a specification, the methods
+// that a plan or an apply calls do nothing.
 type Source struct {
 	work *workdir.Dir
 	tool ToolFinder
 
-	// These are known once it is compiled.
+	// The following fields are set once the specification is compiled.
 	refresh   spec.Refresh             // when the state is refreshed
 	positions map[string]spec.Position // source locations, by the tool's address
-	texts     map[string]string        // the digests of its files
+	texts     map[string]string        // the digests of the specification's files
 }
 
 // A ToolFinder finds the stack's tool.
@@ -59,7 +60,7 @@ func (s *Source) Texts() map[string]string { return s.texts }
 // stacks.
 func (s *Source) Positions() map[string]spec.Position { return s.positions }
 
-// specificationRoot returns the specification's root.
+// specificationRoot returns the directory and the display name under which the specification is evaluated.
 func (s *Source) specificationRoot() spec.Root {
 	return spec.Root{Dir: s.work.Own(), Name: s.work.Key()}
 }
@@ -101,8 +102,8 @@ func (s *Source) compileSpecification(ctx context.Context) (compiled *spec.Speci
 	return compiled, err
 }
 
-// evaluateSpecification calls work with a specification's evaluation, which may take arbitrarily long but stops
-// on cancellation.
+// evaluateSpecification starts a CUE evaluation of the specification and passes it to work.
+// The evaluation has no time limit, but stops when ctx is cancelled.
 func evaluateSpecification(ctx context.Context, root spec.Root, work func(*spec.Evaluation) error) error {
 	e, err := spec.Begin(root, spec.Limits{})
 	if err != nil {
@@ -117,8 +118,8 @@ func evaluateSpecification(ctx context.Context, root spec.Root, work func(*spec.
 	return err
 }
 
-// Vendor writes the complete provider packages where CUE and its language server look for them, and
-// returns their files. The specification need not evaluate.
+// Vendor writes the providers' complete CUE packages below cue.mod, where CUE and its language
+// server look for them, and returns the file names. It also works if the specification has errors.
 func (s *Source) Vendor(ctx context.Context) ([]string, error) {
 	var wrong *spec.Error
 	if _, err := s.Evaluate(ctx); err != nil && !errors.As(err, &wrong) {
@@ -181,9 +182,9 @@ func (s *Source) writeConfiguration(config []byte) error {
 	return disk.WriteFrom(bytes.NewReader(config), path)
 }
 
-// refuseOthers rejects foreign files in the tool's working directory, which may have come with a
-// checkout: other configuration, which the tool would also read, and links, which it would write
-// through (docs/reference/spec.md#working-directory).
+// refuseOthers rejects files in the tool's working directory that Assize has not generated,
+// and that may have come with a checkout. The tool would read any other configuration file,
+// and would write through a link (docs/reference/spec.md#working-directory).
 func (s *Source) refuseOthers(dir string) error {
 	data := filepath.Join(dir, ".terraform")
 	if err := cmp.Or(privatedir.RefuseLink(data), privatedir.RefuseLink(filepath.Join(data, "providers"))); err != nil {
