@@ -21,11 +21,13 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// This file binds a plan to a unit (docs/reference/terragrunt.md#applying). The module, the generated
-// files and the inputs are in the working directory and the environment, like those of any stack.
+// This file hashes the inputs that are specific to a Terragrunt unit
+// (docs/reference/terragrunt.md#applying). The module, the generated files and the input variables
+// are in the working directory and the environment, so they are hashed as for any other stack.
 
-// Origin returns the names of the inputs that a new plan of a unit binds. A hook names its outputs
-// as well as its script, so files that Git does not track count only if they are configuration.
+// Origin returns the names of the files and variables that a new plan of the unit is bound
+// to, without their digests. A hook's arguments name its output files as well as its script,
+// so a file that Git does not track counts only if it is Terragrunt configuration.
 func (u *Unit) Origin() *api.BoundUnit {
 	bound := &api.BoundUnit{Files: map[string]string{}, Unknown: slices.Sorted(maps.Keys(u.Unknown())), FormerInputs: u.formerInputs,
 		Volatile: u.volatile.Inputs}
@@ -91,8 +93,8 @@ func (u *Unit) CompareOutputs(planned api.Binding) error {
 	return run.Refuse(gate.CompareOutputs(was, u.Digests(planned.Salt)))
 }
 
-// HooksMayRestore reports whether a unit differs from its plan only in what before hooks write or
-// select. In a new checkout, those of the plan have not run.
+// HooksMayRestore reports whether a unit differs from its plan only in files or a workspace that its before
+// hooks could write or select. That happens in a new checkout, where the hooks of the plan have never run.
 func (u *Unit) HooksMayRestore(planned api.Binding, refusals []problem.Notice) bool {
 	pausedAtInit := u.run != nil && !u.atCommand
 	if !pausedAtInit || len(refusals) == 0 || !u.scanned.HasHooks() {
@@ -106,7 +108,8 @@ func (u *Unit) HooksMayRestore(planned api.Binding, refusals []problem.Notice) b
 	})
 }
 
-// BindValues returns the digests of Terragrunt itself, and of the outputs and inputs that it has passed on.
+// BindValues returns the digests of the Terragrunt program, and of the dependency outputs
+// and inputs that Terragrunt has passed to the tool.
 func (u *Unit) BindValues(salt string) (b api.Binding, err error) {
 	b = api.Binding{Salt: salt, Outputs: u.Digests(salt), Values: map[string]api.BoundVariable{}, Unit: &api.BoundUnit{}}
 	for name, value := range u.storedInputs() {
@@ -132,7 +135,8 @@ func (u *Unit) storedInputs() map[string]string {
 	return inputs
 }
 
-// CheckRemoteTerragrunt refuses another Terragrunt than that of [Unit.BindValues], before it runs.
+// CheckRemoteTerragrunt refuses a Terragrunt program whose digest differs from the one that
+// [Unit.BindValues] recorded for the plan. It does so without running the program.
 func (u *Unit) CheckRemoteTerragrunt(ctx context.Context, planned api.Binding) error {
 	if err := u.FindTerragrunt(ctx); err != nil {
 		return err
@@ -147,13 +151,15 @@ func (u *Unit) CheckRemoteTerragrunt(ctx context.Context, planned api.Binding) e
 // AddWatched adds the paths that the unit's configuration names.
 func (u *Unit) AddWatched(w *scan.Watched) { w.AddUnit(disk.RealPath(u.work.Root), u.scanned.Unit) }
 
-// UsedNames returns the outputs of a stack that the unit uses, or all if it may use any.
+// UsedNames returns the names of the outputs that the unit uses from the stack with the
+// given key. all is true if the unit may use any output.
 func (u *Unit) UsedNames(key string) (names []string, all bool) {
 	dir, _, _ := strings.Cut(key, ":")
 	return u.scanned.UsedNames(dir)
 }
 
-// OriginalPaths returns name, or the paths from which Terragrunt copies it into its cache.
+// OriginalPaths returns the repository paths from which Terragrunt may have copied a file in
+// its cache. For a file outside the cache, it returns the file's own name.
 func (u *Unit) OriginalPaths(name string) (originals []string) {
 	if root := u.work.CopyRoot(); root == "" || !disk.IsInside(root, name) {
 		return []string{name}

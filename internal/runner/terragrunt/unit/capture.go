@@ -8,18 +8,20 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Terragrunt matches the patterns of error hooks and of its errors block against the tool's output,
-// so a failed call returns a copy of that.
+// Terragrunt matches the patterns of error hooks and of the errors block against the tool's output. Assize
+// runs the tool itself, so this file keeps a copy of that output and gives it to Terragrunt after a failure.
 
-// capturedMax is the number of bytes kept from the end of each stream.
+// capturedMax is the number of bytes that are kept for Terragrunt from the end of the tool's
+// standard output, and of its standard error.
 const capturedMax = 256 << 10
 
 type toolOutput struct {
-	mu       sync.Mutex // guards the writes too, because both streams may have one destination
+	mu       sync.Mutex // also guards the forwarded writes, because both streams may have one destination
 	out, err []byte
 }
 
-// take returns the streams of a command that has ended with result, and forgets them.
+// take returns the captured output and errors of a command that has failed with result, and
+// clears them. The text of result is appended to the errors.
 func (o *toolOutput) take(result error) (out, diagnostics []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -54,8 +56,8 @@ func (w capturingWriter) Write(p []byte) (int, error) {
 	return w.to.Write(p)
 }
 
-// matchesOutput reports whether the unit has patterns for the output of the paused call. An errors
-// block alone does not count for an apply or import, which is never repeated.
+// matchesOutput reports whether Terragrunt may match patterns against the output of the tool's current command.
+// Error hooks always count. An errors block does not count for an apply or an import, which Assize never repeats.
 func (u *Unit) matchesOutput() bool {
 	if u.run == nil {
 		return false
@@ -64,7 +66,8 @@ func (u *Unit) matchesOutput() bool {
 	return u.scanned.HasErrorHooks() || (u.scanned.HandlesErrors() && mayRepeat)
 }
 
-// CaptureOutput returns a session whose output is copied for Terragrunt. It discards the earlier copy.
+// CaptureOutput returns a session whose output is also copied for Terragrunt's error hooks
+// and retry patterns, if the unit has any. It discards the copy from the previous command.
 func (u *Unit) CaptureOutput(session tofu.Session) tofu.Session {
 	if !u.matchesOutput() {
 		return session
@@ -73,7 +76,8 @@ func (u *Unit) CaptureOutput(session tofu.Session) tofu.Session {
 	return session.WithOut(u.printed.teeOut(session.Out())).WithErr(u.printed.teeErr(session.Err()))
 }
 
-// captureCommands is [Unit.CaptureOutput] for all the commands that the stack's parts run during step.
+// captureCommands calls step, and copies the output of every command that the stack runs
+// meanwhile, as [Unit.CaptureOutput] does for one session.
 func (u *Unit) captureCommands(step func() error) error {
 	if u.matchesOutput() {
 		u.printed.reset()

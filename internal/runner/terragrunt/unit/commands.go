@@ -22,7 +22,7 @@ type Initialiser interface {
 	Run(ctx context.Context) error
 }
 
-// Init refuses mocks, and runs the init at which Terragrunt has paused.
+// Init runs the init at which Terragrunt has paused. It first refuses a unit whose configuration would use mock_outputs.
 func (u *Unit) Init(ctx context.Context, directory Initialiser) error {
 	if !slices.Contains(u.command, "-destroy") {
 		if err := u.scanned.CheckMocks(u.outputs, u.work.Settings.Terragrunt.AllowsMock); err != nil {
@@ -36,7 +36,8 @@ func (u *Unit) Init(ctx context.Context, directory Initialiser) error {
 		return err
 	}
 	err = u.retry(ctx, func() error {
-		directory.SetUpgrade(options.Enabled("-upgrade", false)) // now, because Terragrunt copies the lock file next
+		// The upgrade must happen in this init, because Terragrunt copies the lock file next.
+		directory.SetUpgrade(options.Enabled("-upgrade", false))
 		return u.captureCommands(func() error { return directory.Run(ctx) })
 	})
 	if err != nil {
@@ -58,14 +59,15 @@ func (u *Unit) Plan(ctx context.Context, session tofu.Session, file string, args
 		return err
 	})
 	u.hasChanges = changes
-	if err != nil || !changes { // a destroy without changes needs no upstream
+	if err != nil || !changes { // a destroy without changes needs no dependency outputs, so mocks do no harm
 		return changes, err
 	}
 	return true, ifChanges
 }
 
-// planMasked holds the tool's text back if it may show the former value of a sensitive output,
-// which only the finished plan reveals. The text of a failed plan is dropped; its errors are not.
+// planMasked runs the tool's plan. If the plan's text may show the former value of a sensitive
+// dependency output, the text is held back and masked, because only the finished plan reveals
+// that value. If the plan fails, the held text is dropped, but the errors are still printed.
 func (u *Unit) planMasked(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error) {
 	sensitive := u.SensitiveUses()
 	if len(sensitive.Variables) == 0 && sensitive.Former.IsEmpty() {
@@ -95,7 +97,8 @@ func (u *Unit) HookUpdate() (string, error) {
 	if hooked, err := u.scanned.HasHookFor(command); !hooked {
 		return "", err
 	}
-	if u.scanned.CheckMocks(u.outputs, u.work.Settings.Terragrunt.AllowsMock) != nil { // only a destroy gets this far with a mock, which its hooks could read
+	if u.scanned.CheckMocks(u.outputs, u.work.Settings.Terragrunt.AllowsMock) != nil {
+		// Only a destroy gets this far with a mock, which the unit's hooks could read.
 		if _, confined := u.scanned.MockedInputs(u.outputs, u.work.Settings.Terragrunt.AllowsMock, nil); !confined {
 			return "", nil
 		}
@@ -103,8 +106,8 @@ func (u *Unit) HookUpdate() (string, error) {
 	return "The plan has no changes, but applying it runs the unit's " + command + " hooks, as Terragrunt does.", nil
 }
 
-// FindOriginal returns the file of the repository that Terragrunt has copied to located, or else located.
-// Both paths are from the root.
+// FindOriginal returns the repository file that Terragrunt has copied to the path located,
+// or that path itself if there is no such file. Both paths are relative to the root.
 func (u *Unit) FindOriginal(located string) string {
 	absolute := filepath.Join(u.work.Root, located)
 	for _, origin := range [][2]string{{u.work.ToolDir(), u.scanned.Dir}, {unitrun.CopyRoot(u.dir, u.work.ToolDir()), u.scanned.Source.Copied}} {
@@ -117,7 +120,8 @@ func (u *Unit) FindOriginal(located string) string {
 	return located
 }
 
-// Import runs an import between the unit's hooks, and with its variables.
+// Import starts Terragrunt for an import, and calls run between the unit's before and after
+// hooks, with the unit's variables.
 func (u *Unit) Import(ctx context.Context, directory Initialiser, run func() error) error {
 	defer u.Stop()
 	if err := u.Start(ctx, []string{"import"}); err != nil {
@@ -135,8 +139,8 @@ func (u *Unit) Import(ctx context.Context, directory Initialiser, run func() err
 	return cmp.Or(err, hookErr)
 }
 
-// retry runs the init or plan at which Terragrunt has paused, and repeats it for as long as
-// Terragrunt's errors block asks for that. attempt must capture its output.
+// retry calls attempt, which runs the init or plan at which Terragrunt has paused. It calls attempt again for as long as the
+// unit's errors block asks for a retry. attempt must capture the tool's output, which Terragrunt matches against that block.
 func (u *Unit) retry(ctx context.Context, attempt func() error) error {
 	if u.run == nil || !u.scanned.HandlesErrors() {
 		return attempt()

@@ -13,11 +13,11 @@ import (
 )
 
 // A complete destroy takes its objects from the state, so it can do without a dependency's outputs
-// (docs/reference/terragrunt.md#mocks). Its refresh would still give the mocks to resources, data
-// sources and outputs, and store the results, so such a plan has none.
+// (docs/reference/terragrunt.md#mocks). A refresh would still give the mock_outputs to resources, data
+// sources and outputs, and store the results. A destroy plan with mocks therefore skips the refresh.
 
-// guardMocks runs before the tool plans. It returns the plan's arguments, and the error for a plan
-// that turns out to have changes.
+// guardMocks decides whether the tool may plan although mock_outputs are in use. It returns the plan's arguments,
+// which may now skip the refresh. ifChanges is the error to report if the plan turns out to have changes.
 func (u *Unit) guardMocks(ctx context.Context, session tofu.Session, args []string) (_ []string, ifChanges, err error) {
 	allows := u.work.Settings.Terragrunt.AllowsMock
 	u.mockedInputs = nil
@@ -39,13 +39,13 @@ func (u *Unit) guardMocks(ctx context.Context, session tofu.Session, args []stri
 		u.mockedInputs = inputs
 		return withoutRefresh, nil, nil
 	}
-	if hasResources(ctx, session) { // the plan itself would configure their providers
+	if hasResources(ctx, session) { // even the plan would configure the resources' providers with the mocks
 		return nil, nil, ifChanges
 	}
 	return withoutRefresh, ifChanges, nil
 }
 
-// hasResources reports whether the state has any, assuming so if it cannot be read.
+// hasResources reports whether the state has any resources. It returns true if the state cannot be read.
 func hasResources(ctx context.Context, session tofu.Session) bool {
 	_, raw, err := session.Pull(ctx)
 	var state struct{ Resources []struct{} }

@@ -42,7 +42,7 @@ func (u *Unit) diagnoseFailure(failure *unitrun.Failure) api.Diagnostic {
 	return api.Diagnostic{Code: code, Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output}
 }
 
-// describeFailure names the hooks that have failed, without an article.
+// describeFailure returns a phrase such as "Terragrunt hook lint failed". The caller adds the article.
 func describeFailure(failure *unitrun.Failure) string {
 	switch names := strings.Join(failure.Hooks, ", "); len(failure.Hooks) {
 	case 0:
@@ -72,8 +72,8 @@ func (u *Unit) FinishPlan(planFile string) error {
 	return u.explainTerragrunt(u.run.Finish())
 }
 
-// Finish reports the tool's result to Terragrunt, which runs its after and error hooks. A hook
-// that fails after a success does not undo that, so [Unit.LateHookError] reports it.
+// Finish reports the tool's result to Terragrunt, which then runs its after and error hooks. A hook that fails
+// after the tool has succeeded does not undo the success, so [Unit.LateHookError] reports that failure separately.
 func (u *Unit) Finish(ctx context.Context, result error) {
 	if u.run == nil {
 		return
@@ -91,8 +91,8 @@ func (u *Unit) Finish(ctx context.Context, result error) {
 	}
 }
 
-// LateHookError records and returns the failure of a hook that followed the tool's success, or returns
-// nil. prefix names the step that succeeded.
+// LateHookError records and returns the failure of a hook that ran after the tool had
+// succeeded, or returns nil. prefix starts the message, and names the step that succeeded.
 func (u *Unit) LateHookError(prefix, hint string) error {
 	if u.lateFailure == nil {
 		return nil
@@ -100,7 +100,7 @@ func (u *Unit) LateHookError(prefix, hint string) error {
 	failure := u.lateFailure
 	u.lateFailure = nil
 	if r := u.work.Session().Recorder(); r != nil {
-		output, _, _ := strings.Cut("\n"+failure.Output, "\nterragrunt: Hook ") // Terragrunt repeats it there
+		output, _, _ := strings.Cut("\n"+failure.Output, "\nterragrunt: Hook ") // after this line, Terragrunt repeats the hook's output
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: "post-apply",
 			Summary: "The " + describeFailure(failure), Detail: r.Secrets().Text(u.work.Session().Secrets().Text(strings.TrimSpace(output)))})
 		u.secrets.RedactReport()

@@ -21,7 +21,7 @@ func (None) Plan(ctx context.Context, session tofu.Session, file string, args []
 	return session.Plan(ctx, file, args)
 }
 
-// Nothing runs around the tool.
+// Without Terragrunt, nothing runs before or after the tool.
 
 func (None) Start(context.Context, []string) error { return nil }
 func (None) Continue() error                       { return nil }
@@ -32,13 +32,13 @@ func (None) LateHookError(string, string) error    { return nil }
 func (None) Stop()                                 {}
 func (None) Leave()                                {}
 
-// Commands print directly, and the user runs the tool itself.
+// Without Terragrunt, no output is captured, and hints name the tool's own command.
 
 func (None) CaptureOutput(session tofu.Session) tofu.Session { return session }
 func (None) WrapConsole(console tofu.Console) tofu.Console   { return console }
 func (None) UserCommand() string                             { return "" }
 
-// There are no hooks, inputs or cache.
+// A stack that is not a unit has no Terragrunt hooks, inputs or cache.
 
 func (None) HasHooks() bool                              { return false }
 func (None) AtCommand() bool                             { return false }
@@ -50,7 +50,7 @@ func (None) PinVolatile(rootmodule.Values)               {}
 func (None) FindRegeneratedFile(_, _ api.Binding) string { return "" }
 func (None) RefuseCachedState() error                    { return nil }
 
-// A plan is bound to no further files.
+// Without Terragrunt, a plan is bound to no additional files.
 
 func (None) Origin() *api.BoundUnit                   { return nil }
 func (None) Hash(api.Binding) (*api.BoundUnit, error) { return nil, nil }
@@ -58,7 +58,7 @@ func (None) IsVolatileFile(string) bool               { return false }
 func (None) AddWatched(*scan.Watched)                 {}
 func (None) OriginalPaths(name string) []string       { return []string{name} }
 
-// No tool is named.
+// Without Terragrunt, no terraform_binary or TG_TF_PATH selects the tool.
 
 func (None) IdentifyProgram(context.Context) error { return nil }
 func (None) NamedTool() selection.Claim            { return selection.Claim{} }

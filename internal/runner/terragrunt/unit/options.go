@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// adoptCall gives later commands the environment and the arguments of Terragrunt's call. The arguments
-// join TF_CLI_ARGS, so they are checked, recorded and bound like the user's own.
+// adoptCall gives later commands the environment and the arguments with which Terragrunt has called the tool.
+// The arguments are added to TF_CLI_ARGS, so they are checked, recorded and bound like the user's own options.
 func (u *Unit) adoptCall(call *unitrun.Call) error {
 	for _, entry := range call.Env {
 		name, value, _ := strings.Cut(entry, "=")
@@ -49,8 +49,8 @@ func (u *Unit) adoptCall(call *unitrun.Call) error {
 	return nil
 }
 
-// CheckApply refuses extra_arguments that ask the apply for another plan than the saved one.
-// Arguments that the plan had too do not count, because a flag or var_files may have overridden them.
+// CheckApply refuses extra_arguments of the apply that would need another plan, such as a new -target or another value
+// for a variable. Arguments that the plan had too are ignored, because a flag or var_files may have overridden them.
 func (u *Unit) CheckApply(flags plan.Flags, planFile string) error {
 	if len(u.ofApply) == 0 {
 		return nil
@@ -69,7 +69,7 @@ func (u *Unit) CheckApply(flags plan.Flags, planFile string) error {
 		name, _, _ := strings.Cut(extra[0], "=")
 		return refuse("have " + name + ", but the plan is made without it")
 	}
-	saved, _ := rootmodule.PlanFileValues(planFile) // an encrypted plan shows none
+	saved, _ := rootmodule.PlanFileValues(planFile) // an encrypted plan reveals no values
 	m := u.work.Module()
 	planned := m.Resolve(u.work.Tool().Variables(), u.work.Session().Variables())
 	given := m.Arguments(u.work.WithoutAbsentFiles(options.Of(tofu.Variables).Except(u.work.Session().Variables())))
@@ -84,7 +84,8 @@ func (u *Unit) CheckApply(flags plan.Flags, planFile string) error {
 	return nil
 }
 
-// parseUnitOptions drops the plan file of an apply, because Assize applies the plan that it has checked.
+// parseUnitOptions parses the arguments that Terragrunt passes to the tool. For an apply, it
+// drops a plan file among them, because Assize applies the plan that it has checked.
 func parseUnitOptions(source, command string, words []string) (tofu.Options, error) {
 	options, err := tofu.ParseOptions(source, words)
 	if err == nil || command != "apply" {
@@ -101,7 +102,8 @@ func parseUnitOptions(source, command string, words []string) (tofu.Options, err
 	return nil, err
 }
 
-// withoutOutputOptions drops the options about a command's result, which Assize sets itself.
+// withoutOutputOptions drops -out and -detailed-exitcode, which Assize sets itself. It
+// remembers the file of -out, so that a hook finds a copy of the plan at that path.
 func (u *Unit) withoutOutputOptions(words []string) (kept []string) {
 	for i := 0; i < len(words); i++ {
 		name, value, hasValue := strings.Cut(words[i], "=")

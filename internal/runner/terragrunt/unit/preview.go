@@ -20,7 +20,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Preview makes Terragrunt read planned outputs, by stack key, instead of the current ones.
+// Preview makes Terragrunt read the planned outputs of dependencies instead of their current
+// outputs. planned holds them by stack key.
 func (u *Unit) Preview(planned map[string]map[string]plan.Output) error {
 	if len(planned) == 0 {
 		return nil
@@ -39,8 +40,8 @@ func (u *Unit) Preview(planned map[string]map[string]plan.Output) error {
 	return err
 }
 
-// deferFailure defers a preview in which a placeholder may have made Terragrunt fail. The
-// recorded error becomes a warning, which reviewers still see.
+// deferFailure turns a failure of Terragrunt into a [unitrun.DeferError] if the placeholder for an
+// unknown output may have caused it. The recorded error becomes a warning, which reviewers still see.
 func (u *Unit) deferFailure(ctx context.Context, err error) error {
 	failure, ok := errors.AsType[*unitrun.Failure](err)
 	interrupted := ctx.Err() != nil || errors.Is(err, tofu.ErrInterrupted)
@@ -60,8 +61,8 @@ func (u *Unit) deferFailure(ctx context.Context, err error) error {
 	return &unitrun.DeferError{Reason: "an output is unknown; a literal mock of its type may help. " + d.Summary}
 }
 
-// watchHooks returns a check that defers a preview whose hooks have written a file since, if
-// they get a placeholder: the plan would show it as a known value.
+// watchHooks returns a check to call after the before hooks of a preview. If the hooks get the placeholder for an unknown
+// output and have written a file, the check defers the unit, because the plan would show the placeholder as a known value.
 func (u *Unit) watchHooks() (check func() error) {
 	if u.forecast == nil || !u.forecast.HooksGetPlaceholders() {
 		return func() error { return nil }
@@ -78,7 +79,8 @@ func (u *Unit) watchHooks() (check func() error) {
 	}
 }
 
-// modificationTimes covers the files of a directory except the hidden ones, which Terragrunt writes.
+// modificationTimes returns the modification time of each entry of a directory. It skips
+// hidden files, which Terragrunt itself writes.
 func modificationTimes(dir string) map[string]time.Time {
 	times := map[string]time.Time{}
 	entries, _ := os.ReadDir(dir) // the tool reports an unreadable directory

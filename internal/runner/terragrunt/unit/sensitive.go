@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// SensitiveUses follows the sensitive outputs through the initialised module.
+// SensitiveUses returns the variables, arguments and outputs of the initialised module that
+// the sensitive outputs of dependencies reach.
 func (u *Unit) SensitiveUses() unitmarks.Uses {
 	names := u.sensitiveInputs()
 	if len(names) == 0 {
@@ -51,8 +52,8 @@ func (u *Unit) sensitiveInputs() (names []string) {
 	return names
 }
 
-// findInputSecrets returns the texts of the inputs that are computed from a sensitive output, for
-// the output of hooks. Objects and longer texts have public parts too.
+// findInputSecrets returns the values of the inputs that are computed from a sensitive output, so that they are
+// masked in the output of hooks. It skips objects, lists and multi-line texts, which have public parts too.
 func (u *Unit) findInputSecrets() (texts []string) {
 	if !u.outputs.HasSensitive() {
 		return nil
@@ -72,15 +73,16 @@ func (u *Unit) noteOutputs() {
 	u.secrets.SetFromDependencies(u.dependencySecrets())
 }
 
-// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies,
-// except for plain members such as a host.
+// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies. It omits
+// the attributes that are clearly not secret, such as the host in an object with connection details.
 func (u *Unit) dependencySecrets() []string {
 	collected := secret.Collector{}
 	collected.All(u.sensitiveValues)
 	return slices.DeleteFunc(rootmodule.Strings(u.sensitiveValues), collected.IsPlain)
 }
 
-// SetFormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
+// SetFormerInputs records the unit's inputs that got a sensitive output in earlier commits.
+// The state may still hold those values, so they are masked too.
 func (u *Unit) SetFormerInputs(names []string) {
 	u.formerInputs = names
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
-// namedProgram returns the program that plain Terragrunt is told to run, if any.
+// namedProgram returns the program that TG_TF_PATH or terraform_binary tells Terragrunt to run, if any.
 func (u *Unit) namedProgram() selection.Claim {
 	for _, variable := range []string{"TG_TF_PATH", "TERRAGRUNT_TFPATH"} {
 		if program := u.work.Tool().Getenv(variable); program != "" {
@@ -28,8 +28,8 @@ func (u *Unit) namedProgram() selection.Claim {
 	return selection.Claim{}
 }
 
-// NamedTool returns the tool behind [Unit.namedProgram]. Until the program has run, the tool is
-// inferred from its name.
+// NamedTool returns the tool, OpenTofu or Terraform, that TG_TF_PATH or terraform_binary selects.
+// Until [Unit.IdentifyProgram] has run that program, the tool is inferred from the program's name.
 func (u *Unit) NamedTool() selection.Claim {
 	claim := u.namedProgram()
 	for _, tool := range []string{selection.Tofu, selection.Terraform} {
@@ -40,7 +40,8 @@ func (u *Unit) NamedTool() selection.Claim {
 	return selection.Claim{}
 }
 
-// IdentifyProgram finds the unit's program, unless that is just the name of a tool, and asks which tool it is.
+// IdentifyProgram finds the program that TG_TF_PATH or terraform_binary names, and runs it with
+// -version to learn which tool it is. It does nothing if the name is just "tofu" or "terraform".
 func (u *Unit) IdentifyProgram(ctx context.Context) error {
 	claim := u.namedProgram()
 	isToolName := claim.Value == selection.Tofu || claim.Value == selection.Terraform
@@ -75,7 +76,8 @@ func (u *Unit) IdentifyProgram(ctx context.Context) error {
 		WithHint("a wrapper must pass -version on to the tool")
 }
 
-// FindProgram returns the unit's own program, or no tool if it has none or a setting overrides it.
+// FindProgram returns the program that TG_TF_PATH or terraform_binary names. It returns the
+// zero Tool if the unit names no program, or if a setting overrides that program.
 func (u *Unit) FindProgram(ctx context.Context, local toolchain.Local, choice selection.Choice) (tofu.Tool, error) {
 	if u.named.Path == "" || u.named.Name != choice.Tool() {
 		return tofu.Tool{}, nil

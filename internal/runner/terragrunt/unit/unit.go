@@ -1,7 +1,7 @@
-// Package unit runs Terragrunt around the tool, in three steps (docs/reference/terragrunt.md).
-// After [Unit.Start], Terragrunt pauses at init. After [Unit.Continue], it has run the before hooks
-// and pauses at its command. [Unit.Finish] lets it run the after hooks. At each pause the stack
-// takes over its directory, environment and arguments, and Assize runs the tool itself.
+// Package unit runs Terragrunt around the tool, in three steps (docs/reference/terragrunt.md). After
+// [Unit.Start], Terragrunt pauses at init. After [Unit.Continue], it has run the before hooks and pauses
+// at its main command. [Unit.Finish] lets it run the after hooks. At each pause, the stack adopts the
+// directory, environment and arguments of Terragrunt's call, and Assize runs the tool itself.
 package unit
 
 import (
@@ -44,18 +44,18 @@ type Unit struct {
 
 	userCommand string // see [Unit.UserCommand]
 
-	// These describe the paused Terragrunt.
-	run         *unitrun.Run // nil unless it is paused
+	// The following fields describe the Terragrunt process that is paused at a call of the tool.
+	run         *unitrun.Run // nil unless Terragrunt is paused
 	command     []string
 	atCommand   bool             // the pause is at the command, not at init
 	calledAt    time.Time        // when the pause began
 	ofApply     tofu.Options     // the variables and scope that extra_arguments give to the apply
 	planCopy    string           // where extra_arguments ask for the plan file, for a hook
-	printed     toolOutput       // the tool's output, if Terragrunt may match it
+	printed     toolOutput       // the tool's output, kept for Terragrunt's error hooks and retries
 	capturing   bool             // see [Unit.captureCommands]
 	lateFailure *unitrun.Failure // a hook has failed after the tool succeeded
 
-	// These are the outputs of the unit's dependencies.
+	// The following fields hold the outputs of the unit's dependencies.
 	outputs         unitrun.Outputs
 	expected        unitrun.Outputs // set only in a destroy; see [unitrun.Run.ExpectedOutputs]
 	sensitiveValues []any
@@ -68,7 +68,8 @@ type Unit struct {
 	hasChanges   bool                // the last plan has changes
 }
 
-// Variables is told when the unit's module is known.
+// Variables is the stack's set of input variables. DropPostponed is called once Terragrunt
+// has fetched the unit's module, whose declarations are then known.
 type Variables interface{ DropPostponed() }
 
 // New returns the Unit of the stack in work.
@@ -102,7 +103,7 @@ func (u *Unit) Scan() (*unitrun.Unit, error) {
 	return scanned, err
 }
 
-// FindTerragrunt finds or downloads the program, once.
+// FindTerragrunt finds or downloads the Terragrunt program. Later calls do nothing.
 func (u *Unit) FindTerragrunt(ctx context.Context) (err error) {
 	if u.program.Path != "" {
 		return nil
@@ -116,7 +117,8 @@ func (u *Unit) FindTerragrunt(ctx context.Context) (err error) {
 	return err
 }
 
-// Command returns the command that Terragrunt is given for a plan with these arguments, or for its apply.
+// Command returns the command that Terragrunt is given for a plan with planArguments. If
+// apply is true, it returns the command for the apply of that plan.
 func Command(planArguments []string, apply bool) []string {
 	switch destroy := slices.Contains(planArguments, "-destroy"); {
 	case apply && destroy:
@@ -129,8 +131,8 @@ func Command(planArguments []string, apply bool) []string {
 	return []string{"plan"}
 }
 
-// Start runs Terragrunt until it calls init, unless it is already paused in that command.
-// The caller initialises the directory, and must call [Unit.Stop].
+// Start runs Terragrunt with command until Terragrunt calls init. It does nothing if Terragrunt is already
+// paused in the same command. The caller then initialises the directory, and must call [Unit.Stop].
 func (u *Unit) Start(ctx context.Context, command []string) error {
 	if u.run != nil && slices.Equal(u.command, command) {
 		return nil
@@ -178,7 +180,8 @@ func (u *Unit) terragruntCommand() string {
 	return command + " --"
 }
 
-// FromUsersDir returns a path from the working directory, or from the root in a remote run.
+// FromUsersDir returns a path for a hint, quoted for a shell if needed. The path is relative
+// to the user's current directory, or to the root in a remote run.
 func (u *Unit) FromUsersDir(name string) string {
 	here, err := os.Getwd()
 	if err != nil || u.remote.Reserved != nil {
@@ -193,7 +196,7 @@ func (u *Unit) FromUsersDir(name string) string {
 	return name
 }
 
-// Continue runs the before hooks.
+// Continue lets Terragrunt run the before hooks, until it pauses at its main command.
 func (u *Unit) Continue() error {
 	check := u.watchHooks()
 	for u.run != nil && !u.atCommand { // Terragrunt may retry from init
@@ -254,7 +257,8 @@ func (u *Unit) Stop() {
 	}
 }
 
-// Leave is [Unit.Stop], and gives later commands the unit's own directory and environment again.
+// Leave ends Terragrunt, as [Unit.Stop] does. Later commands run in the unit's own directory
+// again, without Terragrunt's environment variables.
 func (u *Unit) Leave() {
 	u.Stop()
 	u.env.DropUnit()
@@ -282,7 +286,7 @@ func (u *Unit) RefuseCachedState() error {
 		WithHint("add a remote_state block, or give the local backend an absolute %s, and move any existing state there", setting)
 }
 
-// LocalSource returns the directory of the unit's module, or "" unless that is in the repository.
+// LocalSource returns the directory of the unit's module, or "" if the module is not in the repository.
 func (u *Unit) LocalSource() string {
 	scanned, err := u.Scan()
 	if err != nil || scanned.Source.Module == "" {

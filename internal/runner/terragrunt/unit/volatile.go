@@ -7,19 +7,22 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// PinVolatile gives the inputs of a unit that differ on each evaluation the values of an earlier plan.
+// PinVolatile makes the unit's volatile inputs keep the values that an earlier plan stores.
+// An input is volatile if it differs on each evaluation, as timestamp() does.
 func (u *Unit) PinVolatile(planned rootmodule.Values) {
 	u.pinned = planned
 	u.restoreVolatile()
 }
 
-// restoreVolatile replaces the values that Terragrunt has just computed.
+// restoreVolatile replaces the values that Terragrunt has just computed for volatile inputs
+// with the values from [Unit.PinVolatile].
 func (u *Unit) restoreVolatile() {
 	if len(u.pinned) == 0 || len(u.volatile.Inputs) == 0 {
 		return
 	}
 	names := u.volatile.Inputs
-	if u.command[0] == "plan" { // a dependency's apply may have changed the others for good reason
+	if u.command[0] == "plan" {
+		// A new plan keeps only time stamps and random IDs; a dependency's apply may rightly change other inputs.
 		names = u.volatile.Stamps
 	}
 
@@ -35,7 +38,8 @@ func (u *Unit) restoreVolatile() {
 	}
 }
 
-// IsVolatileFile reports whether Terragrunt generates a configuration file anew each time. An apply uses the plan's copy.
+// IsVolatileFile reports whether Terragrunt generates a configuration file with different
+// content each time. An apply uses the copy in the plan file.
 func (u *Unit) IsVolatileFile(name string) bool {
 	return slices.Contains(u.volatile.Files, filepath.ToSlash(name))
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
-// A Warning is about a unit's configuration.
+// A Warning describes a problem in a Terragrunt unit's configuration that does not stop the plan.
 type Warning struct{ Summary, Detail string }
 
-// Warnings names the variables through which the tool treats a sensitive output as public, those
-// with mocks, and the arguments that only the apply would get.
+// Warnings returns the warnings about a unit's last plan. They name settings that have no effect, inputs through which
+// the tool treats a sensitive output as public, inputs with mocks, and extra_arguments that only the apply would get.
 func (u *Unit) Warnings() (warnings []Warning) {
 	warnings = append(u.overrideWarnings(), u.sourceWarnings()...)
 	if names := u.sensitiveInputs(); len(names) > 0 {
@@ -74,18 +74,19 @@ func (u *Unit) overrideWarnings() (warnings []Warning) {
 
 var (
 	gitSource = lazy.Regexp(`^(git::|git@|github\.com/|gitlab\.com/|bitbucket\.org/)|\.git(//|\?|$)`)
-	pinnedRef = lazy.Regexp(`^[0-9a-f]{7,64}$|\d+\.\d+|^v\d+$|\*`) // a commit, a version, or unknown
+	pinnedRef = lazy.Regexp(`^[0-9a-f]{7,64}$|\d+\.\d+|^v\d+$|\*`) // a commit, a version, or * for a part that the scan cannot evaluate
 )
 
 // followsBranch reports whether a module address seems to name a Git branch.
 func followsBranch(address string) bool {
 	base, query, _ := strings.Cut(address, "?")
-	values, _ := url.ParseQuery(query) // Terragrunt reports an invalid one
+	values, _ := url.ParseQuery(query) // Terragrunt reports an invalid query
 	endIsUnknown := query == "" && strings.HasSuffix(base, "*")
 	return gitSource().MatchString(address) && !pinnedRef().MatchString(values.Get("ref")) && !endIsUnknown
 }
 
-// sourceWarnings warns that a checkout may plan older code than a remote run, which has no cache.
+// sourceWarnings warns if the unit's source follows a Git branch and Terragrunt has a cached
+// copy. A checkout may then plan older code than a remote run, which has no cache.
 func (u *Unit) sourceWarnings() []Warning {
 	updates, _ := strconv.ParseBool(u.work.Tool().Getenv("TG_SOURCE_UPDATE"))
 	usesCachedCopy := u.hadCache && !updates && u.remote.Reserved == nil
@@ -96,8 +97,8 @@ func (u *Unit) sourceWarnings() []Warning {
 		"To plan the newest commit, remove the unit's " + terragrunt.CacheDir + ", or set ref to a version or a commit."}}
 }
 
-// explainUnplanned returns the remedy for arguments that only command gets. Those of a destroy
-// must not reach every plan.
+// explainUnplanned returns the remedy for extra_arguments that command gets but the plan does
+// not. The remedy for a destroy differs, because its arguments must not reach every plan.
 func explainUnplanned(command string) string {
 	if command == "destroy" {
 		return "give assize destroy the same arguments, such as --target or --var"
