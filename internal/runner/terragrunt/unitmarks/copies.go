@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// A sensitive output also reaches a plan without an input: through a generate block or a hook, or
-// from the state of a unit that no longer uses it. Such copies are found by their value.
+// A dependency's sensitive output can also reach a plan without an input: through a generate block or a
+// hook, or from the state of a unit that no longer uses the output. Such copies are found by their value.
 
 type copyMarker struct{ secrets secret.Set }
 
@@ -24,7 +24,7 @@ func newCopyMarker(secrets []string) *copyMarker {
 	return &copyMarker{collected.Index()}
 }
 
-// markChange marks the strings with a secret on both sides of a change.
+// markChange marks as sensitive each string that contains a secret, in the before and after values of a change.
 func (m *copyMarker) markChange(text []byte) []byte {
 	if m.secrets.Empty() {
 		return text
@@ -57,8 +57,8 @@ func (m *copyMarker) holdsSecret(value string) bool {
 	return err == nil && m.secrets.In(string(decoded))
 }
 
-// markParts marks the texts and numbers in some parts of a value, on both sides of a change. The
-// unknown value of an output is marked too, because the result of the apply shows it.
+// markParts marks as sensitive the strings and numbers in the given parts of a change's before and after
+// values. An output's unknown value is marked too, because the result of the apply shows that value.
 func markParts(text []byte, parts []rootmodule.Part, isOutput bool) []byte {
 	var change valueChange
 	if len(parts) == 0 || json.Unmarshal(text, &change) != nil {
@@ -82,7 +82,7 @@ func markParts(text []byte, parts []rootmodule.Part, isOutput bool) []byte {
 	return text
 }
 
-// markStrings adds the selected strings of a value to its marks.
+// markStrings returns the sensitivity marks of a value, with a new mark for each string that selects accepts.
 func markStrings(value, marks any, selects func(string) bool) any {
 	return markLeaves(value, marks, nil, func(leaf any) bool {
 		text, isString := leaf.(string)
@@ -90,7 +90,8 @@ func markStrings(value, marks any, selects func(string) bool) any {
 	})
 }
 
-// markLeaves adds the selected strings and numbers in a part of a value to its marks. A nil part is all of it.
+// markLeaves returns the sensitivity marks of a value, with a new mark for each string or number
+// that selects accepts. part limits the search to one attribute path; nil means the whole value.
 func markLeaves(value, marks any, part rootmodule.Part, selects func(leaf any) bool) any {
 	if marks = mark.Fitted(marks, value); marks == true {
 		return true

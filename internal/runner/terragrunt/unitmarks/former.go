@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
-// A unit's state may hold a sensitive output that Terragrunt no longer reads, or that has been rotated
-// since. That value is therefore masked by its position.
+// A unit's state may hold a dependency's sensitive output that Terragrunt no longer reads, or that has been
+// rotated since. The old value is not known, so it is masked by the argument or output in which it stands.
 
 // FormerUses are the parts of a unit's module whose values in the state may hold a secret.
 type FormerUses struct {
@@ -24,8 +24,8 @@ type FormerUses struct {
 // IsEmpty reports whether there is nothing to mark.
 func (f FormerUses) IsEmpty() bool { return !f.Anywhere && len(f.Arguments)+len(f.Outputs) == 0 }
 
-// markReplaced marks the strings and long numbers that a value loses. Unless it is known to have had the secret,
-// the common ones stay readable.
+// markReplaced marks as sensitive the strings and long numbers that before has and after lacks.
+// traced says that the value is known to have held a secret. Otherwise, common words stay readable.
 func (f FormerUses) markReplaced(before, after, marks any, traced bool) any {
 	if !traced && !f.Anywhere {
 		return nil
@@ -33,7 +33,7 @@ func (f FormerUses) markReplaced(before, after, marks any, traced bool) any {
 	kept := map[any]bool{"": true}
 	markLeaves(after, nil, nil, func(leaf any) bool { kept[leaf] = true; return false })
 	return markLeaves(before, marks, nil, func(leaf any) bool {
-		if number, ok := leaf.(float64); ok { // a short one is most likely a default
+		if number, ok := leaf.(float64); ok { // a short number is most likely a default
 			return !kept[leaf] && !secret.IsCommon(strconv.FormatFloat(number, 'f', -1, 64))
 		}
 		return !kept[leaf] && (traced || !secret.IsCommon(leaf.(string)))
@@ -54,7 +54,7 @@ func (f FormerUses) markResource(text []byte) []byte {
 	traced := f.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()]
 	added := map[string]any{}
 	for name, value := range before {
-		if name == "id" { // other resources name it, and a copy of a secret is found by its value
+		if name == "id" { // other resources refer to the ID, and an ID that copies a secret is found by its value
 			continue
 		}
 		if former := f.markReplaced(value, after[name], marks[name], slices.Contains(traced, name)); mark.Any(former) {

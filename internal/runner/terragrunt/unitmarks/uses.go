@@ -1,6 +1,6 @@
-// Package unitmarks adds sensitivity marks to the plan document of a Terragrunt unit. Terragrunt passes
-// a sensitive output on in clear, so neither the plan nor the state marks it. With the marks, every
-// reader masks the value and its former one.
+// Package unitmarks adds sensitivity marks to the plan JSON of a Terragrunt unit. Terragrunt passes
+// a dependency's sensitive output on as an ordinary value, so neither the plan nor the state marks
+// it. With the added marks, every reader of the plan masks the current value and the former value.
 package unitmarks
 
 import (
@@ -14,7 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// Uses are the parts of a unit's module that get a sensitive output without the tool's knowing.
+// Uses are the parts of a unit's module that get a dependency's sensitive output, although
+// the tool does not know that the value is sensitive.
 type Uses struct {
 	Variables []string                     `json:"variables"`
 	Arguments map[string][]string          `json:"arguments"` // the names of the arguments, by resource block
@@ -29,9 +30,9 @@ func (u Uses) IsEmpty() bool {
 	return len(u.Variables)+len(u.Secrets) == 0 && u.Former.IsEmpty()
 }
 
-// Mark returns a plan document in which the variables are sensitive, and so are the parts of
-// arguments and outputs that depend on them, the values that those had before, and the copies of
-// the secrets. The reader of the result reports an invalid document.
+// Mark returns the plan JSON with more values marked as sensitive: the variables in u, the parts of
+// arguments and outputs that depend on those variables, the earlier values of those parts, and any
+// copies of the secrets. Mark does not report invalid JSON; the code that decodes the result does.
 func (u Uses) Mark(document []byte) []byte {
 	if u.IsEmpty() {
 		return document
@@ -59,7 +60,7 @@ func (u Uses) Mark(document []byte) []byte {
 
 func blockAddress(resourceChange []byte) string {
 	var resource struct{ Address string }
-	_ = json.Unmarshal(resourceChange, &resource) // an invalid one has no parts
+	_ = json.Unmarshal(resourceChange, &resource) // an invalid change has no parts to mark
 	return (&plan.Change{Address: resource.Address}).BlockAddress()
 }
 
@@ -96,7 +97,7 @@ func (u Uses) markResource(text []byte) []byte {
 	added := map[string]any{}
 	for _, name := range u.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()] {
 		kept := rootmodule.Strings([]any{after[name]})
-		if len(u.Parts) > 0 { // they tell which of these are secrets
+		if len(u.Parts) > 0 { // the parts tell which of the edited strings are secrets
 			kept = append(kept, editedStrings(before[name], after[name])...)
 		}
 		if former := markFormer(before[name], marks[name], kept); mark.Any(former) {
@@ -112,7 +113,7 @@ func (u Uses) markResource(text []byte) []byte {
 	return editPath(text, []string{"change"}, func(change []byte) []byte { return setMember(change, "before_sensitive", all) })
 }
 
-// editedStrings returns the strings of a value whose attribute still holds a string afterwards.
+// editedStrings returns the strings in before whose attributes also hold a string in after.
 func editedStrings(before, after any) (texts []string) {
 	switch before := before.(type) {
 	case string:
@@ -149,14 +150,14 @@ func (u Uses) markOutput(name string, text []byte) []byte {
 	return setMember(setMember(text, "before_sensitive", marks), "after_sensitive", after)
 }
 
-// markFormer adds the strings of a value that are not among the kept ones to its marks.
+// markFormer returns the sensitivity marks of a value, with a new mark for each non-empty string that is not in kept.
 func markFormer(value, marks any, kept []string) any {
 	return markStrings(value, marks, func(text string) bool { return text != "" && !slices.Contains(kept, text) })
 }
 
 // editMembers replaces each member of a JSON object or list, and leaves the rest of the text as it is.
 func editMembers(text []byte, edit func(name string, value []byte) []byte) (edited []byte) {
-	members, _ := planjson.Members(text) // any other text has none
+	members, _ := planjson.Members(text) // any other JSON value has no members
 	done := 0
 	for _, m := range members {
 		edited = append(append(edited, text[done:m.Value]...), edit(m.Name, text[m.Value:m.End])...)
