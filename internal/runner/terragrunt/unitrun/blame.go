@@ -14,14 +14,15 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// This file distinguishes the errors that a placeholder can cause from those that the real plan has too.
+// In a preview, Terragrunt gets placeholders for unknown outputs. This file tells the errors
+// that a placeholder can cause from the errors that the real plan would have too.
 
 var (
-	listedError  = lazy.Regexp(`(?m)^\* ([^:\n]+):(\d+),(\d+)-[\d,]+: ([^;\n]*)`) // only the first error of a file
+	listedError  = lazy.Regexp(`(?m)^\* ([^:\n]+):(\d+),(\d+)-[\d,]+: ([^;\n]*)`) // Terragrunt lists only the first error of a file
 	printedError = lazy.Regexp(`(?m)^terragrunt: Error: (.*)\nterragrunt: +on (.+) line (\d+)`)
 )
 
-// MayHaveCaused reports whether a placeholder can be the cause of every error of a failure.
+// MayHaveCaused reports whether the placeholders for unknown outputs can explain every error in a failure of Terragrunt.
 func (f *Forecast) MayHaveCaused(failure *Failure) bool {
 	if !f.HasPlaceholders() {
 		return false
@@ -31,14 +32,15 @@ func (f *Forecast) MayHaveCaused(failure *Failure) bool {
 	}
 	output := DropConsequences(failure.Output)
 	listed, printed := listedError().FindAllStringSubmatch(output, -1), printedError().FindAllStringSubmatch(output, -1)
-	if len(listed)+len(printed) == 0 { // Terragrunt gives no position if inputs is no object
+	if len(listed)+len(printed) == 0 { // Terragrunt gives no position if inputs is not an object
 		return strings.Contains(output, "cannot unmarshal") && slices.ContainsFunc(f.unit.AnyInput, f.isUnknown)
 	}
 	return !slices.ContainsFunc(listed, func(m []string) bool { return !f.reachesError(m[4], m[1], m[2], m[3]) }) &&
 		!slices.ContainsFunc(printed, func(m []string) bool { return !f.reachesError(m[1], m[2], m[3], "") })
 }
 
-// reachesError reports whether a placeholder may reach the expression of an error. column may be "".
+// reachesError reports whether the placeholder for an unknown output may reach the
+// expression at an error's position. column may be "".
 func (f *Forecast) reachesError(summary, file, line, column string) bool {
 	if summary == "Unknown variable" || summary == "Call to unknown function" {
 		return false
@@ -46,9 +48,9 @@ func (f *Forecast) reachesError(summary, file, line, column string) bool {
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(f.unit.absolutePath(f.unit.Dir), file)
 	}
-	rel, _ := filepath.Rel(f.unit.root, resolveLinks(file)) // both are absolute
+	rel, _ := filepath.Rel(f.unit.root, resolveLinks(file)) // Rel cannot fail, because both paths are absolute
 	body := parseBody(os.DirFS(f.unit.root), filepath.ToSlash(rel))
-	if body == nil { // JSON syntax, or a template
+	if body == nil { // the file has JSON syntax or is a template, so it cannot be traced
 		return true
 	}
 	var at hcl.Pos
@@ -57,7 +59,7 @@ func (f *Forecast) reachesError(summary, file, line, column string) bool {
 	t := tracer{Forecast: f, body: body, seen: map[string]bool{}}
 	var suspects, conditions []hclsyntax.Expression
 	suspect := func(e hclsyntax.Expression) {
-		if at.Column > 0 { // the visit goes inwards
+		if at.Column > 0 { // with a column, only the innermost expression counts, and it is visited last
 			suspects = nil
 		}
 		suspects = append(suspects, e)
@@ -71,7 +73,7 @@ func (f *Forecast) reachesError(summary, file, line, column string) bool {
 			suspect(n.Expr)
 		case *hclsyntax.ObjectConsExpr:
 			if at.Line > n.SrcRange.Start.Line && at.Line < n.SrcRange.End.Line {
-				suspects = nil // the line is one of its items
+				suspects = nil // the error's line is one of the object's items
 			}
 			for _, item := range n.Items {
 				// An error about the object itself has the position of its brace.
@@ -102,7 +104,7 @@ func (f *Forecast) reachesError(summary, file, line, column string) bool {
 	return slices.ContainsFunc(append(suspects, conditions...), t.mayBeUnknown)
 }
 
-// covers reports whether a range has a position, or its line if the column is 0.
+// covers reports whether a source range contains a position. If the position's column is 0, only the line is compared.
 func covers(r hcl.Range, at hcl.Pos) bool {
 	return at.Line >= r.Start.Line && at.Line <= r.End.Line &&
 		(at.Column == 0 || (at.Line > r.Start.Line || at.Column >= r.Start.Column) && (at.Line < r.End.Line || at.Column < r.End.Column))
@@ -112,8 +114,8 @@ func covers(r hcl.Range, at hcl.Pos) bool {
 type tracer struct {
 	*Forecast
 	body  *hclsyntax.Body
-	loops []*hclsyntax.ForExpr // around the error
-	seen  map[string]bool      // locals and loop variables
+	loops []*hclsyntax.ForExpr // the for expressions around the error
+	seen  map[string]bool      // the locals and loop variables that were already followed
 }
 
 func (t *tracer) mayBeUnknown(e hclsyntax.Expression) bool {
@@ -126,7 +128,8 @@ func (t *tracer) mayBeUnknown(e hclsyntax.Expression) bool {
 	return reads && t.readsUnknown() || slices.ContainsFunc(e.Variables(), t.refersToUnknown)
 }
 
-// readsUnknown reports whether the dependency block of a file that is read has an unknown output.
+// readsUnknown reports whether the unit uses an unknown output through a dependency block in
+// a file from read_terragrunt_config.
 func (t *tracer) readsUnknown() bool {
 	return slices.ContainsFunc(t.unit.Refs(), func(ref terragrunt.Ref) bool { return strings.Contains(ref.Dependency, "#") && t.isUnknown(ref) })
 }

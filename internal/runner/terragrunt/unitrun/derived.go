@@ -18,8 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// Secrets returns the values of the sensitive outputs, and the texts that functions in the unit's
-// configuration make from them, as far as the scan's evaluator can tell.
+// Secrets returns the values of the sensitive outputs in given. It adds the texts that functions in
+// the unit's configuration compute from these values, as far as Assize can evaluate the functions.
 func (u *Unit) Secrets(given Outputs) []any {
 	values := given.sensitiveValues()
 	if len(values) == 0 {
@@ -35,7 +35,8 @@ func (u *Unit) Secrets(given Outputs) []any {
 		}
 		if e := node.(hclsyntax.Expression); u.usesSecret(e, given) {
 			text, known := partial.Text(scope.Eval(e))
-			// A text around a whole secret is masked already, and its other lines are public.
+			// A text that contains a whole secret is not added: the secret in it is masked already, and
+			// its other lines are public.
 			if known && !secret.IsCommon(text) && !slices.ContainsFunc(originals, func(whole string) bool { return !secret.IsCommon(whole) && strings.Contains(text, whole) }) {
 				values = append(values, text)
 			}
@@ -79,8 +80,8 @@ var (
 	declaresValues   = lazy.Regexp(`\b(resource|module|output|variable)\s+"|\blocals\s*\{`)
 )
 
-// GeneratesSecrets reports whether a generated file may take a sensitive output into the state. One
-// that configures only providers does not.
+// GeneratesSecrets reports whether a generate block may carry a sensitive output into the
+// state. A block that configures only providers or a backend does not.
 func (u *Unit) GeneratesSecrets(given Outputs) bool {
 	return slices.ContainsFunc(u.findBlocks("generate"), func(block *hclsyntax.Block) bool {
 		contents := block.Body.Attributes["contents"]

@@ -16,8 +16,8 @@ import (
 
 var declaresState = lazy.Regexp(`\bbackend\s+"|\bcloud\s*\{`)
 
-// CheckStateMocks is [Unit.CheckMocks] for the parts of the unit that select its state, module or
-// role. With a mock there, a destroy would find an empty state and report success.
+// CheckStateMocks is like [Unit.CheckMocks], but checks only the parts of the unit that select its state,
+// module or role. With a mock in such a part, a destroy would find an empty state and report success.
 func (u *Unit) CheckStateMocks(given Outputs, allows func(dependency, output string) bool) error {
 	u, err := u.reload()
 	if err != nil {

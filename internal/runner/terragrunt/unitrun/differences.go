@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// This file finds what a unit would do differently under plain Terragrunt.
+// This file finds the features of a unit that behave differently under Assize than under plain Terragrunt.
 
 // UnplannedArguments returns the names of the options and variables that extra_arguments give to
 // command but not to plan.

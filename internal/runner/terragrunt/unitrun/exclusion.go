@@ -43,7 +43,8 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 		}
 		return err
 	}
-	if u.Exclusion.Dependencies != terragrunt.No && len(u.DirectUpstreams()) > 0 { // they are planned already
+	if u.Exclusion.Dependencies != terragrunt.No && len(u.DirectUpstreams()) > 0 {
+		// The unit's dependencies have already been planned, so they cannot be skipped.
 		return problem.New(api.Conflict, "%s: this block excludes the unit and its dependencies in the current environment", u.Exclusion.Position).
 			WithHint("add them to stacks.exclude, or let a variable under env decide the condition")
 	}
@@ -51,12 +52,14 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 		WithHint("to run %s, change the block's condition or actions", u.Dir)
 }
 
-// chooseStandIn returns the command that Terragrunt is given for a destroy plan if it refuses to run
-// plan. The tool still only plans, so the command must have no hooks: they would run before the approval.
+// chooseStandIn returns a command to give Terragrunt in place of plan, for a destroy plan
+// whose exclude block makes Terragrunt refuse to run plan. The tool still only plans. The
+// command must have no hooks, because they would run before the approval.
 func (u *Unit) chooseStandIn(exclusion terragrunt.Exclusion) (string, error) {
-	for _, command := range []string{"destroy", "refresh", "console"} { // these get the unit's variables
+	for _, command := range []string{"destroy", "refresh", "console"} { // Terragrunt passes the unit's variables to these commands
 		lacks := func(argument string) bool { return !slices.Contains(u.Evaluated.Arguments[command], argument) }
-		if slices.ContainsFunc(u.Evaluated.Arguments["destroy"], lacks) { // such as a target
+		if slices.ContainsFunc(u.Evaluated.Arguments["destroy"], lacks) {
+			// The command lacks an argument of the destroy, such as a target.
 			continue
 		}
 		if !exclusion.Names(command) && !u.MayHaveHookFor(command) && (command != "destroy" || !u.HasErrorHooks()) {
@@ -71,7 +74,7 @@ func (r *Run) hasStandIn() bool {
 	return r.unit.standIn != "" && slices.Contains(r.Command, "-destroy")
 }
 
-// planArguments converts the arguments of a stand-in's call to those of the destroy plan.
+// planArguments converts the arguments of the command from [Unit.chooseStandIn] to the arguments of a destroy plan.
 func planArguments(args []string) []string {
 	return append([]string{"plan", "-destroy"}, slices.DeleteFunc(slices.Clone(args[1:]), func(arg string) bool {
 		name, _, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
@@ -79,7 +82,8 @@ func planArguments(args []string) []string {
 	})...)
 }
 
-// findExclusion has Terragrunt evaluate an exclude block that depends on a command or a secret.
+// findExclusion has Terragrunt evaluate an exclude block that Assize cannot evaluate,
+// because it depends on run_cmd or a secret.
 func (r *Run) findExclusion(ctx context.Context) (exclusion terragrunt.Exclusion, err error) {
 	var out bytes.Buffer
 	session := r.session.WithOut(&out)

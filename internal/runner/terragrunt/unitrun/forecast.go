@@ -15,7 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// placeholder stands for an unknown value that has neither a mock nor a current value.
+// placeholder is the text that Terragrunt gets in a preview for an unknown output that has
+// neither a mock nor a current value.
 const placeholder = "known-after-apply"
 
 // A DeferError says that a unit cannot be previewed before its upstreams are applied.
@@ -25,22 +26,22 @@ func (e *DeferError) Error() string { return "deferred because " + e.Reason }
 
 // An UnknownInput is an input whose value depends on an output that is unknown in a preview.
 type UnknownInput struct {
-	Text      string // of its TF_VAR_ entry, with placeholders
+	Text      string // the value of the input's TF_VAR_ entry, with placeholders
 	Unknown   any    // true, or a tree that marks the unknown parts
-	Entangled bool   // Unknown may cover parts that the configuration fixes
+	Entangled bool   // the marks in Unknown may also cover parts whose values are in fact known
 }
 
-// A Forecast holds the planned outputs that Terragrunt gets instead of the current ones.
-// Terragrunt cannot represent an unknown value, so it gets a placeholder, and the
-// inputs that depend on one are found in the configuration.
+// A Forecast holds the planned outputs that Terragrunt gets in a preview, instead of the
+// current outputs. Terragrunt cannot represent an unknown value, so it gets a placeholder.
+// The inputs that depend on a placeholder are found by analysing the configuration.
 type Forecast struct {
 	Outputs Outputs
 	unit    *Unit
 	inputs  cty.Value // see [Forecast.evaluateInputs]
 }
 
-// Forecast prepares a preview against planned outputs, by unit directory. The error is a
-// [DeferError] if an unknown output decides more than inputs and hooks.
+// Forecast prepares a preview against planned outputs, which are given by unit directory.
+// The error is a [DeferError] if a block other than inputs or a hook uses an unknown output.
 func (u *Unit) Forecast(planned map[string]map[string]plan.Output) (*Forecast, error) {
 	f := &Forecast{Outputs: Outputs{}, unit: u}
 	for dir, outputs := range planned {
@@ -81,7 +82,8 @@ func WithPlaceholders(planned plan.Output) any {
 	return fillUnknown(planned.After, planned.AfterUnknown, planned.Before)
 }
 
-// fillUnknown replaces the unknown parts of a value with those of a sample.
+// fillUnknown replaces the unknown parts of a value with the same parts of sample, or with
+// [placeholder] where sample has none.
 func fillUnknown(value, unknown, sample any) any {
 	switch marks := unknown.(type) {
 	case bool:
@@ -169,7 +171,7 @@ func (f *Forecast) isUnknown(ref terragrunt.Ref) bool {
 	return false
 }
 
-// UsedNames returns the outputs of the unit in dir that this one refers to, or all if it may use any.
+// UsedNames returns the names of the outputs that u uses from the unit in dir. all is true if u may use any output.
 func (u *Unit) UsedNames(dir string) (names []string, all bool) {
 	for _, ref := range u.Refs() {
 		if slices.Contains(possibleDirs(u.findDependency(ref.Dependency)), dir) {
@@ -187,7 +189,7 @@ func (f *Forecast) HooksGetPlaceholders() bool {
 // HasPlaceholders reports whether the unit refers to an unknown output.
 func (f *Forecast) HasPlaceholders() bool { return slices.ContainsFunc(f.unit.Refs(), f.isUnknown) }
 
-// stepKey returns the name or index that a step selects.
+// stepKey returns the attribute name or the index that one step of an HCL traversal selects, or nil.
 func stepKey(step hcl.Traverser) any {
 	switch step := step.(type) {
 	case hcl.TraverseAttr:

@@ -16,10 +16,12 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// This file reads the outputs of indirect upstreams, which Terragrunt does not need and masking does.
+// This file reads the outputs of a unit's indirect dependencies. Terragrunt does not need
+// them, but masking does, because a direct dependency may pass one of their secrets on.
 
-// seenMarks holds, by absolute directory, the outputs that this process has read since it last ran
-// that unit, without their values. In a rollout, they tell which upstreams have no secrets.
+// seenMarks holds the names and sensitivity of the outputs that this process has read, by the unit's
+// absolute directory. It holds no values, and a unit's entry is removed after any command of that unit
+// other than plan. In a rollout, it tells which upstreams have no secrets and need not be read again.
 var seenMarks sync.Map
 
 func (u *Unit) rememberMarks(dir string, outputs map[string]Output) {
@@ -30,7 +32,8 @@ func (u *Unit) rememberMarks(dir string, outputs map[string]Output) {
 	seenMarks.Store(u.absolutePath(dir), marks)
 }
 
-// readIndirectOutputs prepares [Run.Outputs].
+// readIndirectOutputs reads the outputs of the indirect dependencies that may be sensitive,
+// so that [Run.Outputs] can return their values for masking.
 func (r *Run) readIndirectOutputs(ctx context.Context) error {
 	known := Outputs{}
 	for dir := range r.unit.upstreamUnits() {
@@ -56,9 +59,9 @@ func (r *Run) readIndirectOutputs(ctx context.Context) error {
 	return nil
 }
 
-// readOutputs has Terragrunt evaluate a configuration that only depends on the units, so that it
-// finds their backends and roles as usual. The result lacks those that cannot be read: the unit
-// need not have access to them.
+// readOutputs reads the outputs of the units in dirs. Terragrunt evaluates a generated
+// configuration with only dependency blocks, so it finds each backend and role as usual. The
+// result omits a unit that cannot be read, because the current unit need not have access to it.
 func (r *Run) readOutputs(ctx context.Context, dirs []string) (Outputs, error) {
 	reader := &Run{Options: r.Options, unit: r.unit, kill: make(chan struct{}), given: Outputs{}, skipsUnreadable: true}
 	reader.session = r.session.WithOut(io.Discard).WithErr(io.Discard).WithKill(reader.kill)
@@ -91,9 +94,9 @@ func (r *Run) readOutputs(ctx context.Context, dirs []string) (Outputs, error) {
 	return maps.Clone(reader.given), nil
 }
 
-// Outputs returns the outputs that Terragrunt has read so far, with the marks that they inherit, and
-// the values to mask: those of sensitive outputs, also of indirect upstreams, and what the unit's
-// configuration computes from them.
+// Outputs returns the dependency outputs that Terragrunt has read so far, marked as sensitive if
+// they derive from a secret. It also returns the values to mask: the sensitive outputs of direct
+// and indirect dependencies, and the texts that the unit's configuration computes from them.
 func (r *Run) Outputs() (Outputs, []any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -107,8 +110,8 @@ func (r *Run) Outputs() (Outputs, []any) {
 	return r.marked, r.secrets
 }
 
-// ExpectedOutputs returns the outputs that the unit refers to, also those that an upstream no longer
-// has. The unit's state may still hold their values. [Run.Outputs] must have been called.
+// ExpectedOutputs returns the dependency outputs that the unit refers to, including outputs that a dependency
+// no longer has. The unit's state may still hold their values. [Run.Outputs] must have been called.
 func (r *Run) ExpectedOutputs() Outputs {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// Terragrunt passes a sensitive output on in clear, so the next unit can publish it in an ordinary
-// output. Such an output inherits the mark (docs/reference/terragrunt.md#secrets).
+// Terragrunt passes a sensitive output on as an ordinary value, so the next unit can publish it in an
+// ordinary output. Assize treats that second output as sensitive too (docs/reference/terragrunt.md#secrets).
 
 // An inheritance finds the sensitive outputs of a unit's upstreams, direct or not.
 type inheritance struct {
@@ -18,8 +18,8 @@ type inheritance struct {
 	tool    string
 	sources map[string]*rootmodule.Source
 
-	known  Outputs // as far as they have been read
-	marked Outputs // see [inheritance.outputsOf]
+	known  Outputs // the upstreams' outputs that have been read
+	marked Outputs // the cached results of [inheritance.outputsOf]
 }
 
 func (h *inheritance) reset(known Outputs) { h.known, h.marked = known, Outputs{} }
@@ -41,7 +41,7 @@ func (h *inheritance) sourceOf(u *Unit) *rootmodule.Source {
 	return h.sources[u.Dir]
 }
 
-// An outputName names an output of the unit in dir. An empty name stands for all of them.
+// An outputName names an output of the unit in dir. An empty name stands for all the unit's outputs.
 type outputName struct{ dir, name string }
 
 func (u *Unit) referencedOutputs() (all []outputName) {
@@ -53,7 +53,7 @@ func (u *Unit) referencedOutputs() (all []outputName) {
 	return all
 }
 
-// indirectOutputs returns the outputs that the unit's upstreams refer to, directly or through others.
+// indirectOutputs returns the outputs that the unit's direct and indirect upstreams refer to in their own dependencies.
 func (h *inheritance) indirectOutputs() (all []outputName) {
 	dirs := h.unit.Upstreams()
 	for i := 0; i < len(dirs); i++ {
@@ -71,7 +71,8 @@ func (h *inheritance) indirectOutputs() (all []outputName) {
 	return all
 }
 
-// outputsOf returns the known and the declared outputs of an upstream, with the marks that they inherit.
+// outputsOf returns the outputs that an upstream is known to have or that its module declares.
+// An output is marked as sensitive if it derives from a secret that the upstream receives.
 func (h *inheritance) outputsOf(dir string) map[string]Output {
 	if outputs, done := h.marked[dir]; done {
 		return outputs
@@ -94,7 +95,7 @@ func (h *inheritance) outputsOf(dir string) map[string]Output {
 	}
 	var inputs []string
 	for name, declared := range source.Variables {
-		if !declared && other.GetsSecret(name, received) { // the tool follows the declared ones
+		if !declared && other.GetsSecret(name, received) { // the tool itself tracks the variables that are declared sensitive
 			inputs = append(inputs, name)
 		}
 	}
@@ -108,7 +109,7 @@ func (h *inheritance) outputsOf(dir string) map[string]Output {
 	return outputs
 }
 
-// receivedBy returns the outputs that an upstream refers to.
+// receivedBy returns the dependency outputs that the unit u refers to, each with its sensitivity.
 func (h *inheritance) receivedBy(u *Unit) Outputs {
 	received := Outputs{}
 	for _, used := range u.referencedOutputs() {
@@ -127,8 +128,8 @@ func (h *inheritance) receivedBy(u *Unit) Outputs {
 	return received
 }
 
-// markOutputs returns the outputs that Terragrunt has read with their inherited marks, and the
-// values of the sensitive outputs behind them.
+// markOutputs returns the outputs that Terragrunt has read, marked as sensitive if they derive
+// from a secret. behind has the values of the sensitive outputs of indirect upstreams.
 func (h *inheritance) markOutputs(given Outputs) (marked Outputs, behind []any) {
 	marked = Outputs{}
 	for dir, outputs := range given {
@@ -151,8 +152,8 @@ func (h *inheritance) markOutputs(given Outputs) (marked Outputs, behind []any) 
 	return marked, behind
 }
 
-// findUnread returns the sorted indirect upstreams whose outputs must be read, because they are or
-// may be sensitive. Local code and earlier reads spare most repositories that.
+// findUnread returns the sorted indirect upstreams whose outputs must be read, because they are or may be sensitive.
+// In most repositories the result is empty, because local modules and earlier reads show that there is no secret.
 func (h *inheritance) findUnread() (dirs []string) {
 	indirect := h.indirectOutputs()
 	for _, used := range indirect {
@@ -171,7 +172,7 @@ func (h *inheritance) findUnread() (dirs []string) {
 	}
 	slices.Sort(dirs)
 	dirs = slices.Compact(dirs)
-	for i := 0; i < len(dirs); i++ { // a copy is found only by its value, so the units in between count too
+	for i := 0; i < len(dirs); i++ { // a copy of a secret is found only by its value, so the units that pass it on are read too
 		for _, used := range indirect {
 			other := h.unit.upstreamUnits()[used.dir]
 			if other != nil && !slices.Contains(dirs, used.dir) && slices.Contains(other.Upstreams(), dirs[i]) {

@@ -9,24 +9,26 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// The instances of a unit take turns in its cache, because Terragrunt would otherwise keep the
-// backend and the generated files of another one. These entries are in the cache.
+// The instances of a unit take turns in its .terragrunt-cache, because Terragrunt would otherwise keep the
+// backend and the generated files of another instance. These constants name Assize's own entries in that cache.
 const (
 	parkedDir    = ".assize-instances" // holds the contents that belong to the other instances
-	occupantFile = ".assize-instance"  // names the one that has the cache; absent if none ever had it
+	occupantFile = ".assize-instance"  // names the instance that has the cache; absent if no instance ever had it
 )
 
 func (u *Unit) cacheOf(dir string) string {
 	return filepath.Join(u.absolutePath(dir), terragrunt.CacheDir)
 }
 
-// sharesCache reports whether the run has to call [Run.occupyCache] for a unit.
+// sharesCache reports whether instances take turns in the cache of the unit in dir, so that
+// the run has to call [Run.occupyCache].
 func (r *Run) sharesCache(dir string) bool {
 	_, err := os.Lstat(filepath.Join(r.unit.cacheOf(dir), parkedDir))
 	return r.Instance != "" || err == nil
 }
 
-// occupyCache gives a locked unit's cache the contents of the run's instance. The next call completes an interrupted one.
+// occupyCache swaps the files of the run's instance into a unit's cache, which must be
+// locked. If the swap is interrupted, the next call completes it.
 func (r *Run) occupyCache(dir string) error {
 	cache := r.unit.cacheOf(dir)
 	parked := func(instance string) string { return filepath.Join(cache, parkedDir, "_"+filepath.Base(instance)) }

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// mergesInto reports whether a deep merge may add a mock's attributes to a part of a real output
-// that the unit reads.
+// mergesInto reports whether Terragrunt's deep merge may add attributes of mock_outputs to a
+// part of a real output that the unit reads.
 func (u *Unit) mergesInto(dependency, name string, output Output) bool {
 	if _, isMap := output.Value.(map[string]any); !isMap || output.unknown == true {
 		return false
@@ -23,7 +23,8 @@ func (u *Unit) mergesInto(dependency, name string, output Output) bool {
 	return false
 }
 
-// partsRead returns the steps with which each reference continues into an output. No steps mean all of it.
+// partsRead returns the attribute path that each reference in the configuration reads within
+// a dependency's output. An empty path means the whole output.
 func (u *Unit) partsRead(dependency, output string) (parts []hcl.Traversal) {
 	whole := []hcl.Traversal{nil}
 	bodies := slices.Clone(u.bodies)

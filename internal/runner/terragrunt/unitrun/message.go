@@ -8,14 +8,15 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
-// This file makes Terragrunt's messages read as they would without the shim.
+// Terragrunt calls Assize's shim in place of the tool. This file edits Terragrunt's messages
+// so that they read as if it had called the tool itself.
 
 // bareLine returns a line without colours, indentation and Terragrunt's prefix.
 func bareLine(line string) string {
 	return strings.TrimSpace(strings.TrimPrefix(ansi.Strip(line), "terragrunt:"))
 }
 
-// lineSet returns the bare lines of a text, or nil if it is blank.
+// lineSet returns the set of a text's lines, each cleaned by [bareLine], or nil if the text is blank.
 func lineSet(text string) map[string]bool {
 	if strings.TrimSpace(text) == "" {
 		return nil
@@ -44,8 +45,8 @@ func (o *output) tidyText(text []byte, tool string) (kept []byte) {
 var unknownDependency = lazy.Regexp(`(?m)^terragrunt: Error: Unknown variable\n(?:terragrunt:  .*\n)*terragrunt: There is no variable named "dependency"\.\n` +
 	`|\s*^\* .*: Unknown variable; There is no variable named "dependency"\..*`)
 
-// DropConsequences removes the errors that Terragrunt adds for each reference to a dependency
-// once it has failed to read the outputs of one.
+// DropConsequences removes follow-on errors from Terragrunt's output. After Terragrunt has failed to
+// read a dependency's outputs, it adds an "Unknown variable" error for each reference to a dependency.
 func DropConsequences(output string) string {
 	if !strings.Contains(output, "* resolving dependency ") {
 		return output
@@ -55,7 +56,7 @@ func DropConsequences(output string) string {
 
 // FindCause returns the first error in the output of a failed Terragrunt, on one line, or "".
 func FindCause(output string) string {
-	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ")        // commands may print before
+	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ")        // hooks and run_cmd may print before Terragrunt's first message
 	if _, listed, ok := strings.Cut(errors, " occurred:\n\n* "); ok { // the closing list has positions
 		errors = listed
 	}
@@ -67,7 +68,8 @@ func FindCause(output string) string {
 	return ""
 }
 
-// dropExplanation shortens "POSITION: SUMMARY; DETAIL" if the output has that error in full as well.
+// dropExplanation removes the detail from a line of the form "POSITION: SUMMARY; DETAIL", if
+// Terragrunt's output also has that error in full.
 func dropExplanation(line, output string) string {
 	head, _, _ := strings.Cut(line, "; ")
 	if _, summary, ok := strings.Cut(head, ": "); ok && strings.Contains(output, "terragrunt: Error: "+summary+"\n") {
@@ -76,7 +78,8 @@ func dropExplanation(line, output string) string {
 	return line
 }
 
-// TrimCause returns the output of a failed Terragrunt without its last line, if that is what [FindCause] returns.
+// TrimCause returns the output of a failed Terragrunt without its last line, if that line
+// only repeats the error from [FindCause].
 func TrimCause(output string) string {
 	output = strings.TrimSpace(output)
 	last := strings.LastIndexByte(output, '\n') + 1

@@ -21,7 +21,7 @@ type Output struct {
 	current any // in a preview, the value before the apply
 }
 
-// Outputs holds the outputs that Terragrunt was given, by the upstream's directory and their name.
+// Outputs holds the dependency outputs that Terragrunt was given, by the upstream's directory and then by output name.
 type Outputs map[string]map[string]Output
 
 // decodeJSON decodes the first value of a text. Numbers keep their digits.
@@ -38,7 +38,7 @@ func (o Outputs) sensitiveValues() (values []any) {
 			if output.Sensitive && output.unknown != true && output.Value != nil {
 				values = append(values, output.Value)
 			}
-			if output.Sensitive && output.current != nil { // it may be the placeholder
+			if output.Sensitive && output.current != nil { // a preview may pass the current value as the placeholder
 				values = append(values, output.current)
 			}
 		}
@@ -46,7 +46,7 @@ func (o Outputs) sensitiveValues() (values []any) {
 	return values
 }
 
-// HasSensitive reports whether any output is sensitive, also an unknown one.
+// HasSensitive reports whether any output is sensitive, even an output whose value is unknown.
 func (o Outputs) HasSensitive() bool {
 	for _, outputs := range o {
 		for _, output := range outputs {
@@ -58,7 +58,7 @@ func (o Outputs) HasSensitive() bool {
 	return false
 }
 
-// receivedOutputs returns the real outputs that a dependency block is certain to have got.
+// receivedOutputs returns the real outputs, as opposed to mocks, that a dependency block has certainly received.
 func (u *Unit) receivedOutputs(d terragrunt.Dependency, given Outputs) map[string]Output {
 	if d.Enabled == terragrunt.No || d.SkipOutputs == terragrunt.Yes {
 		return nil
@@ -73,7 +73,8 @@ func (u *Unit) receivedOutputs(d terragrunt.Dependency, given Outputs) map[strin
 	return given[d.Dir]
 }
 
-// Used returns the known values of the outputs that the unit refers to, by their reference.
+// Used returns the known values of the dependency outputs that the unit refers to. The keys
+// have the form dependency.NAME.outputs.OUTPUT.
 func (u *Unit) Used(given Outputs) map[string]any {
 	used := map[string]any{}
 	for _, ref := range u.Refs() {
@@ -116,9 +117,9 @@ func (u *Unit) isSensitive(ref terragrunt.Ref, given Outputs) bool {
 	return false
 }
 
-// CheckMocks returns an error if a mock may have reached the unit's configuration. It follows
-// references instead of searching for values, which a function can hide. allows reports the
-// deliberate constants.
+// CheckMocks returns an error if a value from mock_outputs may have reached the unit's
+// configuration. It follows references instead of searching for values, because a function can
+// disguise a value. allows reports the mocks that the settings list as deliberate constants.
 func (u *Unit) CheckMocks(given Outputs, allows func(dependency, output string) bool) error {
 	u, err := u.reload()
 	if err != nil {
@@ -144,8 +145,8 @@ func (u *Unit) checkReference(ref terragrunt.Ref, given Outputs, allows func(dep
 	return nil
 }
 
-// MockedInputs returns those of the module's variables that a mock may have reached. confined is
-// false if one may have reached any other part of the unit.
+// MockedInputs returns the variables, out of the given list, that a value from mock_outputs may have
+// reached. confined is false if a mock may have reached any part of the unit other than its inputs.
 func (u *Unit) MockedInputs(given Outputs, allows func(dependency, output string) bool, variables []string) (inputs []string, confined bool) {
 	u, err := u.reload()
 	if err != nil || u.checkUnseen(given) != nil {
@@ -165,8 +166,8 @@ func (u *Unit) MockedInputs(given Outputs, allows func(dependency, output string
 	return inputs, true
 }
 
-// mockedOutputs returns the outputs of a reference that may come from mock_outputs, wholly or in
-// part. "*" stands for those whose names are not known.
+// mockedOutputs returns the names of the referenced outputs that may come from mock_outputs, wholly or in part. key
+// names the referenced output, or is "" for all outputs. "*" in the result stands for mocks whose names are not known.
 func (u *Unit) mockedOutputs(d terragrunt.Dependency, key string, outputs map[string]Output) (mocked []string) {
 	if !d.HasMocks || len(outputs) > 0 && (d.MergeStrategy == "no_merge" || !u.allowsMocks(d)) {
 		return nil
@@ -198,7 +199,7 @@ func (u *Unit) allowsMocks(d terragrunt.Dependency) bool {
 func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[string]Output) error {
 	_, exists := outputs[name]
 	reason, next := d.Dir+" has no such output", "apply "+d.Dir+" first, or plan it in the same command"
-	if slices.Contains(u.commands, "destroy") { // which previews no dependency
+	if slices.Contains(u.commands, "destroy") { // a destroy never uses the planned outputs of a dependency
 		next = "apply " + d.Dir + " again to restore its outputs, then destroy both"
 	}
 	switch {
@@ -212,7 +213,8 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 		reason, next = "the mock is merged into the real output", "use the merge strategy shallow"
 	case name == "*" && len(outputs) > 0:
 		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
-	case len(outputs) > 0 && !slices.Contains(u.commands, "destroy"): // an earlier destroy may have removed it
+	case len(outputs) > 0 && !slices.Contains(u.commands, "destroy"):
+		// This advice does not fit a destroy, for which an earlier destroy may have removed the output.
 		reason += ", or it is null"
 		next = "remove the mock and use try, or remove the reference, which counts even in an input that the module does not declare; a new output needs " + d.Dir + " in the same plan"
 	case len(outputs) == 0 && u.upstreamUnits()[d.Dir] != nil && u.upstreamUnits()[d.Dir].Exclusion.Covers(false) == terragrunt.Yes:

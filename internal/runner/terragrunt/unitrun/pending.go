@@ -13,8 +13,9 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// UnknownParts returns true or a tree of marks for an input, or nil if its value is known. ok is
-// false if the marks may hide a part that the configuration fixes. Terragrunt has generated the unit.
+// UnknownParts tells which parts of an input are unknown in a preview: true for all, a tree
+// of marks for some, or nil for none. ok is false if the marks may also cover a part whose
+// value is in fact known. Call it after Terragrunt has generated the unit.
 func (f *Forecast) UnknownParts(input string) (marks any, ok bool) {
 	if f.inputs == cty.NilVal {
 		f.evaluateInputs()
@@ -25,7 +26,7 @@ func (f *Forecast) UnknownParts(input string) (marks any, ok bool) {
 	}
 	value := partial.Attr(f.inputs, input)
 	if marks, ok = partial.PendingMarks(value); named && marks == nil && !partial.Exact(value) {
-		return true, false // the references say that it may have a placeholder
+		return true, false // the input refers to an unknown output, so it may have a placeholder
 	}
 	return marks, ok
 }
@@ -47,7 +48,7 @@ func (f *Forecast) evaluateInputs() {
 	f.inputs = terragrunt.PreviewInputs(os.DirFS(u.root), u.Dir, u.options, outputs)
 }
 
-// pendingOutputs returns the outputs of a dependency block, with their unknown parts as pending.
+// pendingOutputs returns the outputs of a dependency block as a value in which each unknown part is [partial.Pending].
 func (f *Forecast) pendingOutputs(d terragrunt.Dependency) cty.Value {
 	var alternatives []cty.Value
 	for _, dir := range possibleDirs(d) {
@@ -57,7 +58,7 @@ func (f *Forecast) pendingOutputs(d terragrunt.Dependency) cty.Value {
 			values[name] = pendingValue(output.Value, output.unknown, output.Type)
 		}
 		outputs := cty.ObjectVal(values)
-		if len(values) == 0 || d.HasMocks && d.MergeStrategy != "no_merge" { // there may be others
+		if len(values) == 0 || d.HasMocks && d.MergeStrategy != "no_merge" { // the block may have further outputs, such as mocks
 			outputs = partial.Merge(cty.DynamicVal, outputs)
 		}
 		alternatives = append(alternatives, outputs)
@@ -65,7 +66,8 @@ func (f *Forecast) pendingOutputs(d terragrunt.Dependency) cty.Value {
 	return partial.OneOf(alternatives...)
 }
 
-// pendingValue converts decoded JSON. kind is its type as the tools write it, or nil.
+// pendingValue converts a decoded JSON value to a cty value, with [partial.Pending] for the
+// parts that unknown marks. kind is the value's type as the tools write it, or nil.
 func pendingValue(value, unknown, kind any) cty.Value {
 	if !mark.Any(unknown) {
 		if kind == nil {

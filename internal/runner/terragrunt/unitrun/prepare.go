@@ -19,8 +19,8 @@ import (
 
 // This file readies the directories that Terragrunt uses for a unit.
 
-// hasOwnState reports whether Terragrunt can read the unit's outputs from its remote_state block
-// alone. Otherwise it runs the unit, and writes to its cache.
+// hasOwnState reports whether Terragrunt can read the unit's outputs from its remote_state
+// block alone. Otherwise Terragrunt evaluates the whole unit, and writes to the unit's cache.
 func (u *Unit) hasOwnState() bool {
 	blocks := u.findBlocks("remote_state")
 	for _, block := range blocks {
@@ -31,7 +31,8 @@ func (u *Unit) hasOwnState() bool {
 	return len(blocks) > 0 && len(u.Blocks["remote_state"]) == 0
 }
 
-// upstreamUnits returns the upstreams, direct or not, by directory. Terragrunt reports those that cannot be read.
+// upstreamUnits returns the unit's direct and indirect dependencies, by directory. It skips
+// a unit that cannot be read, which Terragrunt reports later.
 func (u *Unit) upstreamUnits() map[string]*Unit {
 	if u.upstream != nil {
 		return u.upstream
@@ -53,7 +54,8 @@ func (u *Unit) upstreamUnits() map[string]*Unit {
 	return u.upstream
 }
 
-// readsIndirectly reports whether Terragrunt may read the outputs of dir for one of the upstreams.
+// readsIndirectly reports whether Terragrunt may read the outputs of the unit in dir while
+// it evaluates one of u's dependencies.
 func (u *Unit) readsIndirectly(dir string) bool {
 	for _, other := range u.upstreamUnits() {
 		if !other.hasOwnState() && slices.Contains(other.Upstreams(), dir) {
@@ -63,11 +65,11 @@ func (u *Unit) readsIndirectly(dir string) bool {
 	return false
 }
 
-// generations holds a function for each stack file that this process generates. Generating it
-// again would rewrite the files of units that are running.
+// generations makes this process run terragrunt stack generate only once for each stack file. A second run
+// would rewrite the files of units that are running. The keys are the directories of the stack files.
 var generations sync.Map
 
-// generateUnits creates the unit and its upstreams, if stack files define them.
+// generateUnits runs terragrunt stack generate for each terragrunt.stack.hcl that defines the unit or one of its upstreams.
 func (r *Run) generateUnits(ctx context.Context) error {
 	files := map[string]bool{}
 	for _, u := range append(slices.Collect(maps.Values(r.unit.upstreamUnits())), r.unit) {
@@ -99,7 +101,7 @@ func (r *Run) lockCaches(ctx context.Context) error {
 	return r.lockDirs(ctx, modes)
 }
 
-// findLockModes returns the locks that reading the outputs of some upstreams needs.
+// findLockModes returns the lock that each unit directory needs while Terragrunt reads the outputs of the upstreams in dirs.
 func (u *Unit) findLockModes(dirs []string) map[string]filelock.Mode {
 	modes := map[string]filelock.Mode{}
 	for queue := slices.Clone(dirs); len(queue) > 0; queue = queue[1:] {
@@ -116,7 +118,7 @@ func (u *Unit) findLockModes(dirs []string) map[string]filelock.Mode {
 	return modes
 }
 
-// lockDirs takes locks in an order that is the same in every process.
+// lockDirs locks the given unit directories. Every process locks them in sorted order, which prevents deadlocks.
 func (r *Run) lockDirs(ctx context.Context, modes map[string]filelock.Mode) error {
 	for _, dir := range slices.Sorted(maps.Keys(modes)) {
 		shared := r.sharesCache(dir)
@@ -144,8 +146,9 @@ func (r *Run) lockDirs(ctx context.Context, modes map[string]filelock.Mode) erro
 	return nil
 }
 
-// hideProviders makes Terragrunt call init, which it skips in a directory with providers. Only that
-// call has the backend's settings, and it comes before the hooks of an apply. It also removes stale files there.
+// hideProviders renames the provider directories in the unit's cache until Terragrunt first pauses. That makes
+// Terragrunt call init, which it skips in a directory with providers. Only the init call has the backend's settings,
+// and it comes before the hooks of an apply. hideProviders also removes stale generated files from the cache.
 func (r *Run) hideProviders() {
 	_ = filepath.WalkDir(r.cache, func(name string, entry fs.DirEntry, err error) error {
 		switch {
@@ -159,7 +162,7 @@ func (r *Run) hideProviders() {
 		r.unit.removeStaleFiles(filepath.Dir(name))
 		providers := filepath.Join(name, "providers")
 		hidden := providers + ".assize"
-		_ = os.RemoveAll(hidden) // left by a killed process; init installs them again
+		_ = os.RemoveAll(hidden) // a killed process may have left this directory; init installs the providers again
 		if os.Rename(providers, hidden) == nil {
 			r.untilPause = append(r.untilPause, func() { _ = os.Rename(hidden, providers) })
 		}

@@ -24,17 +24,17 @@ import (
 
 const (
 	printInterval = 50 * time.Millisecond
-	pendingMax    = 16 << 20 // bytes of output between two prints
-	tailMax       = 4 << 10  // bytes of output that explain a failure
+	pendingMax    = 16 << 20 // the most bytes of Terragrunt's output that are buffered between two prints
+	tailMax       = 4 << 10  // the bytes at the end of Terragrunt's output that are kept to explain a failure
 )
 
 // Options configure a [Run].
 type Options struct {
 	Program  string   // Terragrunt
 	Command  []string // the tool's command, which selects hooks and extra_arguments
-	Version  string   // of the tool
-	Instance string   // whose turn it is in the caches; "" for none, or if no other can use them
-	Planned  Outputs  // replace the current outputs of upstreams; may be nil
+	Version  string   // the tool's version
+	Instance string   // the instance that uses the caches; "" if there is none, or if no other instance can use them
+	Planned  Outputs  // outputs that replace the upstreams' current outputs; may be nil
 
 	// Reserved reports the environment variables that the configuration may not set. It may be nil.
 	Reserved func(name string) bool
@@ -42,8 +42,8 @@ type Options struct {
 	Print func([]byte)
 }
 
-// A Call is Terragrunt's call of the tool for the unit itself. Terragrunt waits until the
-// next method of the run is called.
+// A Call is Terragrunt's call of the tool for the unit itself, as opposed to a dependency.
+// Terragrunt is paused until [Run.Next], [Run.Fail] or [Run.Finish] answers the call.
 type Call struct {
 	Dir  string
 	Args []string
@@ -57,7 +57,7 @@ type Run struct {
 	Options
 	unit    *Unit
 	session tofu.Session
-	env     []string // of Terragrunt
+	env     []string // Terragrunt's environment
 	cache   string
 
 	calls  chan *Call
@@ -65,20 +65,20 @@ type Run struct {
 	cancel func()
 	kill   chan struct{}
 	ended  chan struct{}
-	result error // of the process, once it has ended
+	result error // the result of the process, once it has ended
 
 	untilPause, untilEnd []func()
 	serving              sync.WaitGroup
 	output               output
 
 	inheritance     *inheritance
-	skipsUnreadable bool // an upstream whose outputs cannot be read has none
+	skipsUnreadable bool // treat an upstream whose outputs cannot be read as having no outputs
 
 	mu      sync.Mutex
 	given   Outputs
-	marked  Outputs // nil until [Run.Outputs] has seen given
+	marked  Outputs // given with its inherited sensitivity; nil until [Run.Outputs] computes it
 	secrets []any
-	refusal error // why a call was not served
+	refusal error // the first reason for which a call of the tool was refused
 }
 
 // Start starts Terragrunt for a unit, with the tool, environment and provider cache of a session.
@@ -88,7 +88,7 @@ func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run
 		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which Assize cannot run on Windows", u.Dir).WithHint("use WSL, or a pull request")
 	}
 	u.commands = o.Command[:1:1]
-	if slices.Contains(o.Command, "-destroy") { // a plan stands for its apply too
+	if slices.Contains(o.Command, "-destroy") { // the mocks that the plan's apply would allow count for the plan too
 		u.commands = append(u.commands, "destroy")
 	} else if o.Command[0] == "plan" {
 		u.commands = append(u.commands, "apply")
@@ -151,7 +151,8 @@ func unpreparedError(err error) error {
 	return problem.New(api.Unavailable, "cannot prepare Terragrunt: %w", err).WithHint("set TMPDIR to a writable directory with a short path")
 }
 
-// overridden matches Terragrunt's variables that would run other units, move its cache or bypass the tool.
+// overridden matches the environment variables that Terragrunt must not get, because they
+// would make it run other units, move its cache or bypass the tool.
 var overridden = lazy.Regexp(`^(TG|TERRAGRUNT)_(ALL|GRAPH|FILTER\w*|CONFIG|WORKING_DIR|DOWNLOAD(_DIR)?|TFPATH|PROVIDER_CACHE\w*|` +
 	`(NO_)?AUTO_INIT|(DEPENDENCY_)?FETCH_\w+|EXPERIMENTAL_ENGINE|CTX_\w+)=`)
 
@@ -162,7 +163,8 @@ func terragruntEnvironment(tool tofu.Tool) []string {
 		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_CUSTOM_FORMAT=terragrunt: %msg")
 }
 
-// listenForShim serves the calls of the shim, and returns its path.
+// listenForShim creates the shim, a link to this program that Terragrunt calls as its tool, and
+// returns its path. It also starts serving the calls that the shim forwards over a socket.
 func (r *Run) listenForShim(ctx context.Context) (shim string, err error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -196,7 +198,7 @@ func (r *Run) listenForShim(ctx context.Context) (shim string, err error) {
 	return shim, nil
 }
 
-// Next reports success for the paused call, if any, and returns the next one.
+// Next tells Terragrunt that the paused call of the tool, if any, has succeeded, and returns Terragrunt's next call.
 func (r *Run) Next() (*Call, error) {
 	r.resumeTerragrunt(response{})
 	r.waitForPause()
@@ -204,7 +206,7 @@ func (r *Run) Next() (*Call, error) {
 	refusal := r.refusal
 	r.mu.Unlock()
 	switch {
-	case refusal != nil: // even if Terragrunt has ignored it
+	case refusal != nil: // a refused call fails the run even if Terragrunt has ignored the refusal
 		return nil, refusal
 	case r.paused != nil:
 		return r.paused, nil
@@ -215,8 +217,8 @@ func (r *Run) Next() (*Call, error) {
 		WithHint("an exclude block skips the unit, or errors.ignore hides a failure; remove that, or add the unit to stacks.exclude")
 }
 
-// Fail reports the output of the failed tool for the paused call, and waits for the error hooks. It
-// returns the next call if Terragrunt retries, and nil if it has ended.
+// Fail tells Terragrunt that the paused call of the tool has failed with the given output, and waits for
+// the error hooks. It returns the next call if Terragrunt retries, and nil if Terragrunt has ended.
 func (r *Run) Fail(out, diagnostics []byte) *Call {
 	if r.paused == nil {
 		return nil
@@ -224,13 +226,13 @@ func (r *Run) Fail(out, diagnostics []byte) *Call {
 	wasInit := r.paused.Args[0] == "init"
 	r.resumeTerragrunt(response{Out: out, Err: diagnostics, Exit: 1})
 	for r.waitForPause(); !wasInit && r.paused != nil && r.paused.Args[0] == "init"; r.waitForPause() {
-		r.resumeTerragrunt(response{}) // the directory is initialised
+		r.resumeTerragrunt(response{}) // skip a repeated init, because the directory is initialised
 	}
 	return r.paused
 }
 
-// Finish reports the tool's success for the paused call, and waits for the hooks that follow it.
-// A retry gets the same result without running the tool. The error is that of Terragrunt.
+// Finish tells Terragrunt that the paused call of the tool has succeeded, and waits for the after hooks. If Terragrunt
+// retries, it gets the same answer, and the tool does not run again. The result is Terragrunt's own error, if any.
 func (r *Run) Finish() error {
 	for r.paused != nil {
 		r.resumeTerragrunt(response{})
@@ -287,7 +289,7 @@ func (r *Run) Close() {
 // A Failure is an error of Terragrunt itself.
 type Failure struct {
 	Err    error
-	Output string   // its last lines, which may hold secrets
+	Output string   // Terragrunt's last lines, which may hold secrets
 	Hooks  []string // the names of the hooks that have failed
 }
 
@@ -305,18 +307,19 @@ func (r *Run) explainFailure(err error) error {
 	return &Failure{err, strings.TrimSpace(ansi.Strip(string(r.output.tail))), r.output.failedHooks}
 }
 
-// failedHook matches Terragrunt's report of a hook.
+// failedHook matches Terragrunt's report of a failed hook, and captures the hook's name.
 var failedHook = lazy.Regexp(`(?m)^terragrunt: (?:Hook "(.{1,100}?)" \(command: |Error running hook (\S{1,100}) with )`)
 
-// An output buffers what Terragrunt prints, because the tool's commands write to the same streams.
+// An output buffers the text that Terragrunt prints. The text cannot be written directly,
+// because the tool's commands write to the same streams.
 type output struct {
 	mu      sync.Mutex
 	pending []byte
 	tail    []byte // the end of the output
 
-	failedHooks []string // since the last pause, like tail
+	failedHooks []string // the hooks that have failed since the last pause
 
-	echoes map[string]bool // the lines of the last reply, which the user has seen
+	echoes map[string]bool // the tool's lines in the last reply to Terragrunt, which the user has already seen
 	shim   string
 }
 
@@ -329,7 +332,8 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// printOutput passes on whole lines, so that no secret is split, or else everything.
+// printOutput prints Terragrunt's buffered output. Unless all is true or the buffer is full,
+// it prints only whole lines, so that no secret is split and escapes masking.
 func (r *Run) printOutput(all bool) {
 	o := &r.output
 	o.mu.Lock()

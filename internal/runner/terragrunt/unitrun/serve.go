@@ -21,7 +21,7 @@ import (
 
 const requestMax = 64 << 20
 
-// serveCall handles one call of the shim.
+// serveCall answers one call of the tool by Terragrunt, which the shim has forwarded over conn.
 func (r *Run) serveCall(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { r.closeAfterTerragrunt(conn) })()
@@ -40,13 +40,14 @@ func (r *Run) serveCall(ctx context.Context, conn net.Conn) {
 	_ = json.NewEncoder(conn).Encode(reply) // Terragrunt may have been killed
 }
 
-// closeAfterTerragrunt keeps a call from failing while Terragrunt could still run its error hooks.
+// closeAfterTerragrunt closes the connection of a paused call only after Terragrunt has
+// ended. Closing it earlier would fail the call, and Terragrunt would run its error hooks.
 func (r *Run) closeAfterTerragrunt(conn net.Conn) {
 	<-r.ended
 	_ = conn.Close()
 }
 
-// addedEnv returns the entries that Terragrunt was not started with.
+// addedEnv returns the entries of a call's environment that Terragrunt has added or changed.
 func (r *Run) addedEnv(env []string) []string {
 	started := map[string]string{}
 	for _, entry := range r.env {
@@ -78,7 +79,7 @@ func (r *Run) handleCall(ctx context.Context, call *Call) (response, error) {
 	return response{}, problem.New(api.Invalid, "terragrunt tried to run %.40s in %s, which is another unit", call.Args[0], owner)
 }
 
-// pauseCall hands a call to the run's owner, and waits for its result.
+// pauseCall passes a call of the tool to the goroutine that drives the run, and waits for that goroutine's answer.
 func (r *Run) pauseCall(call *Call) response {
 	select {
 	case r.calls <- call:
@@ -101,7 +102,7 @@ func (r *Run) upstreamDir(absolute string) string {
 			}
 		}
 	}
-	rel, _ := filepath.Rel(r.unit.root, absolute) // both are absolute
+	rel, _ := filepath.Rel(r.unit.root, absolute) // Rel cannot fail, because both paths are absolute
 	return filepath.ToSlash(rel)
 }
 

@@ -10,14 +10,15 @@ import (
 	"syscall"
 )
 
-// A run's temporary directory has a link to this program, a link to the tool and a socket.
+// These constants name a run's temporary directory and its entries. The directory holds the
+// shim (a link to this program), a link to the tool, and a socket.
 const (
 	shimPrefix = "assize-terragrunt-"
 	toolLink   = ".tool"
 	socketName = ".socket"
 )
 
-// A request is one call of the tool by Terragrunt. JSON strings would corrupt invalid UTF-8.
+// A request is one call of the tool by Terragrunt. Its fields are bytes, because JSON strings would corrupt invalid UTF-8.
 type request struct {
 	Dir       []byte
 	Args, Env [][]byte
@@ -33,7 +34,8 @@ func IsShim(args []string) bool {
 	return len(args) > 0 && strings.HasPrefix(filepath.Base(filepath.Dir(args[0])), shimPrefix)
 }
 
-// RunShim passes the call to the process that started Terragrunt, and returns its exit code.
+// RunShim forwards Terragrunt's call of the tool to the Assize process that started
+// Terragrunt, prints the answer, and returns the exit code.
 func RunShim(args []string) int {
 	reply, err := forwardCall(filepath.Dir(args[0]), args[1:])
 	if err != nil {
@@ -46,7 +48,7 @@ func RunShim(args []string) int {
 }
 
 func forwardCall(dir string, args []string) (reply response, err error) {
-	if os.Getenv("TG_CTX_HOOK_NAME") != "" { // a hook runs $TG_CTX_TF_PATH
+	if os.Getenv("TG_CTX_HOOK_NAME") != "" { // a hook that runs $TG_CTX_TF_PATH gets the real tool
 		tool, err := os.Readlink(filepath.Join(dir, toolLink))
 		if err != nil {
 			return reply, err

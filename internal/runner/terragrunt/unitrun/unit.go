@@ -1,8 +1,8 @@
 // Package unitrun runs the real Terragrunt for one unit (docs/reference/terragrunt.md).
 //
-// Terragrunt is given this program as its tool. Each call of the tool pauses Terragrunt and
-// hands its directory, arguments and environment to the caller, who runs the tool itself.
-// Nothing that Terragrunt retries, ignores or reports can therefore change a result.
+// Terragrunt is given this program as its tool, through a link called the shim. Each call of the tool
+// pauses Terragrunt and hands the call's directory, arguments and environment to the caller, who runs
+// the tool itself. Nothing that Terragrunt retries, ignores or reports can therefore change a result.
 package unitrun
 
 import (
@@ -20,16 +20,16 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// A Unit is a scanned unit, with the details that only a run needs.
+// A Unit is the parsed configuration of a Terragrunt unit, with the details that only running the unit needs.
 type Unit struct {
 	*terragrunt.Unit
 
-	root    string // absolute, without links
+	root    string // the repository's absolute root, with its links resolved
 	options terragrunt.Options
-	bodies  []*hclsyntax.Body // of the includes and then the unit; nil for JSON syntax
+	bodies  []*hclsyntax.Body // the included files and then the unit's own file; nil for JSON syntax
 
-	commands []string         // of the tool, for which the latest run evaluates the configuration
-	standIn  string           // for plan in the latest plan, or ""; see [Unit.chooseStandIn]
+	commands []string         // the tool's commands for which the latest run evaluates the configuration
+	standIn  string           // the command that replaced plan in the latest run, or ""; see [Unit.chooseStandIn]
 	upstream map[string]*Unit // see [Unit.upstreamUnits]
 }
 
@@ -64,10 +64,11 @@ func parseBlock(files fs.FS, at hcl.Range) (body *hclsyntax.Body) {
 	return body
 }
 
-// VolatileParts is that field of the unit once Terragrunt has generated it.
+// VolatileParts returns the inputs and generated files that differ on each evaluation of the
+// unit. Call it after Terragrunt has generated the unit.
 func (u *Unit) VolatileParts() terragrunt.Volatile {
 	loaded, err := u.reload()
-	if err != nil { // then every difference is refused
+	if err != nil { // without volatile parts, an apply refuses every difference
 		return terragrunt.Volatile{}
 	}
 	return loaded.Volatile
@@ -131,8 +132,8 @@ func (u *Unit) Upstreams() (dirs []string) {
 	return slices.Compact(dirs)
 }
 
-// mockValues returns every literal mock of an output, as decoded JSON. complete is false if
-// the output may have another one.
+// mockValues returns every literal value that mock_outputs gives an output, as decoded JSON. complete is
+// false if there is no such value, or if the output may have a further mock that cannot be evaluated.
 func (u *Unit) mockValues(dependency, output string) (values []any, complete bool) {
 	complete = !slices.Contains(u.bodies, nil)
 	for _, block := range u.findBlocks("dependency") {
@@ -192,7 +193,7 @@ func (u *Unit) HasHooks() bool {
 	return slices.Contains(u.bodies, nil) || slices.ContainsFunc(u.findBlocks("terraform"), hasHook)
 }
 
-// HasHookFor reports whether a before or after hook may run for a command. Terragrunt has generated the unit.
+// HasHookFor reports whether a before or after hook may run for a command. Call it after Terragrunt has generated the unit.
 func (u *Unit) HasHookFor(command string) (bool, error) {
 	u, err := u.reload()
 	return err == nil && u.MayHaveHookFor(command), err

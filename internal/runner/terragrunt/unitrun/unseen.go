@@ -17,11 +17,13 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file compares the scan of a unit with what Terragrunt has done, where a command selects its files.
+// This file handles units whose configuration Assize cannot read completely, for example because run_cmd selects
+// a file. It compares the dependencies that Assize has found with the outputs that Terragrunt has really read.
 
 const unseenHint = "select the file with a constant path or get_env, or move its dependency blocks into the unit"
 
-// reload returns the unit with the files that Terragrunt and its commands have generated since it was loaded.
+// reload reads the unit again if its configuration was incomplete, to include the files that
+// Terragrunt and its commands have generated since.
 func (u *Unit) reload() (*Unit, error) {
 	if u.Incomplete == "" {
 		return u, nil
@@ -35,7 +37,8 @@ func (u *Unit) reload() (*Unit, error) {
 	return loaded, err
 }
 
-// checkUnseen refuses a unit that may have a dependency block which the scan has not read.
+// checkUnseen refuses a unit that may have a dependency block which Assize has not read,
+// because that block could use mock_outputs.
 func (u *Unit) checkUnseen(given Outputs) error {
 	if u.Incomplete == "" {
 		return nil
@@ -57,7 +60,7 @@ func (u *Unit) checkUnseen(given Outputs) error {
 	return nil
 }
 
-// accountsFor reports whether a known dependency of the unit or of an upstream may be on dir.
+// accountsFor reports whether a known dependency block, in the unit or in one of its upstreams, may point to dir.
 func (u *Unit) accountsFor(dir string) bool {
 	names := func(d terragrunt.Dependency) bool {
 		matches := func(pattern string) bool { return doublestar.MatchUnvalidated(pattern, dir) }
@@ -73,7 +76,8 @@ func (u *Unit) accountsFor(dir string) bool {
 
 func isWithin(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
 
-// possibleDirs returns the upstream of a dependency, or its alternatives.
+// possibleDirs returns the directory that a dependency block points to, or every candidate
+// if config_path cannot be evaluated exactly.
 func possibleDirs(d terragrunt.Dependency) []string {
 	if d.Dir != "" {
 		return []string{d.Dir}
@@ -86,7 +90,7 @@ var leadsToDependency = lazy.Regexp(`\b(dependency|read_terragrunt_config|includ
 func (u *Unit) mayUseDependency(unread terragrunt.Unread) bool {
 	names := []string{unread.Path}
 	if unread.Path == "" {
-		if unread.Glob == "" || unread.Glob == terragrunt.Everything { // it may be anywhere
+		if unread.Glob == "" || unread.Glob == terragrunt.Everything { // the unread file may be anywhere
 			return true
 		}
 		found, err := doublestar.Glob(os.DirFS(u.root), unread.Glob, doublestar.WithFilesOnly(), doublestar.WithNoFollow())
@@ -109,8 +113,8 @@ func (u *Unit) mayUseDependency(unread terragrunt.Unread) bool {
 	})
 }
 
-// inEffect returns a dependency once for each upstream that it may have had in this run. Terragrunt
-// reads the outputs of every enabled block, so an alternative that it has not read was not selected.
+// inEffect returns a copy of a dependency block for each upstream that it may have pointed to in this run. Terragrunt
+// reads the outputs of every enabled block, so a candidate whose outputs it has not read was not selected.
 func (u *Unit) inEffect(d terragrunt.Dependency, given Outputs) (all []terragrunt.Dependency) {
 	isAlternative := d.Optional || d.Dir == "" && d.Enabled == terragrunt.Yes
 	if !isAlternative || d.SkipOutputs != terragrunt.No || len(d.Patterns) > 0 || len(possibleDirs(d)) == 0 {
