@@ -1,5 +1,5 @@
-// Package toolchoice collects the facts by which toolchain/selection chooses a stack's tool, and finds
-// that program.
+// Package toolchoice collects the facts from which package tofu/toolchain/selection chooses
+// OpenTofu or Terraform for a stack, and finds the chosen program.
 package toolchoice
 
 import (
@@ -24,7 +24,7 @@ import (
 
 // A Selector finds and owns the tool of one stack.
 type Selector struct {
-	Digests *tofu.Digests // shared by the stacks of a command; may be nil
+	Digests *tofu.Digests // the cache of tool digests that a command's stacks share; may be nil
 
 	work        *workdir.Dir
 	env         *toolenv.Layers
@@ -32,17 +32,17 @@ type Selector struct {
 	unit        Unit
 	discardInit func()
 
-	program tofu.Tool          // without an environment, which toolenv owns
-	version *tofu.VersionCache // of program
+	program tofu.Tool          // the chosen program, without the environment, which package toolenv owns
+	version *tofu.VersionCache // the cached version of the chosen program
 	plugins string             // the directory of shared providers, or ""
 
 	choice   selection.Choice
 	planned  api.Tool         // the tool of the saved plan that is about to be applied
 	backend  *selection.State // the backend's state, if the other tool has written it
-	unlocked bool             // the stack had no lock file
+	unlocked bool             // the stack had no lock file when the tool was chosen
 }
 
-// A Unit may name the program that plain Terragrunt would run.
+// A Unit tells which program a Terragrunt unit selects with terraform_binary or TG_TF_PATH, if any.
 type Unit interface {
 	IdentifyProgram(context.Context) error
 	NamedTool() selection.Claim
@@ -57,7 +57,7 @@ func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, unit 
 // Select returns the tool and versions that the stack asks for. It runs nothing.
 func (s *Selector) Select() (selection.Choice, error) {
 	in := selection.Input{Tool: s.toolSetting(s.work.Settings.Tool, "ASSIZE_TOOL", "the tool setting"), Version: s.toolSetting(s.work.Settings.ToolVersion, "ASSIZE_TOOL_VERSION", "tool_version")}
-	top := s.work.CheckoutRoot() // version files above it are personal, and a pull request would not see them
+	top := s.work.CheckoutRoot() // version files above the checkout are personal, and a pull request would not see them
 	if dir, err := filepath.Rel(top, s.work.Own()); err == nil {
 		in.Files = selection.FS(os.DirFS(top))
 		in.Dir = filepath.ToSlash(dir)
@@ -76,7 +76,7 @@ func (s *Selector) Select() (selection.Choice, error) {
 	return selection.Select(in)
 }
 
-// Reason says why the stack's tool was selected, or "" if nothing asks for one.
+// Reason says why the stack's tool was selected. It is "" if no setting or file asks for a particular tool.
 func (s *Selector) Reason() string { return s.choice.Explain(s.program.Name) }
 
 func (s *Selector) toolSetting(value, variable, key string) selection.Claim {
@@ -89,7 +89,8 @@ func (s *Selector) toolSetting(value, variable, key string) selection.Claim {
 	return selection.Claim{Value: value, Source: key}
 }
 
-// describeLocalState describes the state file in the stack's directory, if that is in use.
+// describeLocalState returns the facts in a local state file that tell which tool wrote it.
+// They are empty unless the stack uses the local backend.
 func (s *Selector) describeLocalState() selection.State {
 	kind, config, _ := s.work.Backend()
 	name := "terraform.tfstate"
@@ -171,8 +172,8 @@ func (s *Selector) Version() *tofu.VersionCache { return s.version }
 // Plugins returns the directory of providers that stacks share, or "".
 func (s *Selector) Plugins() string { return s.plugins }
 
-// findPlannedTool looks for the plan's exact version. Without it, the gate explains
-// the difference.
+// findPlannedTool looks for the exact tool version that made the saved plan. If that version
+// is not found, the caller uses another, and the gate later explains the difference.
 func (s *Selector) findPlannedTool(ctx context.Context, local toolchain.Local, choice selection.Choice) (tofu.Tool, bool) {
 	planned := s.planned
 	candidate := choice.Candidates[0]
@@ -186,8 +187,8 @@ func (s *Selector) findPlannedTool(ctx context.Context, local toolchain.Local, c
 	return tool, err == nil
 }
 
-// FollowState checks the tool against a state that could be read only after init. If
-// nothing else named a tool, it changes to the state's and reports true.
+// FollowState checks that the chosen tool is the one that wrote a state, which could be read only after init. If the
+// other tool wrote the state and no setting or file selects a tool, FollowState switches to that tool and reports true.
 func (s *Selector) FollowState(ctx context.Context, snapshot tofu.Snapshot) (changed bool, err error) {
 	written := selection.State{Providers: snapshot.Providers}
 	conflict := s.choice.CheckState(s.program.Name, written)
@@ -196,7 +197,7 @@ func (s *Selector) FollowState(ctx context.Context, snapshot tofu.Snapshot) (cha
 		return false, nil
 	}
 	s.discardInit()
-	if s.unlocked { // the wrong tool's lock file would count as evidence
+	if s.unlocked { // the lock file that the wrong tool has just written would select that tool again
 		_ = os.Remove(s.work.ResolvePath(disk.LockFileName))
 	}
 	if s.choice.Reason != "" || s.work.Specified() {
@@ -206,8 +207,8 @@ func (s *Selector) FollowState(ctx context.Context, snapshot tofu.Snapshot) (cha
 	return true, s.Find(ctx)
 }
 
-// warnOfGuess warns if both tools are installed and nothing tells which wrote a backend's state.
-// For a unit that is no guess: plain Terragrunt prefers OpenTofu too.
+// warnOfGuess warns if both tools are installed and nothing tells which of them wrote a remote
+// state. A Terragrunt unit gets no warning, because plain Terragrunt prefers OpenTofu too.
 func (s *Selector) warnOfGuess(snapshot tofu.Snapshot) {
 	if s.work.IsUnit() {
 		return
@@ -226,5 +227,5 @@ func (s *Selector) warnOfGuess(snapshot tofu.Snapshot) {
 // Prefer makes the tool and the version of a saved plan the first choice.
 func (s *Selector) Prefer(planned api.Tool) { s.planned = planned }
 
-// Choice returns the selection by which the tool was found.
+// Choice returns the candidate tools, version requirements and reason from the last [Selector.Find].
 func (s *Selector) Choice() selection.Choice { return s.choice }
