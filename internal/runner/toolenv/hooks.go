@@ -17,18 +17,20 @@ func (l *Layers) SetFromHook(hook, entry string) {
 	l.Export(entry)
 }
 
-// IsFromHook reports whether a hook has set a NAME=VALUE entry that counts for a plan.
+// IsFromHook reports whether a hook has set a NAME=VALUE entry. It ignores the TF_VAR_
+// entries of an apply's hooks, which cannot affect a plan.
 func (l *Layers) IsFromHook(entry string) bool { return slices.Contains(l.hookEnv, entry) }
 
-// RestoreHookVariable gives a variable the value that the pre-plan hook gave it. As in the
-// plan, it overrides the environment and the settings.
+// RestoreHookVariable gives an input variable the value that the pre-plan hook gave it for a
+// saved plan. As during that plan, the value overrides the environment and the settings.
 func (l *Layers) RestoreHookVariable(name, text string) {
 	entry := rootmodule.EnvPrefix + name + "=" + text
 	l.Export(entry)
 	l.restoredVars = append(l.restoredVars, entry)
 }
 
-// DropRestoredVariables lets the hook of a replan start from the same values as the first time.
+// DropRestoredVariables undoes [Layers.RestoreHookVariable], so that the pre-plan hook of a
+// replan starts from the same environment as the first time.
 func (l *Layers) DropRestoredVariables() {
 	restored := l.restoredVars
 	l.restoredVars = nil

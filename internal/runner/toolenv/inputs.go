@@ -10,7 +10,7 @@ import (
 // Inputs returns the upstream outputs that the tool gets, by variable.
 func (l *Layers) Inputs() map[string]string { return l.inputTexts }
 
-// DropInputs takes the upstream outputs away from the tool.
+// DropInputs removes the TF_VAR_ entries with upstream outputs from the tool's environment.
 func (l *Layers) DropInputs() {
 	l.current = withoutEntries(l.tool().Environ(), l.inputEntries())
 	clear(l.inputTexts)
@@ -19,7 +19,7 @@ func (l *Layers) DropInputs() {
 // AddInput records an upstream output for [Layers.ExportInputs].
 func (l *Layers) AddInput(variable, text string) { l.inputTexts[variable] = text }
 
-// ExportInputs gives the tool the recorded upstream outputs.
+// ExportInputs adds the recorded upstream outputs to the tool's environment, as TF_VAR_ entries.
 func (l *Layers) ExportInputs() { l.Export(l.inputEntries()...) }
 
 func (l *Layers) inputEntries() (env []string) {

@@ -16,14 +16,14 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Layers own a stack's environment, and know its sources. The field process is the environment of this
-// process. It is nil for a directory without settings, whose environment is the same in every mode.
+// Layers hold a stack's environment, and know the source of each variable. The field process is the environment of
+// the Assize process. It is nil for a directory without settings, whose environment is the same in every mode.
 type Layers struct {
 	work    *workdir.Dir
 	process []string
 	current []string // the environment of the next command; it is replaced, and never edited in place
 
-	// These override process and the settings, in rising precedence.
+	// The following layers override the process's environment and the settings, in rising precedence.
 	hookEnv      []string          // the entries that hooks have set
 	applyVars    []string          // the TF_VAR_ entries of an apply's hooks, which cannot change the plan's values
 	unitEnv      []string          // the entries that Terragrunt has set
@@ -62,13 +62,14 @@ func (l *Layers) Unset(name string) {
 	l.current = slices.DeleteFunc(slices.Clone(l.tool().Environ()), isNamed)
 }
 
-// BeginScope returns a function that gives later commands the present environment again.
+// BeginScope saves the current environment, and returns a function that restores it for later commands.
 func (l *Layers) BeginScope() (end func()) {
 	before := l.current
 	return func() { l.current = before }
 }
 
-// EntryMax is a little less than Linux allows for one environment variable.
+// EntryMax is the largest value, in bytes, that Assize passes in one environment variable.
+// It is a little less than Linux allows.
 const EntryMax = 120 << 10
 
 // ForMode returns the environment of the tool and of the hooks in a mode: the process's own, then
@@ -96,9 +97,9 @@ func (l *Layers) ForMode(mode settings.Mode) []string {
 	return slices.Concat(env, l.unitEnv, l.inputEntries(), l.restoredVars)
 }
 
-// AsPlanned returns the tool with the environment of the plan's mode. An apply compares those values,
-// because they are frozen in the plan file. The tool itself runs with the apply's environment, which
-// affects only ephemeral variables and providers (docs/concepts/warrant.md#bound-inputs).
+// AsPlanned returns the tool with the environment that it had in the mode of the plan b. An apply compares
+// that environment's values, because the plan file stores them. The tool itself runs with the apply's
+// environment, which affects only ephemeral variables and providers (docs/concepts/warrant.md#bound-inputs).
 func (l *Layers) AsPlanned(b api.Binding) tofu.Tool {
 	tool := l.work.Tool()
 	if l.process != nil {
@@ -120,19 +121,22 @@ func (l *Layers) ForUpstream() []string {
 	return slices.Concat(l.process, shared)
 }
 
-// FollowPrivate updates an instance's data directory after its files were relocated.
+// FollowPrivate rebuilds an instance's environment after its .assize directory was
+// relocated, so that TF_DATA_DIR names the new place.
 func (l *Layers) FollowPrivate() {
 	if l.process != nil && l.work.Settings.Instance != "" {
 		l.current = l.ForMode(l.work.Mode)
 	}
 }
 
-// InheritedValue returns a variable of this process.
+// InheritedValue returns an environment variable of the Assize process, without the stack's
+// settings. It returns "" for a directory without settings.
 func (l *Layers) InheritedValue(name string) string {
 	return tofu.Tool{Env: append([]string{}, l.process...)}.Getenv(name) // a nil Env would mean the real environment
 }
 
-// ProcessValue returns a variable of this process. For a directory without settings, it reads the real environment.
+// ProcessValue is like [Layers.InheritedValue], but for a directory without settings it
+// reads the real environment of the Assize process.
 func (l *Layers) ProcessValue(name string) string { return tofu.Tool{Env: l.process}.Getenv(name) }
 
 // ExportVariable sets an input variable as if this process had it in its environment.

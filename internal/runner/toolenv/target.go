@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// ConfiguredTarget returns the target from which the tool's environment is built.
+// ConfiguredTarget returns the workspace and data directory that the settings and the
+// process's environment select in a mode. The tool's environment is built from them.
 func (l *Layers) ConfiguredTarget(mode settings.Mode) stack.Target {
 	facts := l.work.Settings.TargetFacts(mode)
 	facts.Process = l.InheritedValue
@@ -21,7 +22,8 @@ func (l *Layers) ConfiguredTarget(mode settings.Mode) stack.Target {
 	return stack.ResolveTarget(facts)
 }
 
-// CurrentTarget returns the target after the choices that hooks, Terragrunt and a server have made so far.
+// CurrentTarget returns the workspace and data directory that the tool would use now, after
+// any choices by hooks, Terragrunt or a server.
 func (l *Layers) CurrentTarget() stack.Target {
 	facts := l.work.Settings.TargetFacts(l.work.Mode)
 	facts.Instance = "" // the tool's environment already has an instance's data directory
@@ -32,7 +34,8 @@ func (l *Layers) CurrentTarget() stack.Target {
 	return stack.ResolveTarget(facts)
 }
 
-// ScanSettings returns the settings with which a scan of dir names states as the graph does.
+// ScanSettings returns the settings for scanning the configuration in dir. With them, the
+// scan gives each state the same address as the dependency graph does.
 func (l *Layers) ScanSettings(dir string) settings.Effective {
 	e := l.work.Settings
 	e.Path = filepath.ToSlash(dir)
@@ -46,11 +49,12 @@ func (l *Layers) ScanSettings(dir string) settings.Effective {
 	return e
 }
 
-// AddressEnv returns the variables that complete the addresses of states in the graph.
+// AddressEnv returns the environment variables that are part of a state's address, such as
+// TF_HTTP_ADDRESS, with the values that the dependency graph uses.
 func (l *Layers) AddressEnv() map[string]settings.PerMode {
 	facts := l.work.Settings.TargetFacts(settings.Plan)
 	maps.Copy(facts.Env, l.unitVariables())
-	if l.work.Revision == nil { // a server's graph is built without its variables
+	if l.work.Revision == nil { // only in a checkout: a server builds its graph without a run's environment
 		facts.Process = l.InheritedValue
 	}
 
@@ -66,8 +70,8 @@ func (l *Layers) ConfiguresWorkspace() bool {
 	return l.ConfiguredTarget(l.work.Mode).ChosenBy > stack.ByProcess
 }
 
-// ExternalWorkspace returns the stack's workspace if the user's TF_WORKSPACE or the tool's
-// "workspace select" chooses it instead of the settings, and "" for the default one.
+// ExternalWorkspace returns the stack's workspace if the user's TF_WORKSPACE or the tool's "workspace select"
+// has chosen it. It returns "" if the settings choose the workspace, or if it is the default workspace.
 func (l *Layers) ExternalWorkspace() (name string, fromVariable bool) {
 	t := l.CurrentTarget()
 	if t.ChosenBy > stack.ByProcess || t.Named() == "" {
@@ -76,9 +80,9 @@ func (l *Layers) ExternalWorkspace() (name string, fromVariable bool) {
 	return t.Workspace, t.ChosenBy == stack.ByProcess
 }
 
-// steering lists the variables that can change a backend's state location regardless of its
-// settings; a name that ends in * is a prefix. Credentials are not among them: the two jobs of a
-// pipeline have different ones.
+// steering lists the environment variables that can change a backend's state location
+// regardless of its settings. A name that ends in * is a prefix. Credentials are not listed,
+// because a pipeline's plan and apply jobs have different credentials.
 var steering = []string{
 	"TF_HTTP_ADDRESS", "TF_HTTP_LOCK_ADDRESS", "TF_HTTP_UNLOCK_ADDRESS", "TF_CLOUD_*",
 	"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL*",
@@ -87,11 +91,12 @@ var steering = []string{
 	"KUBE_HOST", "KUBE_CTX", "KUBE_CTX_CLUSTER", "KUBE_NAMESPACE", "KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS",
 }
 
-// SteersBackend reports whether a variable can change a state's location. The plans of earlier releases
-// are bound to exactly these variables.
+// SteersBackend reports whether an environment variable can change a state's location. Plans that
+// earlier releases saved store a digest of exactly these variables, so the list must not change.
 func SteersBackend(name string) bool { return MatchesVariable(steering, name) }
 
-// MatchesVariable reports whether a name is listed. A pattern that ends in * is a prefix.
+// MatchesVariable reports whether the name of an environment variable matches one of the
+// patterns. A pattern that ends in * is a prefix.
 func MatchesVariable(patterns []string, name string) bool {
 	return slices.ContainsFunc(patterns, func(s string) bool {
 		if prefix, ok := strings.CutSuffix(s, "*"); ok {

@@ -21,12 +21,13 @@ func (l *Layers) unitVariables() map[string]string {
 	return tofu.Tool{Env: l.unitEnv}.Matching(func(string) bool { return true })
 }
 
-// RestoreUnit gives later commands the unit's variables again, after the end of the scope in which Terragrunt set them.
+// RestoreUnit adds Terragrunt's variables to the environment again. It is needed when
+// Terragrunt set them inside a [Layers.BeginScope] that has ended.
 func (l *Layers) RestoreUnit() {
 	l.Export(l.unitEnv...)
 }
 
-// DropUnit takes Terragrunt's entries away from the tool.
+// DropUnit removes the variables that Terragrunt has set from the tool's environment.
 func (l *Layers) DropUnit() {
 	l.current = withoutEntries(l.current, l.unitEnv)
 	l.unitEnv = nil
