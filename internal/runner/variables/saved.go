@@ -19,14 +19,14 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// This file gives the commands that follow a plan the variables that it was made with.
+// This file gives the commands that follow a plan, such as show and apply, the variables that the plan was made with.
 
-// OfPlan returns the values in a plan's JSON.
+// OfPlan returns the values of the input variables in a plan's JSON.
 func OfPlan(p *plan.Plan) rootmodule.Values { return rootmodule.JSONValues(p.Variables) }
 
-// Restore gives later commands the variables of an earlier plan. Files are read
-// again, so that an edit is noticed. A value that came from -var or the environment and
-// is not given again is taken from stored, which is nil until an encrypted plan is readable.
+// Restore gives later commands the variables of an earlier plan. Variable files are read again, so that
+// an edit is noticed. A value that came from -var or the environment, and is not given again, is taken
+// from stored. stored holds the values in the plan file, and is nil until an encrypted plan is readable.
 func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 	defer s.secrets.Mask()
 	given, err := s.reuseVarFiles(b.VarFiles)
@@ -46,7 +46,7 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 		fromFile := set && now.Source == api.FromFile
 		overrodeFile := known && fromFile && !now.Equal(planned)
 		if b.Values == nil && overrodeFile {
-			source = api.FromArgument // such a warrant has no source, but it binds the files
+			source = api.FromArgument // an older warrant records no sources, but its digest shows an edited file
 		}
 		if _, isRepeated := repeated[name]; isRepeated || m.Variables[name].Ephemeral {
 			continue
@@ -67,7 +67,7 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 			}
 		}
 	}
-	if stored == nil && s.Prompt != nil { // any of them may hold the key
+	if stored == nil && s.Prompt != nil { // any missing variable may hold the key of the encrypted plan
 		return s.promptVariables(m.Missing(m.Resolve(s.work.Tool().Variables(), s.loaded)))
 	}
 	return nil
@@ -105,7 +105,7 @@ func (s *Set) scopeOptions(b api.Binding) (options []string) {
 	return options
 }
 
-// wasTemporary reports whether a plan's variable file was named on its command line and is gone.
+// wasTemporary reports whether a variable file was named on the plan's command line and no longer exists.
 func (s *Set) wasTemporary(b api.Binding, file string) bool {
 	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.work.Settings.VarFiles, file) && !disk.Exists(s.work.ResolvePath(file))
 }
@@ -123,7 +123,7 @@ func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	}
 	earlier = s.work.WithoutAbsentFiles(append(earlier.Of(tofu.Variables), reused.Except(earlier)...))
 	given, err = s.applyVariables(earlier)
-	given = s.work.WithoutAbsentFiles(given) // any value that it held is then reported as missing
+	given = s.work.WithoutAbsentFiles(given) // a value from an absent file is later reported as missing
 	given = append(given, s.options.Of(tofu.Variables)...)
 	s.loaded = slices.Concat(earlier, given)
 	s.inherited = nil
@@ -137,10 +137,9 @@ func (s *Set) applyVariables(ofPlan tofu.Options) (tofu.Options, error) {
 	return options.Of(tofu.Variables).Except(ofPlan), err
 }
 
-// RestoreRemote is [Set.Restore] for a remote run, whose sources cannot
-// have changed. base is as in [Set.Load]. The plan's values are written to
-// file and come last, because variable files that a hook generated are not stored.
-// TF_CLI_ARGS_apply may change only ephemeral variables.
+// RestoreRemote is like [Set.Restore] for a remote run, whose sources of variables cannot have changed. base is
+// as in [Set.Load]. The plan's values are written to file, which takes precedence, because the variable files
+// that a hook generated are not stored with the plan. TF_CLI_ARGS_apply may change only ephemeral variables.
 func (s *Set) RestoreRemote(stored rootmodule.Values, file string, base ...string) error {
 	if err := s.LoadUnchecked(base); err != nil {
 		return err
@@ -183,8 +182,9 @@ func (s *Set) CheckApply() (tofu.Options, error) {
 	return given, nil
 }
 
-// RequireEphemeral asks for the plan's ephemeral variables that have no value, or refuses the apply.
-// If hookFollows, it leaves out the variables that came from a hook, which pre-apply may set again.
+// RequireEphemeral prompts for the plan's ephemeral variables that have no value now, or
+// refuses the apply if it cannot prompt. If hookFollows is true, it skips the variables that
+// came from a hook, because the pre-apply hook may set them again.
 func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 	m := s.work.Module()
 	current := m.Resolve(s.work.Tool().Variables(), s.loaded)
@@ -217,8 +217,8 @@ func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 	}})
 }
 
-// ExplainEncrypted adds a hint to the failure of a command that may have lacked a value
-// which only the encrypted plan stores.
+// ExplainEncrypted adds a hint to a command's error if the command lacked variables whose
+// values only the encrypted plan stores.
 func (s *Set) ExplainEncrypted(err error) error {
 	m := s.work.Module()
 	current := m.Resolve(s.work.Tool().Variables(), s.loaded)
@@ -230,7 +230,8 @@ func (s *Set) ExplainEncrypted(err error) error {
 	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: cmp.Or(problem.Hint(err), hint), Actions: problem.Actions(err), Cause: err}
 }
 
-// DescribeDeferred names the variables that [Set.ResumeDeferred] needs again. It holds no value.
+// DescribeDeferred returns the variable files and the names of the variables that
+// [Set.ResumeDeferred] needs again. The result holds no values.
 func (s *Set) DescribeDeferred() api.DeferredPlan {
 	d := api.DeferredPlan{VarFiles: s.work.VarFiles()}
 	values := s.work.Module().Resolve(s.work.Tool().Variables(), s.loaded)
@@ -247,7 +248,8 @@ func (s *Set) DescribeDeferred() api.DeferredPlan {
 	return d
 }
 
-// ResumeDeferred gives a deferred stack's plan the variables that were chosen for it.
+// ResumeDeferred loads the variables for a stack whose plan was deferred until its upstreams
+// were applied. It fails if a variable that assize plan was given is missing now.
 func (s *Set) ResumeDeferred(d *api.DeferredPlan) error {
 	defer s.secrets.Mask()
 	files := planflags.Union(d.VarFiles, s.work.Settings.VarFiles)

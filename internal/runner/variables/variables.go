@@ -1,5 +1,5 @@
-// Package variables decides which input variables the tool's commands get, and which of them bind a
-// plan (docs/reference/tool-options.md#variables).
+// Package variables decides which input variables the tool's commands get, and hashes their values
+// so that an apply notices a change since the plan (docs/reference/tool-options.md#variables).
 package variables
 
 import (
@@ -71,8 +71,8 @@ func (s *Set) LoadTemporarily() (unload func()) {
 	return func() { s.loaded = nil }
 }
 
-// Load gives later commands the variables of a new plan. In rising precedence
-// they are base, TF_CLI_ARGS_plan, var_files, and the command line's options.
+// Load gives later commands the variables of a new plan. In rising precedence, they come
+// from the options in base, TF_CLI_ARGS_plan, the var_files setting and the command line.
 func (s *Set) Load(base ...string) error {
 	return cmp.Or(s.LoadUnchecked(base), s.checkFiles())
 }
@@ -117,8 +117,8 @@ func (s *Set) checkVarFiles(files []string) error {
 // descriptorPath matches the names of a process's own open files.
 var descriptorPath = lazy.Regexp(`^/(dev/stdin$|dev/fd/|proc/self/fd/)`)
 
-// checkGivenFiles requires the files that the command line names. It refuses any var file that
-// names a file descriptor, which is another file for the tool.
+// checkGivenFiles returns an error if a variable file on the command line does not exist. It also refuses any
+// variable file such as /dev/stdin or /dev/fd/3, because that path would name a different file in the tool's process.
 func (s *Set) checkGivenFiles() error {
 	for _, file := range s.loaded.Values("-var-file") {
 		if descriptorPath().MatchString(filepath.Clean(file)) {
@@ -135,11 +135,12 @@ func (s *Set) checkGivenFiles() error {
 	return nil
 }
 
-// Collect is [Set.Load] for a local command, which can ask for the
-// required variables that have no value.
+// Collect loads the variables as [Set.Load] does. If the user can be prompted, it also asks
+// for the required variables that have no value.
 func (s *Set) Collect() error { return s.collectFor("plan") }
 
-// CollectForImport is [Set.Collect], and adds the variables that a unit gives only to an import.
+// CollectForImport is like [Set.Collect], but adds the variables that a Terragrunt unit's
+// extra_arguments give only to an import.
 func (s *Set) CollectForImport() error {
 	if s.work.IsUnit() {
 		return s.collectFor("plan", "import")
@@ -213,7 +214,7 @@ func (s *Set) Hash(b api.Binding) (digest string, bound map[string]api.BoundVari
 	env := s.env.AsPlanned(b).Variables()
 	for name, value := range m.Resolve(env, s.loaded) {
 		if _, isInput := s.env.Inputs()[name]; isInput && value.Source == api.FromEnvironment {
-			continue // bound as an upstream output
+			continue // an input has its own digest, as an upstream output
 		}
 		v := api.BoundVariable{Source: value.Source, File: s.work.RelativePath(value.File)}
 		key := rootmodule.EnvPrefix + name
@@ -259,8 +260,9 @@ func (s *Set) ApplyEnviron(ctx context.Context, b api.Binding, stored []string) 
 	return append(env, exported...), err
 }
 
-// EncryptionEnviron returns the variables that the apply of an encrypted stack can get only
-// from the environment. It fails if an automatic file would override one of them.
+// EncryptionEnviron returns TF_VAR_ entries for the -var and -var-file values of an encrypted
+// stack, if this OpenTofu rejects those options with a saved plan. It fails if terraform.tfvars
+// or an *.auto.tfvars file would override a variable that the encryption uses.
 func (s *Set) EncryptionEnviron(ctx context.Context) (env []string, err error) {
 	if len(s.loaded) == 0 || s.work.Tool().Name != "tofu" {
 		return nil, nil
