@@ -34,7 +34,7 @@ func (w *Dir) Backend() (kind string, config map[string]any, err error) {
 	if err == nil {
 		err = json.Unmarshal(data, &record)
 	}
-	if err != nil { // the content may be a secret
+	if err != nil { // the error is dropped, because it may quote a secret
 		return "", nil, problem.New(api.Unavailable, "the backend configuration in %s cannot be read", w.Session().DataDir()).
 			WithHint("%s init -reconfigure", w.Session().UserCommand())
 	}
@@ -44,7 +44,8 @@ func (w *Dir) Backend() (kind string, config map[string]any, err error) {
 	return record.Backend.Type, record.Backend.Config, nil
 }
 
-// InitialisedState returns the state that the tool now uses, or the zero value if it cannot be named.
+// InitialisedState returns the address of the state that the tool now uses, or the zero
+// value if the address cannot be determined.
 func (w *Dir) InitialisedState() stack.State {
 	kind, config, errBackend := w.Backend()
 	workspace, errWorkspace := w.Session().Workspace()
@@ -55,7 +56,8 @@ func (w *Dir) InitialisedState() stack.State {
 	return w.StateFromRoot(scan.StateOf(kind, config, workspace, filepath.ToSlash(dir), w.Tool().Getenv))
 }
 
-// StateFromRoot names a unit's local state as the graph does. Units use absolute paths, because they run in a cache.
+// StateFromRoot makes the path of a Terragrunt unit's local state relative to the root, as
+// in the dependency graph. Units use absolute state paths, because they run in a cache.
 func (w *Dir) StateFromRoot(state stack.State) stack.State {
 	if rel, inside := strings.CutPrefix(state.ID, filepath.ToSlash(w.Root)+"/"); inside && w.IsUnit() && state.Type == "local" {
 		state.ID = rel
@@ -72,7 +74,8 @@ func (w *Dir) PullState(ctx context.Context) (tofu.Snapshot, []byte, error) {
 	return snapshot, raw, err
 }
 
-// UpdatesState is [tofu.UpdatesState] for the state that was last pulled. It pulls the state if none was.
+// UpdatesState reports whether applying a plan without changes would still update the state; see [tofu.UpdatesState].
+// It compares with the result of the last [Dir.PullState], and pulls the state if there is none.
 func (w *Dir) UpdatesState(ctx context.Context, saved []byte) (bool, error) {
 	return tofu.UpdatesState(saved, func() (tofu.Snapshot, error) {
 		if w.pulled != nil {
@@ -87,7 +90,7 @@ func (w *Dir) UpdatesState(ctx context.Context, saved []byte) (bool, error) {
 // needs to know the result.
 const stateReadTimeout = 30 * time.Second
 
-// ReadState reads the state of a session even when the command before was interrupted.
+// ReadState pulls the state of a session, even if ctx was cancelled by an interrupt of the previous command.
 func (w *Dir) ReadState(ctx context.Context, session tofu.Session) (*api.State, []byte, error) {
 	w.ReportStep("reading the state")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateReadTimeout)

@@ -24,17 +24,17 @@ type Dir struct {
 	// The result does not follow later changes, so call Session again for each command.
 	Session func() tofu.Session
 
-	Root     string // the directory of assize.yaml or the top of the checkout; "" without settings
+	Root     string // the directory of assize.yaml, or the top of the checkout; "" without settings
 	Settings settings.Effective
 	Mode     settings.Mode
-	Revision *Revision // nil in a checkout, where Git knows it
+	Revision *Revision // set in a remote run; nil in a checkout, where Git knows the revision
 	Private  string    // a directory that replaces the stack's .assize, or ""
 
 	Step       func(doing string) // receives the current activity
 	UnitSource func() string      // returns the directory of a unit's local module, or ""; a unit requires it
 
-	// The tool runs outside the own directory of a Terragrunt unit or a CUE specification.
-	// At most one of these is set.
+	// unitDir and specDir are the stack's own directory if it is a Terragrunt unit or a CUE
+	// specification, for which the tool runs elsewhere. At most one of them is set.
 	unitDir, specDir string
 
 	toolDir string         // the directory in which the tool runs now
@@ -77,7 +77,8 @@ func (w *Dir) ReportStep(doing string) {
 	}
 }
 
-// Own returns the stack's own directory, in which the tool need not run.
+// Own returns the directory of the stack's source files. For a Terragrunt unit or a CUE
+// specification, the tool runs in another directory.
 func (w *Dir) Own() string { return cmp.Or(w.unitDir, w.specDir, w.toolDir) }
 
 // ResolvePath resolves a name against the tool's working directory.
@@ -96,7 +97,8 @@ func (w *Dir) RelativePath(file string) string {
 	return filepath.ToSlash(file)
 }
 
-// DisplayPath returns a file's display name, relative to the stack's own directory.
+// DisplayPath resolves a file name that the user gives relative to the stack's own
+// directory. A name below .assize follows that directory if it was relocated.
 func (w *Dir) DisplayPath(name string) string {
 	if filepath.IsAbs(name) {
 		return name

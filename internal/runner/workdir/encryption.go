@@ -15,14 +15,15 @@ func (w *Dir) EncryptsPlans() bool {
 	return w.Module().PlanEncrypted || rootmodule.EncryptsPlans(w.Tool().Getenv(rootmodule.EncryptionVariable))
 }
 
-// HasStateFallback reports whether the state may still be encrypted with a former method.
+// HasStateFallback reports whether the state's encryption has a fallback method, so that the
+// state may still be encrypted with that former method.
 func (w *Dir) HasStateFallback() bool {
 	tool := w.Tool()
 	return tool.Name == "tofu" && (w.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable)))
 }
 
-// GuardDecrypted is for a directory that gets a plan's JSON. If the stack uses encryption, the
-// directory does not outlast a kill of this process. Call stop when the JSON is no longer needed.
+// GuardDecrypted protects a directory that is about to get a plan's JSON in clear text. If the stack uses
+// encryption, the directory is removed even if this process is killed. Call stop when the JSON is no longer needed.
 func (w *Dir) GuardDecrypted(dir string) (stop func()) {
 	if !w.EncryptsState() {
 		return func() {}

@@ -18,8 +18,8 @@ func (w *Dir) NewScratch() (*privatedir.Scratch, error) {
 	return privatedir.NewScratch(home)
 }
 
-// Home returns the directory for this stack's own files. Instances share only their configuration
-// directory.
+// Home returns the directory in which Assize keeps the plans and logs of this stack. Each
+// instance has its own home, because instances share only their configuration.
 func (w *Dir) Home() string {
 	home := w.PrivateDir()
 	if name := w.Settings.Instance; name != "" {
@@ -61,11 +61,12 @@ func (w *Dir) PrepareHome() (string, error) {
 	return w.Home(), nil
 }
 
-// RefuseLinks rejects a symlink at every directory down to the stack's home.
+// RefuseLinks rejects a symbolic link in the place of the private directory, or of any
+// directory from there down to the stack's home.
 func (w *Dir) RefuseLinks() error {
 	for _, dir := range []string{w.PrivateDir(), filepath.Dir(w.Home()), w.Home()} {
 		if dir == w.Own() {
-			continue // it may well be a link
+			continue // the stack's own directory may be a link
 		}
 		if err := privatedir.RefuseLink(dir); err != nil {
 			return err

@@ -27,7 +27,8 @@ func (w *Dir) detectUnit() bool {
 	return true
 }
 
-// MakeUnitDir creates the directory of a unit that is not generated yet. Its first use reports a failure.
+// MakeUnitDir creates the directory of a Terragrunt unit that a stack file has not generated
+// yet. It ignores errors, which the first use of the directory reports.
 func (w *Dir) MakeUnitDir() {
 	if w.IsUnit() {
 		_ = os.MkdirAll(w.unitDir, 0o755)
@@ -37,7 +38,8 @@ func (w *Dir) MakeUnitDir() {
 // InTerragruntDir reports whether the tool runs in Terragrunt's working directory.
 func (w *Dir) InTerragruntDir() bool { return w.IsUnit() && w.toolDir != w.unitDir }
 
-// CopyRoot returns the directory with Terragrunt's copy of the source, or "". Its name depends on the checkout's path.
+// CopyRoot returns the directory with Terragrunt's copy of the module source, or "" outside
+// Terragrunt's cache. The directory's name depends on the checkout's path.
 func (w *Dir) CopyRoot() string {
 	if !w.InTerragruntDir() {
 		return ""
@@ -60,11 +62,11 @@ func Of(dir string) string {
 	return dir
 }
 
-// Specified reports whether the stack is a specification.
+// Specified reports whether the stack is a CUE specification instead of HCL.
 func (w *Dir) Specified() bool { return w.specDir != "" }
 
-// detectSpecification sets a separate working directory for a specification, whose files the tool cannot read. A
-// directory with both kinds of files is rejected, since one kind would be silently ignored.
+// detectSpecification gives a CUE specification a separate working directory, because the tool cannot read CUE
+// files. It rejects a directory with both CUE and Terraform files, because one kind would be silently ignored.
 func (w *Dir) detectSpecification() error {
 	if !spec.In(w.toolDir) {
 		return nil

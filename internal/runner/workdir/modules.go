@@ -93,10 +93,10 @@ func (m Module) IsRemote() bool {
 	return m.Source != "" && !isPath
 }
 
-// isDownloaded distinguishes a module installed under its key in the tool's own directory from a
-// local one. Links are followed first: a module with an absolute path is a link there to files that
-// the user can edit. The key is needed where TF_DATA_DIR is the stack itself, whose own modules may
-// lie in the same place. When in doubt it is local, and bound.
+// isDownloaded reports whether the module in dir lies in a package that init downloaded. installed tells, by
+// module key, which modules are remote. Links are resolved first, because init links a module with an absolute
+// path to files that the user can edit. The key is checked because TF_DATA_DIR can be the stack's own directory,
+// where local modules may also lie in modules/. In doubt, a module counts as local, so its files are hashed.
 func (w *Dir) isDownloaded(dir string, installed map[string]bool) bool {
 	home, err := filepath.EvalSymlinks(filepath.Join(w.Session().DataDir(), "modules"))
 	if err != nil {
@@ -134,7 +134,7 @@ func configurationIn(dir string) (map[string][]byte, error) {
 
 // LockedProviders returns the types of the providers in the lock file, such as aws.
 func (w *Dir) LockedProviders() (types []string) {
-	locked, _ := disk.ReadRegular(w.ResolvePath(disk.LockFileName)) // hashing the lock file reports an unreadable one
+	locked, _ := disk.ReadRegular(w.ResolvePath(disk.LockFileName)) // hashing the lock file reports a read error
 	lock, _ := tfconfig.ParseLock(locked)                           // the tool reports a syntax error
 	for _, provider := range lock.Providers {
 		types = append(types, path.Base(provider.Address))
