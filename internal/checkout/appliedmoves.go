@@ -18,11 +18,11 @@ import (
 const (
 	// appliedMovesName is the file, in the root's private directory, with the moves that the checkout has applied.
 	appliedMovesName = "moves"
-	// appliedMovesMax is the number of applies that it keeps.
+	// appliedMovesMax is the number of applies that the file of applied moves keeps. Older applies are dropped.
 	appliedMovesMax = 1000
 )
 
-// An arrival is one apply of a destination.
+// An arrival records one apply that moved objects from other stacks into the applied stack.
 type arrival struct {
 	Moves   []api.StateMove   `json:"moves"`
 	Commit  string            `json:"commit"`
@@ -32,7 +32,7 @@ type arrival struct {
 
 func readArrivals(root string) (all []arrival) {
 	if data, err := privatedir.ReadFile(root, appliedMovesName); err == nil {
-		_ = json.Unmarshal(data, &all) // the next move replaces a damaged file
+		_ = json.Unmarshal(data, &all) // a damaged file counts as empty, and the next move replaces it
 	}
 	return all
 }
@@ -47,7 +47,7 @@ func listAppliedMoves(root string) (applied []repo.AppliedMove) {
 	return applied
 }
 
-// recordMoves precedes an apply.
+// recordMoves adds the moves into the job's stack to the checkout's file of applied moves. It is called before the apply.
 func (j *Job) recordMoves(ctx context.Context, b api.Binding) error {
 	a := arrival{Commit: b.Commit, At: j.driver.Now()}
 	a.Moves = slices.DeleteFunc(statemove.WithoutAddresses(b.Moves), func(m api.StateMove) bool { return m.Destination != j.Key.String() })
@@ -68,6 +68,6 @@ func (j *Job) recordMoves(ctx context.Context, b api.Binding) error {
 	}
 	defer lock.Close()
 	all := append(readArrivals(j.Config.Root), a)
-	data, _ := json.Marshal(all[max(0, len(all)-appliedMovesMax):]) // it has only plain values
+	data, _ := json.Marshal(all[max(0, len(all)-appliedMovesMax):]) // cannot fail: arrivals hold only plain values
 	return disk.WriteFile(filepath.Join(privatedir.Of(j.Config.Root), appliedMovesName), data)
 }

@@ -29,19 +29,19 @@ type ApplyOptions struct {
 	Policies   repo.PolicyOptions
 	Provenance Provenance
 	Labels     plan.Labels
-	File       string   // the saved plan; "" for the default
-	Overrides  []string // files; none for the one beside the warrant
-	Command    string   // for the stack's audit log
+	File       string   // the path of the saved plan; "" for the default location
+	Overrides  []string // the paths of override files; empty to use the file beside the warrant
+	Command    string   // the command to record in the stack's audit log
 
-	// Confirm is called before destroy plans are applied, and stops the apply with an error. It may be nil.
+	// Confirm is called before destroy plans are applied. An error from Confirm stops the apply. Confirm may be nil.
 	Confirm func([]SavedDestroy) error
 
-	warrantChecksum string        // if set, the only acceptable warrant
-	reported        []api.Verdict // already emitted, so not repeated
+	warrantChecksum string        // if set, the apply refuses a warrant with any other checksum
+	reported        []api.Verdict // the verdicts that were already emitted, which the apply does not repeat
 }
 
-// Apply applies the stack's saved plan. If the last rollout includes the stack, its
-// record is updated, unless another process holds it; a stack of a destroy is then refused.
+// Apply applies the stack's saved plan. If the last rollout includes the stack, Apply also updates the rollout's record. While
+// another process holds that record, Apply goes on without the update, except that it refuses a stack of a destroy rollout.
 func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, err error) {
 	err = j.runAlone(ctx, func() error {
 		result, err = j.applyAlone(ctx, o)
@@ -53,7 +53,7 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 }
 
 func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, error) {
-	if saved, err := j.SavedRun(o.File); o.Confirm != nil && err == nil { // apply reports an unreadable one
+	if saved, err := j.SavedRun(o.File); o.Confirm != nil && err == nil { // applyPlan reports a saved plan that cannot be read
 		if err := o.confirmDestroys(map[stack.Key]api.Warrant{j.Key: saved.Warrant}); err != nil {
 			return run.NewResult(), err
 		}
@@ -73,9 +73,9 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		if before.Status == api.StackApplying && o.File == "" {
 			return run.NewResult(), rollout.NoPlan(before)
 		}
-		return j.applyPlan(ctx, o) // fails with the reason
+		return j.applyPlan(ctx, o) // applyPlan fails, and explains why there is no plan
 	}
-	saved, _ := j.SavedRun(o.File) // apply reports an unreadable one
+	saved, _ := j.SavedRun(o.File) // applyPlan reports a saved plan that cannot be read
 	if j.record.isDestroy() && rollout.Destroys(saved.Warrant) && saved.Warrant.Run == before.Run {
 		if err := j.checkDestroyAlone(ctx); err != nil {
 			return run.NewResult(), err
@@ -94,7 +94,8 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	j.warnOfPendingDependencies(before)
 	unrelated := rollout.CheckReplacement(before, saved.Warrant) != nil
 	after := before
-	if w := saved.Warrant; o.File == "" && w.Run != before.Run { // the details describe the plan that this one replaced
+	if w := saved.Warrant; o.File == "" && w.Run != before.Run {
+		// The recorded result describes an older plan, which the saved plan has replaced.
 		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary}
 	}
 	after = j.markApplying(after)
@@ -104,12 +105,13 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	result, err := j.applyPlan(ctx, o)
 	after.At = j.driver.timestamp()
 	switch {
-	case j.hasWarrant(o.File): // never started
+	case j.hasWarrant(o.File): // the warrant is unused, so the apply never started
 		after = before
 	case err != nil:
 		after = j.driver.concludeStack(after, err)
 	case o.File != "" || unrelated || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
-		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/reference/rollouts.md#resuming).
+		// A plan counts as the rollout's own plan only if it is in the default location, covers the whole stack, and
+		// is of the rollout's kind: destroy or ordinary (docs/reference/rollouts.md#resuming).
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithAction(problem.Plan.Action()))
 	case j.hasOtherInputs(saved.Warrant):
 		j.warn("the last rollout planned " + j.Key.String() + " from other inputs, so this apply does not finish its part; see assize status")
@@ -126,7 +128,8 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 // warnOfPendingDependencies names the dependencies that the last rollout would apply before this stack.
 func (j *Job) warnOfPendingDependencies(own api.StackResult) {
 	isPending := func(r api.StackResult) bool { return r.Status != "" && r.Wave < own.Wave && rollout.Unfinished(r) }
-	if j.record.isDestroy() || !slices.ContainsFunc(j.record.state.Stacks, isPending) { // spares the scan
+	if j.record.isDestroy() || !slices.ContainsFunc(j.record.state.Stacks, isPending) {
+		// Returning here avoids a scan of the repository.
 		return
 	}
 	for _, k := range j.driver.graph.get(j.Config).Dependencies(j.Key) {
@@ -154,7 +157,7 @@ type attempt struct {
 	decision     gate.Decision
 	notEvaluated *NotEvaluated // set if no policy has checked the plan
 
-	forecast bool // it ends with the gate's decision, before any hook of the apply
+	forecast bool // the attempt stops after the gate's decision, before any hook of the apply runs
 }
 
 // forecastGate returns the error with which the gate would now refuse the saved plan.
@@ -172,14 +175,16 @@ func (j *Job) forecastGate(ctx context.Context, o ApplyOptions) (err error) {
 	return err
 }
 
-// applyPlan returns the only path to the tool's apply command (docs/concepts/warrant.md#apply-steps).
+// applyPlan verifies the saved plan, asks the gate and applies the plan. It is a checkout's only path to the
+// tool's apply command (docs/concepts/warrant.md#apply-steps).
 func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied, err error) {
 	result = run.NewResult()
 	defer func() { run.RecordError(&result, err) }()
 	if err := o.Provenance.refuseSpeculative(); err != nil {
 		return result, err
 	}
-	if names := j.Stack.Variables.DropUndeclared(); len(names) > 0 { // before the tool's error uses up the plan
+	if names := j.Stack.Variables.DropUndeclared(); len(names) > 0 {
+		// Refuse now, because the tool's own error would use up the saved plan.
 		return result, undeclaredVariable(names[0])
 	}
 	a := attempt{Job: j, options: o, result: &result}
@@ -252,7 +257,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 	facts.Now.Document, facts.Policies, facts.StackDir, facts.At = p.Digest, policies.VerdictCount(), policies.StackPath, a.driver.Now()
 	decision, err := a.current.Decide(facts, p, a.result)
 	switch {
-	case ctx.Err() != nil: // an interrupt also ends the evaluators, which is not a verdict
+	case ctx.Err() != nil: // an interrupt also stops the policy evaluators, so their errors are not verdicts
 		return refused, problem.New(api.Unavailable, "interrupted; nothing was applied")
 	case decision.Violation():
 		return refused, cmp.Or(a.Emit(Evaluated{a.result.Policies, a.result.Overrides, run.PhaseApply}), err)
@@ -270,8 +275,8 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 	return decision, nil
 }
 
-// verifyWarrant refuses a warrant that is outdated or whose inputs have changed. apply says that
-// the plan itself is about to be applied.
+// verifyWarrant refuses a warrant that is outdated or whose inputs have changed. The argument apply is true if
+// the warrant's own plan is about to be applied, and false if the plan is only read or compared.
 func (j *Job) verifyWarrant(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance, stored rootmodule.Values, apply bool) (api.Binding, error) {
 	if err := run.Refuse(append(gate.CheckFormat(w), j.freshness.Refusals(j.Key.String())...)); err != nil {
 		return api.Binding{}, err

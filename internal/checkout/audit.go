@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// Audit runs change between two entries in the stack's audit log. The change does not
-// start unless the first entry is on disk. Empty details are left out.
+// Audit calls the function change between two entries in the stack's audit log: "begun", and then "done" or
+// "failed". The change does not start unless the first entry is on disk. Empty details are left out of the entries.
 func (j *Job) Audit(e identity.Entry, labels plan.Labels, change func() error) error {
 	e.Principal = identity.Principal{Kind: identity.Person, Name: labels.Actor}
 	if u, err := user.Current(); err == nil && labels.Actor == "" {

@@ -12,11 +12,11 @@ import (
 func (r *Rollout) BoundPaths(k stack.Key) (paths []string) {
 	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
 	if err != nil {
-		return nil // it has no plan
+		return nil // a stack that cannot be opened has no plan
 	}
 	_, warrant, err := j.savedPreview()
 	if err != nil {
-		warrant, _ = r.savedWarrant(k) // a deferred stack has none
+		warrant, _ = r.savedWarrant(k) // a deferred stack has no warrant
 	}
 
 	for name := range warrant.Binding.Inputs {

@@ -22,9 +22,8 @@ type checkResults map[string]checkspec.Result
 // resultKey includes the definition's digest, so that an edited check runs again.
 func resultKey(c set.Policy) string { return c.Source.Path + " " + c.Source.Digest() }
 
-// runChecks runs the checks that have no result yet. Without a plan, it runs only those
-// that precede it, and returns an error if one of them stops it. Any check that changes the
-// plan's inputs is an error.
+// runChecks runs the checks that have no result yet. If p is nil, it runs only the checks that come before the plan, and
+// returns an error if one of those checks forbids planning. A check that changes the plan's inputs is always an error.
 func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, results checkResults) error {
 	for _, c := range policies.Checks {
 		spec, err := checkspec.FromSource(c.Source)
@@ -38,7 +37,7 @@ func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, res
 		if ctx.Err() != nil {
 			return problem.New(api.Unavailable, "interrupted")
 		}
-		if result.ChangedInputs { // whatever its enforcement, because it ran in the checkout itself
+		if result.ChangedInputs { // this is an error at any enforcement level, because the check ran in the checkout itself
 			return &run.PolicyError{Err: problem.New(api.Refused, "check %s: %s", spec.Name, result.Error).WithHint("%s", result.Hint)}
 		}
 		results[resultKey(c)] = result
@@ -59,7 +58,7 @@ func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) c
 	if !spec.BeforePlan {
 		c.PlanJSON = p.Raw
 	}
-	if spec.Scans != nil && !spec.BlockUnchanged { // other checks count every result, which pipelines rely on
+	if spec.Scans != nil && !spec.BlockUnchanged { // other checks count old findings too, and pipelines rely on that behaviour
 		c.FormerDir = j.formerDir
 		c.CopyBase = func(ctx context.Context, dir string) error { return j.Config.CopyBase(ctx, j.freshness.Ref, dir) }
 	}
@@ -90,11 +89,12 @@ func (j *Job) withChecks(policies set.Set, results checkResults) set.Set {
 }
 
 func (r checkResults) encode() []byte {
-	data, _ := json.Marshal(r) // it has only plain values
+	data, _ := json.Marshal(r) // cannot fail: check results hold only plain values
 	return data
 }
 
-// computeDigest returns the digest that a warrant binds, or "" without checks.
+// computeDigest returns the digest of the check results, which the plan's warrant records. It returns "" if
+// there are no results.
 func (r checkResults) computeDigest() string {
 	if len(r) == 0 {
 		return ""

@@ -17,8 +17,8 @@ type encryptedResults struct {
 	Ciphertext []byte `json:"encrypted"`
 }
 
-// saveResults stores the results of a plan's checks beside it. They may quote the plan's values, so
-// they are encrypted if the state is.
+// saveResults stores the results of a plan's checks beside the plan file. The results may quote the plan's
+// values, so they are encrypted if the stack encrypts its state.
 func (j *Job) saveResults(planFile string, results checkResults, p *plan.Plan) error {
 	if len(results) == 0 {
 		return nil
@@ -36,8 +36,8 @@ func (j *Job) saveResults(planFile string, results checkResults, p *plan.Plan) e
 	return j.Stack.Plans.SaveChecks(planFile, data)
 }
 
-// savedResults returns the results that a warrant binds. If they are missing or have
-// changed, it returns none, and the checks run again.
+// savedResults returns the check results that were stored with a saved plan. If they are missing or do not
+// match the digest in the warrant, it returns no results, so that the checks run again.
 func savedResults(saved *runner.Saved, b api.Binding, p *plan.Plan) checkResults {
 	results := checkResults{}
 	data, err := readResults(saved, p)

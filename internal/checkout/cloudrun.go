@@ -10,10 +10,11 @@ import (
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 )
 
-// On a stack in remote mode, the saved plan only refers to a run on a server. That run must end with
-// the plan, or it could still be approved and applied there (docs/reference/runs.md#starting-a-run).
+// If a stack's cloud block uses remote execution, the saved plan only refers to a run on a server. When the
+// checkout drops the plan, it must end that run too, or the run could still be approved and applied on the
+// server (docs/reference/runs.md#starting-a-run).
 
-// endCloudRun discards a run whose plan the checkout has dropped. It works after an interrupt too.
+// endCloudRun discards the server's run for a plan that the checkout has dropped. It works after an interrupt too.
 func (j *Job) endCloudRun(b cloudrun.Bookmark) {
 	const reason = "Its plan was replaced, denied or discarded in its author's checkout."
 	if err := b.Discard(context.Background(), j.findCloudToken(b), reason); err != nil {
@@ -43,7 +44,7 @@ func (j *Job) describeCloudRun(ctx context.Context, planned *runner.Planned) {
 	if changes, err := checkout.Changes(ctx, git.Base{Commits: []string{head}}); err == nil && len(changes.Paths) > 0 {
 		text += ", with uncommitted changes"
 	}
-	_ = b.Comment(ctx, j.findCloudToken(b), text) // the run keeps its default title
+	_ = b.Comment(ctx, j.findCloudToken(b), text) // if the comment fails, the run keeps its default title
 }
 
 func (j *Job) findCloudToken(b cloudrun.Bookmark) string {

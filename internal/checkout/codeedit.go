@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
-// lazyFormerCode reads the base's files once for the stacks of a command that were last applied at the same commit.
+// lazyFormerCode caches the source files as they were before the change. The stacks of a command that were
+// last applied at the same commit share one read from Git.
 type lazyFormerCode struct {
 	mu        sync.Mutex
 	byApplied map[string]codeedit.Former
@@ -28,7 +29,8 @@ func (l *lazyFormerCode) get(ctx context.Context, j *Job) codeedit.Former {
 	if l.byApplied == nil {
 		l.byApplied = map[string]codeedit.Former{}
 	}
-	former, _ = j.Config.ReadFormerCode(ctx, j.freshness.Ref, applied) // a plan needs neither Git nor a base
+	// Ignore the error: a plan must also work without Git or a base branch.
+	former, _ = j.Config.ReadFormerCode(ctx, j.freshness.Ref, applied)
 	l.byApplied[applied] = former
 	return former
 }
@@ -44,7 +46,8 @@ func (j *Job) findAppliedCommit() string {
 	return ""
 }
 
-// DiffSavedCode is [Job.diffHiddenCode] for the result of [Job.SavedPlan], against the base of the rollout that made it.
+// DiffSavedCode is [Job.diffHiddenCode] for a plan from [Job.SavedPlan]. If the stack has work left in the
+// last rollout, the code is compared with that rollout's base branch.
 func (j *Job) DiffSavedCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
 	if last, _ := LastRollout(j.Config.Root); rollout.Unfinished(rollout.Find(&last, j.Key)) {
 		j.freshness.Ref = last.BaseRef
@@ -52,7 +55,7 @@ func (j *Job) DiffSavedCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
 	return j.diffHiddenCode(ctx, p)
 }
 
-// diffHiddenCode returns the edits behind a plan's unknown documents.
+// diffHiddenCode returns the edits to the source code that a plan hides, because the edited documents are "known after apply".
 func (j *Job) diffHiddenCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
 	if !slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return mark.Any(c.AfterUnknown) }) {
 		return nil

@@ -16,7 +16,7 @@ type SavedDestroy struct {
 	Created string
 }
 
-// confirmDestroys passes the destroy plans among the saved ones to o.Confirm, if they destroy anything.
+// confirmDestroys calls o.Confirm with the saved destroy plans that destroy at least one object, if there are any.
 func (o ApplyOptions) confirmDestroys(saved map[stack.Key]api.Warrant) error {
 	var destroys []SavedDestroy
 	for k, w := range saved {

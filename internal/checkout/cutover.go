@@ -13,17 +13,19 @@ import (
 
 // This file finds the dependencies that a change removes (docs/reference/rollouts.md#removed-dependencies).
 
-// carryFormerDependencies returns the entries of the last rollout that still matter to one of keys. After a
-// reader's failed apply nothing else may show them, because its state already has the new read.
+// carryFormerDependencies returns the removed dependencies that a new rollout of keys takes over from the last
+// rollout, by the stack that used to read them. After that stack's apply has failed, the record may be the
+// only trace of them, because the stack's state already shows the new read.
 func (r *Rollout) carryFormerDependencies(keys []stack.Key) map[string][]string {
-	last, _ := LastRollout(r.Repository.Config.Root) // without one, nothing is pending
+	last, _ := LastRollout(r.Repository.Config.Root) // without a last rollout, nothing is pending
 	former := map[string][]string{}
 	for reader, dependencies := range last.FormerDependencies {
-		k, _ := stack.ParseKey(reader) // the graph lacks an invalid one
+		k, _ := stack.ParseKey(reader) // an invalid key is not in the graph, so it is skipped below
 		_, exists := r.Repository.Graph.Stack(k)
 		result := rollout.Find(&last, k)
 		pending := exists && result.Status != "" && rollout.Unfinished(result)
-		abandoned := result.Status.Good() && !slices.Contains(keys, k) // its plan may have been applied elsewhere
+		// The reader's plan may have been applied from another checkout.
+		abandoned := result.Status.Good() && !slices.Contains(keys, k)
 		if !pending || abandoned {
 			continue
 		}
@@ -37,8 +39,8 @@ func (r *Rollout) carryFormerDependencies(keys []stack.Key) map[string][]string 
 	return former
 }
 
-// recordFormerDependencies adds the dependencies that the planned stacks' states show, and those of the base.
-// It scans the base only if a stack may have losses.
+// recordFormerDependencies stores the dependencies that the change removes in the rollout's record. It finds them in the
+// planned stacks' states and at the base commit. It scans the base only if a stack may destroy objects or remove outputs.
 func (r *Rollout) recordFormerDependencies(ctx context.Context, keys []stack.Key, results []api.StackResult, observed map[stack.Key]stack.Observed) error {
 	if r.record.isDestroy() {
 		return nil
@@ -76,13 +78,14 @@ func (d *Driver) compareDependencies(ctx context.Context, r *repo.Repository, re
 	return r.FormerDependencies(ctx, history, selected)
 }
 
-// mayHaveLosses is true for a stack without a plan, because its plan can still join the rollout.
+// mayHaveLosses reports whether an unfinished stack may destroy objects or remove outputs. It is true for a
+// stack without a plan, because a later plan of that stack can still join the rollout.
 func mayHaveLosses(result api.StackResult) bool {
 	return rollout.Unfinished(result) && (result.Summary == nil || result.Summary.Destroy+result.RemovedOutputs > 0)
 }
 
-// addAwaitedReaders gives each stack the former readers that must be applied before it. Of a reader outside
-// the rollout nothing is known, so naming the stack overrides that wait.
+// addAwaitedReaders records, for each stack, the stacks that used to read it and must be applied before it. Nothing is
+// known about a former reader outside the rollout, so a stack that the user has named does not wait for such a reader.
 func (s *survey) addAwaitedReaders() {
 	if s.last.Kind == api.RolloutDestroy {
 		return
@@ -103,8 +106,8 @@ func (s *survey) addAwaitedReaders() {
 	}
 }
 
-// addStoredReaders precedes a destroy, which plans no reader. A stack whose code has stopped reading a
-// destroyed one counts if its state shows that it still does.
+// addStoredReaders finds the former readers of the stacks to destroy, because a destroy does not plan those readers.
+// A stack whose code no longer reads a destroyed stack counts as a reader while its state still shows the read.
 func (s *survey) addStoredReaders(ctx context.Context, ref string) error {
 	if s.driver.IgnoreDependents {
 		return nil
@@ -117,7 +120,8 @@ func (s *survey) addStoredReaders(ctx context.Context, ref string) error {
 		if s.stacks[reader] == nil || isDestroyed(reader) || !slices.ContainsFunc(keys, isDestroyed) {
 			continue
 		}
-		if stored, err := s.readFormerReads(ctx, s.stacks[reader].key); err == nil { // otherwise it may read any
+		// if the state is unreadable, assume that the reader still uses all its former dependencies.
+		if stored, err := s.readFormerReads(ctx, s.stacks[reader].key); err == nil {
 			keys = stored
 		}
 		for _, key := range keys {
@@ -129,7 +133,7 @@ func (s *survey) addStoredReaders(ctx context.Context, ref string) error {
 	return err
 }
 
-// readFormerReads returns the stacks that only the state of k still reads.
+// readFormerReads returns the stacks that k reads according to its state, but no longer according to its code.
 func (s *survey) readFormerReads(ctx context.Context, k stack.Key) ([]string, error) {
 	j, err := s.openSilently(k)
 	if err != nil {
@@ -149,7 +153,7 @@ func (st *surveyedStack) hasLosses() bool {
 	return st.Applies && st.Changes.Destroy+st.result.RemovedOutputs > 0
 }
 
-// listAwaitedReaders returns the argument for [stack.Graph.WithOrder].
+// listAwaitedReaders returns, by stack, the former readers that must be applied first, as [stack.Graph.WithOrder] takes them.
 func (s *survey) listAwaitedReaders() map[string][]string {
 	awaited := map[string][]string{}
 	for key, st := range s.stacks {
@@ -160,7 +164,7 @@ func (s *survey) listAwaitedReaders() map[string][]string {
 	return awaited
 }
 
-// formerReaderHint gives the way on after a [rollout.FormerReader] violation.
+// formerReaderHint tells the user how to continue after a [rollout.FormerReader] violation.
 func (s *survey) formerReaderHint(v rollout.Violation) string {
 	others := stack.Abbreviate(v.Others, rollout.NamesMax)
 	if slices.ContainsFunc(v.Others, func(key string) bool { return s.stacks[key] != nil && s.stacks[key].isPending() }) {

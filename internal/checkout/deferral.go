@@ -22,8 +22,8 @@ import (
 
 // This file decides what a stack without a plan means for the rest of its rollout.
 
-// findDeferral returns the stacks whose apply could correct a failed plan, and a warning that says
-// why. pending are the planned outputs that it read.
+// findDeferral decides whether a failed plan should wait for other stacks. It returns the stacks whose apply could
+// correct the failure, and a warning that says why. pending holds the unapplied upstream outputs that the plan read.
 func (p *planner) findDeferral(j *Job, pending preview.Pending, use runner.OutputUse, err error) (upstream []string, reason string) {
 	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
 		return pending.Keys(), deferred.Error()
@@ -60,8 +60,8 @@ func (j *Job) failureReport(err error) diagnostic.Report {
 	return j.publishedReport()
 }
 
-// hasNothingToDestroy reports whether a dependent whose destroy plan failed has an empty state. Its
-// lookups may fail just because its dependencies were never applied, or are destroyed already.
+// hasNothingToDestroy reports whether a dependent stack whose destroy plan failed has an empty state. The
+// stack's lookups may fail just because its dependencies were never applied, or are destroyed already.
 func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bool {
 	isSelected := func(k stack.Key) bool { return slices.Contains(p.keys, k) }
 	lookupFailed := slices.ContainsFunc(p.stacks.Dependencies(j.Key), isSelected) && len(j.failureReport(err).Errors()) > 0
@@ -69,7 +69,7 @@ func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bo
 	if !p.options.Flags.Destroy || !lacksUpstream {
 		return false
 	}
-	if j.Stack.LockWasHeld() { // the holder may be creating resources
+	if j.Stack.LockWasHeld() { // the holder of the state lock may be creating resources
 		return false
 	}
 
@@ -78,8 +78,8 @@ func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bo
 	return err == nil && contents.Resources+contents.Outputs == 0
 }
 
-// unpreviewed returns the stacks whose outputs change under a reader that has no plan. If its
-// preview never started, new outputs cannot have harmed it.
+// unpreviewed returns the upstream stacks that change or remove existing outputs and are read by k, a stack that has no plan.
+// Upstream stacks that only add outputs are left out: the preview of k never started, so new outputs cannot have made it fail.
 func (p *planner) unpreviewed(k stack.Key) (upstream []string) {
 	reader, _ := p.stacks.Stack(k)
 	read := p.pending.ReadBy(p.scannedReads(k))
@@ -93,7 +93,8 @@ func (p *planner) unpreviewed(k stack.Key) (upstream []string) {
 	return upstream
 }
 
-// noteUnpreviewed records the readers that were blocked, interrupted, or failed before their preview.
+// noteUnpreviewed records a failed preview for each stack that was blocked, was interrupted, or failed before
+// its preview began.
 func (p *planner) noteUnpreviewed(record *record, results []api.StackResult) {
 	for _, result := range results {
 		if k, err := stack.ParseKey(result.Stack); err == nil && !result.Status.Good() && result.Run == "" && !p.unaffected[k] {
@@ -102,7 +103,8 @@ func (p *planner) noteUnpreviewed(record *record, results []api.StackResult) {
 	}
 }
 
-// holdUpstreams records the failed preview of a reader, unless it uses no output that changes.
+// holdUpstreams records that a stack's preview failed, which holds back the applies of its upstream stacks. It
+// records no failure if the stack uses none of the outputs that change.
 func (p *planner) holdUpstreams(j *Job, pending preview.Pending, use runner.OutputUse) {
 	if use != runner.UsesUnchanged {
 		j.record.noteFailedPreview(j.Key, pending.Keys())
@@ -113,7 +115,8 @@ func (p *planner) holdUpstreams(j *Job, pending preview.Pending, use runner.Outp
 	p.unaffected[j.Key] = true
 }
 
-// noteFailedPreview takes effect with the record's next write.
+// noteFailedPreview records that reader has no preview against the planned outputs of upstream. The record's
+// next write stores the entry.
 func (r *record) noteFailedPreview(reader stack.Key, upstream []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -33,7 +33,7 @@ func (d *Driver) savedWarrant(cfg repo.Config, k stack.Key) (api.Warrant, error)
 // pendingDestroys returns the stacks whose saved plans the last rollout made, if it is a destroy.
 // A plan that cannot be read now is included, because it may be applicable later.
 func (r *Rollout) pendingDestroys() []stack.Key {
-	last, _ := LastRollout(r.Repository.Config.Root) // without one, nothing is pending
+	last, _ := LastRollout(r.Repository.Config.Root) // without a last rollout, nothing is pending
 	if last.Kind != api.RolloutDestroy {
 		return nil
 	}
@@ -47,8 +47,8 @@ func (r *Rollout) pendingDestroys() []stack.Key {
 	})
 }
 
-// findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
-// destroy, or "". It also returns the kept stacks before it that have a destroy plan again.
+// findOrdinaryPlan returns the first stack of a destroy rollout whose latest plan, saved or applied, is not a destroy plan, or
+// "". replanned lists the stacks before that one which an ordinary apply had kept, and which now have a destroy plan again.
 func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
 	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return r.record.findResult(k).Status == "" })
 	return r.Driver.findOrdinaryPlan(r.Repository.Config, r.record.state, keys)
@@ -75,14 +75,14 @@ func abandonedDestroyError(kept string) error {
 		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, run assize discard", kept)
 }
 
-// checkOneWorkspace refuses a destroy whose directories have selected different workspaces. A
-// leftover selection would destroy another environment, or pass for a destroyed dependent.
+// checkOneWorkspace refuses a destroy whose directories have selected different workspaces. A leftover
+// selection would destroy another environment, or make a dependent stack look destroyed already.
 func (r *Rollout) checkOneWorkspace(keys []stack.Key) error {
 	var first stack.Key
 	var expected string
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
-		if err != nil || j.Stack.Env.ConfiguresWorkspace() { // its plan reports the error
+		if err != nil || j.Stack.Env.ConfiguresWorkspace() { // if the stack cannot be opened, its plan reports the error
 			continue
 		}
 		name, _ := j.Stack.Env.ExternalWorkspace()
@@ -98,20 +98,21 @@ func (r *Rollout) checkOneWorkspace(keys []stack.Key) error {
 	return nil
 }
 
-// refuseUnrecordedApply returns lockErr if the job's stack is part of a destroy, whose guards
-// need a record of every apply.
+// refuseUnrecordedApply returns lockErr, the failure to lock the rollout's record, if the job's stack is part
+// of a destroy. The guards of a destroy need a record of every apply.
 func (j *Job) refuseUnrecordedApply(lockErr error) error {
 	if lockErr == nil {
 		return nil
 	}
-	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
 	if last.Kind == api.RolloutDestroy && rollout.Find(&last, j.Key).Status != "" {
 		return lockErr
 	}
 	return nil
 }
 
-// checkDestroyAlone refuses a plan of the last rollout that is applied alone, if the destroy was abandoned.
+// checkDestroyAlone refuses a single-stack apply of a destroy rollout's plan if the user has abandoned the
+// destroy, by planning one of its stacks without --destroy.
 func (j *Job) checkDestroyAlone(ctx context.Context) error {
 	cfg := j.Config
 	cfg.Destroying = true

@@ -17,9 +17,9 @@ import (
 
 // A Discarded describes the effect of assize discard.
 type Discarded struct {
-	Stacks   []stack.Key // that had a saved plan, or work left in the rollout
-	Rollout  bool        // the record was removed
-	Warnings []string    // about plans that remain on a server
+	Stacks   []stack.Key // the stacks that had a saved plan, or work left in the rollout
+	Rollout  bool        // the rollout's record was removed
+	Warnings []string    // warnings about discarded plans that remain on a server
 }
 
 // DiscardPending removes the last rollout and its plans. Plans that were made separately stay.
@@ -50,14 +50,16 @@ func (r *Rollout) DiscardAll() (Discarded, error) {
 		if dir.Instance != "" {
 			continue
 		}
-		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) { // as PATH:WORKSPACE
+		// These plans belong to keys of the form PATH:WORKSPACE.
+		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) {
 			keys = append(keys, stack.Key{Path: dir.Path, Instance: workspace})
 		}
 	}
 	return r.discardRecord(keys)
 }
 
-// discardRecord removes the record last, because it guards any plans that remain.
+// discardRecord removes the stacks' saved plans and then the rollout's record. The record goes last, because
+// it guards any plans that could not be removed.
 func (r *Rollout) discardRecord(keys []stack.Key) (Discarded, error) {
 	d, err := r.DiscardStacks(keys)
 	if err != nil {
@@ -71,11 +73,11 @@ func (r *Rollout) discardRecord(keys []stack.Key) (Discarded, error) {
 	return d, nil
 }
 
-// DiscardStacks removes the stacks' saved plans. In the last rollout, they and their dependents then
-// wait for new ones.
+// DiscardStacks removes the stacks' saved plans. In the last rollout, those stacks and their dependents then
+// wait for new plans.
 func (r *Rollout) DiscardStacks(keys []stack.Key) (d Discarded, err error) {
 	root := r.Repository.Config.Root
-	r.record.state, _ = LastRollout(root) // without one, there are only saved plans
+	r.record.state, _ = LastRollout(root) // without a last rollout, there are only saved plans to remove
 	var members []api.StackResult
 	for _, k := range keys {
 		result := r.record.findResult(k)
@@ -118,7 +120,7 @@ func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error)
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
 		if err == nil {
-			j.Warnings = nil // about its settings
+			j.Warnings = nil // drop the warnings about the stack's settings
 			_, err = j.Stack.Void("")
 			for _, warning := range j.Warnings {
 				warnings = append(warnings, k.String()+": "+warning)

@@ -15,15 +15,15 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An earlierPlan is a saved plan that a new one replaces. Nil stands for none.
+// An earlierPlan is a saved plan that a new plan replaces. A nil earlierPlan means that no plan was saved.
 type earlierPlan struct {
 	warrant   api.Warrant
 	backup    *planstore.Backup
 	overrides []api.Override
-	plan      *plan.Plan // only with overrides; nil if it cannot be read
+	plan      *plan.Plan // set only if there are overrides; nil if the plan cannot be read
 }
 
-// holdPlan returns the plan in file before it is voided. The caller closes it.
+// holdPlan backs up the plan saved in file and its overrides, before a new plan removes them. The caller closes the result.
 func (j *Job) holdPlan(file string) *earlierPlan {
 	saved, err := j.Stack.Take(file)
 	if err != nil {
@@ -39,7 +39,7 @@ func (j *Job) holdPlan(file string) *earlierPlan {
 	if e.backup, err = j.Stack.Plans.BackUp(file); err != nil {
 		return nil
 	}
-	var noSecrets input.Canaries // the apply checks them
+	var noSecrets input.Canaries // the apply checks the overrides for secrets
 	if e.overrides, _ = j.readOverrides(ApplyOptions{File: file}, noSecrets); len(e.overrides) > 0 {
 		e.plan = j.Stack.Plans.CachedPlan(saved.Taken, r.Warrant.Binding)
 	}
@@ -71,8 +71,9 @@ func (e *earlierPlan) close() {
 	}
 }
 
-// restoreAfterLock gives the earlier plan back if a held lock stopped the same request. An apply
-// would otherwise take it for another one. A destroy is never restored, because its rollout guards its order.
+// restoreAfterLock restores the earlier saved plan if the new plan failed on a held state lock. The earlier
+// plan must have been made for the same request, or an apply would mistake it for the plan that the user asked
+// for. A destroy plan is never restored, because its rollout guards the order of its apply.
 func (j *Job) restoreAfterLock(o PlanOptions, failure error) (restored bool, _ error) {
 	e := o.earlier
 	if failure == nil || e == nil || !j.Stack.LockWasHeld() || rollout.Destroys(e.warrant) || !j.Stack.Repeats(e.warrant.Binding, o.Flags) || !e.backup.Restore() {
@@ -82,20 +83,22 @@ func (j *Job) restoreAfterLock(o PlanOptions, failure error) (restored bool, _ e
 		WithHint("the plan of %s is kept; once the lock is released, plan again or apply this stack by name", e.warrant.Created)
 }
 
-// inheritOverrides saves the earlier plan's overrides that hold for the new one, and reports whether it needs no other.
+// inheritOverrides carries the earlier plan's overrides over to the new plan, if they cover all its soft
+// failures. It reports whether it did, in which case the new plan needs no further override.
 func (j *Job) inheritOverrides(ctx context.Context, r PlanResult, verdicts []api.Verdict, o PlanOptions) bool {
 	e := o.earlier
 	if e == nil || len(e.overrides) == 0 {
 		return false
 	}
-	if j.Stack.Work.EncryptsState() { // its plans are not cached
+	if j.Stack.Work.EncryptsState() { // the plans of a stack with encrypted state are not cached
 		e.plan = j.Stack.RenderBackup(ctx, e.backup, e.warrant.Binding)
 	}
 	if e.plan == nil || r.Status == run.Conditional || !run.HasSameChanges(e.plan, r.Plan) {
 		return false
 	}
 	doc, err := gate.CarryOverrides(e.overrides, e.warrant, r.Warrant, verdicts, j.driver.Now())
-	if err != nil || len(doc.Overrides) < len(r.SoftFailures()) { // assize override does not add to a file
+	if err != nil || len(doc.Overrides) < len(r.SoftFailures()) {
+		// Carry all overrides or none, because assize override cannot add to an existing file.
 		return false
 	}
 	data, err := gate.EncodeOverrides(doc)

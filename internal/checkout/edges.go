@@ -12,10 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// checkEdges compares the graph with the states that the plans really used. A missing
-// dependency is a warning, unless both stacks change and could be applied out of order,
-// or the reader was planned against outputs that will change: then the one that must wait is
-// refused (docs/reference/rollouts.md#planning).
+// checkEdges compares the dependency graph with the states that the plans really read. A dependency that the graph lacks is a
+// warning, with two exceptions: both stacks change and could be applied out of order, or the reader was planned against outputs
+// that will change. In those cases, the stack that must go second is refused (docs/reference/rollouts.md#planning).
 func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, pending preview.Pending, results []api.StackResult) {
 	byKey := map[string]*api.StackResult{}
 	for i := range results {
@@ -35,7 +34,7 @@ func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, pending prev
 		if r.record.isDestroy() {
 			first, second, key = reader, owner, d.To
 		}
-		_, outputsChange := pending[d.To.String()] // never in a destroy
+		_, outputsChange := pending[d.To.String()] // always false in a destroy
 		switch {
 		case reader == nil:
 		case owner != nil && rollout.Unfinished(*first) && (outputsChange || rollout.Unfinished(*second)):

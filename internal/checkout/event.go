@@ -19,7 +19,7 @@ type (
 	Planned struct {
 		Plan      *plan.Plan
 		CodeDiffs []codeedit.Diff
-		Lineage   string // of the state that was planned
+		Lineage   string // the lineage of the state that the plan was made from
 	}
 
 	// Evaluated carries the verdicts on a plan and the overrides that the gate accepted.
@@ -32,16 +32,16 @@ type (
 	// NotEvaluated reports an apply without any local policy.
 	NotEvaluated struct {
 		Reason   string
-		CloudRun bool // see [PlanResult]
+		CloudRun bool // a server made the plan, under its own policies
 	}
 
-	// Compared carries the difference between a reviewed plan and its replan.
+	// Compared carries the difference between a reviewed plan and the new plan that was made during the apply.
 	Compared struct{ Difference compare.Result }
 
-	// Applying precedes the tool's apply command.
+	// Applying is emitted just before the tool's apply command starts.
 	Applying struct{}
 
-	// Applied follows a successful apply, before the post-apply hook.
+	// Applied is emitted after a successful apply, before the post-apply hook.
 	Applied struct {
 		Warrant api.Warrant
 		Result  api.Applied

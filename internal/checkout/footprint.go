@@ -13,21 +13,22 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// footprintName has no extension. The file is there during the next plan, where a fileset of
-// **/*.json would list it.
+// footprintName has no .json extension. The file exists during the stack's next plan, where a fileset of
+// **/*.json in the configuration would list it.
 const footprintName = "footprint"
 
-// A footprint records the state and the objects of a stack's newest plan, without any value. It
-// outlives the plan, so that the rollout check knows which other states are worth reading.
+// A footprint records which state and which objects a stack's newest plan involves, without their attribute values.
+// The footprint outlives the plan, so that the rollout check knows which other stacks' states are worth reading.
 type footprint struct {
-	Stack   string      `json:"stack"` // a copied directory has another stack's file
+	Stack   string      `json:"stack"` // detects a footprint that was copied with another stack's directory
 	Run     string      `json:"run"`
 	Rollout string      `json:"rollout,omitempty"`
 	State   stack.State `json:"state,omitzero"`
 	Lineage string      `json:"lineage,omitempty"`
-	Edited  bool        `json:"edited,omitempty"` // the state was edited since, as by an import
+	Edited  bool        `json:"edited,omitempty"` // the state was edited after the plan, for example by an import
 
-	Awaited inputsDigest `json:"awaited,omitzero"` // of the rollout's own plan, which a separate one may have replaced
+	// Awaited stands for the inputs of the rollout's own plan, even if a separate plan of the stack has replaced that plan.
+	Awaited inputsDigest `json:"awaited,omitzero"`
 
 	inventory.Objects
 }
@@ -53,7 +54,7 @@ func (j *Job) saveFootprint(r PlanResult) error {
 	return j.writeFootprint(f)
 }
 
-// NoteStateEdit precedes a change to the stack's state that has no plan.
+// NoteStateEdit marks the stack's footprint as outdated. Call it before changing the state without a plan, as an import does.
 func (j *Job) NoteStateEdit() error {
 	f := readFootprint(j.Config.Root, j.Key)
 	f.Stack, f.Edited = j.Key.String(), true
@@ -61,7 +62,7 @@ func (j *Job) NoteStateEdit() error {
 }
 
 func (j *Job) writeFootprint(f footprint) error {
-	data, _ := json.Marshal(f) // it has only plain values
+	data, _ := json.Marshal(f) // cannot fail: a footprint holds only plain values
 	return disk.WriteFile(footprintFile(j.Config.Root, j.Key), data)
 }
 

@@ -14,8 +14,8 @@ import (
 // A HoldFunc returns the reason against applying a planned stack that has the given state, or nil.
 type HoldFunc func(stack.Key, api.StackResult, stack.State) error
 
-// applyHolds refuses the plans that [Rollout.Hold] objects to, and then all that cannot be applied without
-// the stacks that have not succeeded. The stacks that keep a good status can be applied together.
+// applyHolds refuses the plans that [Rollout.Hold] objects to, and then every plan that cannot be applied
+// without an unsuccessful stack. The stacks that still have a good status can be applied together.
 func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []api.StackResult, observed map[stack.Key]stack.Observed) error {
 	byKey := map[string]*api.StackResult{}
 	for i := range results {
@@ -73,12 +73,12 @@ func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []ap
 	return nil
 }
 
-// blockSuccessors blocks the stacks that must wait for an unsuccessful one. It returns those left to apply.
+// blockSuccessors blocks the stacks that must wait for an unsuccessful stack. It returns the stacks that can still be applied.
 func (r *Rollout) blockSuccessors(keys []stack.Key, results map[string]*api.StackResult) (ready []stack.Key) {
 	ordered := r.Repository.Graph.Ordered()
 	for _, k := range slices.Concat(stack.Waves(ordered, keys)...) {
 		result, g := results[k.String()], ordered
-		if !rollout.Unfinished(*result) { // without changes, only a dependency matters
+		if !rollout.Unfinished(*result) { // a stack without changes is blocked only by a dependency, not by a mere ordering
 			g = r.Repository.Graph
 		}
 		for _, first := range g.Dependencies(k) {

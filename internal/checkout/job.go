@@ -37,15 +37,15 @@ type Driver struct {
 	Engines  []policy.Engine
 	Now      func() time.Time
 	Environ  []string
-	Options  tofu.Options    // for the tool, from the command line
+	Options  tofu.Options    // the tool's options from the command line
 	Destroy  bool            // the command is destroy
-	ExitCode func(error) int // for [api.StackResult.Exit]
+	ExitCode func(error) int // maps an error to the exit code in [api.StackResult.Exit]
 	Tools    tofu.Digests
 	// FindToken returns the token that the tool has for a server, or "". It may be nil.
 	FindToken func(host string, getenv func(string) string) string
 
-	// For the rollout check.
-	Named            []stack.Key // by key on the command line
+	// The following fields are inputs of the rollout check.
+	Named            []stack.Key // the stacks that the command line names by their keys
 	OneStack         bool        // the command selects a single stack, by key or by directory
 	IgnoreDependents bool
 	LossesReviewed   bool // the caller has compared the destroys with the reviews of pull requests
@@ -62,9 +62,9 @@ type Job struct {
 	Config   repo.Config
 	Key      stack.Key
 	Stack    *runner.Stack // the caller sets its output streams
-	Warnings []string      // about its settings, and those found while it runs
+	Warnings []string      // warnings about the stack's settings, and warnings found while the job runs
 
-	PublicLog bool // in a rollout, the readers of a pull request see its output
+	PublicLog bool // in a rollout, the job's output is published, for example to a pull request, so secrets are masked
 
 	// Emit receives the job's events. An error stops the job.
 	Emit func(Event) error
@@ -76,7 +76,7 @@ type Job struct {
 	shared     []string        // warnings that the rollout reports once for all its stacks
 	snapshot   *policySnapshot // nil to load policies when they are needed
 	freshness  repo.Freshness
-	formerDir  string       // at the base, if it has been renamed
+	formerDir  string       // the stack's directory at the base commit, if the stack has been renamed
 	output     bytes.Buffer // in a rollout, everything printed about the stack
 	report     diagnostic.Report
 
@@ -127,7 +127,8 @@ func newID(prefix string) string {
 // notify emits an event whose loss must not stop the job.
 func (j *Job) notify(e Event) { _ = j.Emit(e) }
 
-// warn adds a warning. Outside a rollout, whose results carry them, it is also emitted.
+// warn adds a warning to the job. In a rollout, the stack's result carries the warnings. Outside a rollout,
+// warn also emits the warning as an event.
 func (j *Job) warn(text string) {
 	if text == "" || slices.Contains(j.Warnings, text) {
 		return
@@ -138,8 +139,8 @@ func (j *Job) warn(text string) {
 	}
 }
 
-// runAlone runs a single-stack command. The branch is compared with the base of the last
-// rollout if that includes the stack, and otherwise with the default branch.
+// runAlone runs a single-stack command. To tell whether the branch is up to date, it is compared with the base
+// of the last rollout if the stack has work left in that rollout, and otherwise with the default branch.
 func (j *Job) runAlone(ctx context.Context, work func() error) error {
 	last, _ := LastRollout(j.Config.Root)
 	if r := rollout.Find(&last, j.Key); r.Status == "" || !rollout.Unfinished(r) {
@@ -156,15 +157,15 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 	return err
 }
 
-// runLogged runs work with an output log, and returns the log's path from the root. The error
-// quotes the tool's first one.
+// runLogged runs work with an output log, and returns the log's path relative to the repository's root. If
+// work fails, the returned error quotes the tool's first error.
 func (j *Job) runLogged(work func() error) (string, error) {
 	log := j.Stack.OpenLog()
 	err := work()
 	j.Stack.Wrapper.Stop()
 	file, failed := log.Close(err)
 	j.report = j.publishedReport()
-	if err == nil { // such as the errors of a deferred preview
+	if err == nil { // a successful job can still have error diagnostics, for example from a deferred preview
 		j.report = j.report.WithoutErrors()
 	} else if quote := j.report.Quote(); quote != "" && !errors.Is(err, tofu.ErrInterrupted) {
 		err = fmt.Errorf("%w: %s", err, quote)
@@ -184,16 +185,16 @@ func (j *Job) pathFromRoot(file string) string {
 	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator)))
 }
 
-// publishedReport returns the diagnostics so far, as a result may show them.
+// publishedReport returns the tool's diagnostics so far, without their values if the settings forbid publishing them.
 func (j *Job) publishedReport() diagnostic.Report {
 	if j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
-		return j.Stack.Report().WithoutValues() // it becomes annotations and a job summary
+		return j.Stack.Report().WithoutValues() // the report becomes annotations and a job summary
 	}
 	return j.Stack.Report()
 }
 
-// addUnlockHint extends the hint of an instance's lock conflict. In the stack's directory, the tool
-// alone does not find an instance's backend.
+// addUnlockHint adds the command that releases the state lock to the error of an instance's lock conflict. The
+// tool's own force-unlock, run in the stack's directory, would not find an instance's backend.
 func (j *Job) addUnlockHint(err error) {
 	i := slices.IndexFunc(j.report.Diagnostics, diagnostic.IsLockConflict)
 	if i < 0 || j.Key.Instance == "" {
@@ -246,8 +247,8 @@ func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, 
 	return s.policies.WithInstance(j.Key.Instance), nil
 }
 
-// withRun returns the policies for a run of the job's stack. Where the policies are those of a trusted
-// branch, so is the environment, if that branch sets one: a change must not choose its own policies.
+// withRun returns the policies for a run of the job's stack. If the policies come from a trusted branch and that branch
+// sets the stack's environment, the environment comes from that branch too: a change must not choose its own policies.
 func (j *Job) withRun(policies set.Set, source policy.Run, trusted *repo.Config) set.Set {
 	source.Stack = policy.Stack{Key: j.Key.String(), Instance: j.Key.Instance, Environment: j.settings.Environment}
 	if trusted != nil {

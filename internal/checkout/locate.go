@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// NewLocator returns a function that gives the file and line which declare a resource of the stack,
-// relative to the root. It gives "" if the checkout has no such declaration, as for a deleted resource.
+// NewLocator returns a function that maps a resource's address to the file and line of its declaration, relative to
+// the repository's root. The function returns "" if the checkout has no such declaration, as for a deleted resource.
 func (j *Job) NewLocator() func(address string) string {
 	if j.Stack.Specified() {
 		return j.locateInSpecification

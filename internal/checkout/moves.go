@@ -23,7 +23,7 @@ import (
 
 // This file drives moves between stacks in a checkout (docs/guides/move-resources.md).
 
-// lazyMoves holds the entries for all the stacks of a command.
+// lazyMoves caches the moved entries, which declare moves between stacks, and their Git history for all stacks of a command.
 type lazyMoves struct {
 	historyOnce, listOnce sync.Once
 
@@ -45,7 +45,7 @@ func (d *Driver) readMoveHistory(ctx context.Context, cfg repo.Config, ref strin
 	return m.history, nil
 }
 
-// listMoves scans the repository if the command has not.
+// listMoves returns the repository's moved entries. It scans the repository, unless the command has already done so.
 func (d *Driver) listMoves(ctx context.Context, cfg repo.Config, ref string) (*repo.Moves, error) {
 	history, err := d.readMoveHistory(ctx, cfg, ref)
 	if err != nil {
@@ -60,8 +60,8 @@ func (d *Driver) listMoves(ctx context.Context, cfg repo.Config, ref string) (*r
 	return m.list, m.listErr
 }
 
-// findMoves gives the stack the entries that concern it. Unless thorough, a single-stack command spares
-// the scan if Git shows none.
+// findMoves gives the job's stack the moved entries that concern it. Unless thorough is set, a single-stack
+// command skips the scan of the repository if neither Git's history nor the stack's settings have an entry.
 func (j *Job) findMoves(ctx context.Context, thorough bool) error {
 	history, err := j.driver.readMoveHistory(ctx, j.Config, j.freshness.Ref)
 	if err != nil || j.standalone && !thorough && history.IsEmpty() && len(j.settings.Moved) == 0 {
@@ -77,7 +77,8 @@ func (j *Job) findMoves(ctx context.Context, thorough bool) error {
 	return nil
 }
 
-// prepareMoves precedes a plan.
+// prepareMoves finds the stack's moved entries before a plan. If the stack takes over its former state, init
+// is allowed to accept the state's new address.
 func (j *Job) prepareMoves(ctx context.Context) error {
 	if err := j.findMoves(ctx, false); err != nil || len(j.settings.Moved) == 0 {
 		return err
@@ -93,7 +94,8 @@ func (j *Job) prepareMoves(ctx context.Context) error {
 	return nil
 }
 
-// checkFormerPolicies refuses a rename that escapes a mandatory policy. No plan of the source shows its policies.
+// checkFormerPolicies refuses to rename a stack if a mandatory policy of its former directory would no longer
+// apply. The former stack is not planned, so no plan shows which policies it had.
 func (j *Job) checkFormerPolicies(moves []api.StateMove) error {
 	for _, m := range moves {
 		former, _ := stack.ParseKey(m.Source)
@@ -105,7 +107,7 @@ func (j *Job) checkFormerPolicies(moves []api.StateMove) error {
 	return nil
 }
 
-// recheckMoves refuses a saved plan that would destroy or create an object which the present entries move.
+// recheckMoves refuses a saved plan that would destroy or create an object which, by the current moved entries, changes stacks.
 func (j *Job) recheckMoves(ctx context.Context, p *plan.Plan) error {
 	summary := p.Summary()
 	if summary.Create+summary.Destroy == 0 {
@@ -120,8 +122,8 @@ func (j *Job) recheckMoves(ctx context.Context, p *plan.Plan) error {
 	return nil
 }
 
-// takeMoveTurn runs stacks one at a time while their move is under way, because each reads the other's state.
-// Reading a unit's state always needs its working directory.
+// takeMoveTurn makes the stacks of an unfinished move run one at a time, because each reads the other's state. If either
+// stack is a Terragrunt unit, they take turns after the move too: reading a unit's state needs its working directory.
 func (r *Rollout) takeMoveTurn(t task, k stack.Key) (release func()) {
 	declared, related := statemove.Select(k.String(), t.moves.Entries)
 	needsTurn := func(e statemove.Entry) bool {
@@ -164,7 +166,8 @@ func (j *Job) checkLeftState(ctx context.Context, planned *plan.Plan) error {
 	return problem.New(api.Conflict, "%s", v.Message()).WithRefusal(v.Code).WithHint("%s", v.SharingHint())
 }
 
-// releaseMoved is the last step of an apply: each source gives up the objects that its destinations now have.
+// releaseMoved is the last step of an apply. It removes the moved objects from each source stack's state, once
+// their destination stacks have been applied.
 func (r *Rollout) releaseMoved(ctx context.Context, results []api.StackResult) (failed error) {
 	for i, result := range results {
 		awaits := func(key string) bool {
@@ -198,7 +201,7 @@ func (r *Rollout) releaseStack(ctx context.Context, result api.StackResult) erro
 		return err
 	}
 	j.Stack.Console.Terse = true
-	if err := j.prePlan(ctx, result.Run); err != nil { // it may supply the backend's credentials
+	if err := j.prePlan(ctx, result.Run); err != nil { // the pre-plan hook may supply the backend's credentials
 		return err
 	}
 	entry := identity.Entry{Action: "state rm", Object: result.Run, Detail: map[string]string{"moves": strings.Join(statemove.Describe(result.Moves), "; ")}}
@@ -209,7 +212,8 @@ func (r *Rollout) releaseStack(ctx context.Context, result api.StackResult) erro
 	return err
 }
 
-// suggestMoves warns the stacks that create what others destroy, and marks those others for the rollout check.
+// suggestMoves warns each stack that seems to create objects which another stack destroys. It also marks the
+// destroying stacks, for the rollout check.
 func (p *planner) suggestMoves(results []api.StackResult) {
 	advice := statemove.Suggest(p.turnover)
 	destinations := map[string][]string{}

@@ -12,24 +12,25 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// newestName is beside the record. Plans of single stacks may run at once, and do not hold its lock.
+// newestName is the file, beside the rollout's record, that describes the newest plan. It is a separate file
+// because plans of single stacks may run concurrently, without the record's lock.
 const newestName = "newest.json"
 
-// A newestPlan records whether the user has turned from a rollout to another stack. It counts even if
-// that plan failed or has been applied: an apply without arguments is then as likely a slip.
+// A newestPlan records whether the user's latest plan was outside the last rollout. That plan counts even if
+// it failed or has been applied, because an apply without arguments is then just as likely to be a mistake.
 type newestPlan struct {
 	Rollout string `json:"rollout"`
 	Outside bool   `json:"outside,omitempty"` // false once the user has returned to the rollout
-	Stack   string `json:"stack,omitempty"`   // "" if the command ended before it had selected any
-	Saved   bool   `json:"saved,omitempty"`   // as the stack's default plan
+	Stack   string `json:"stack,omitempty"`   // the planned stack; "" if the command ended before it selected a stack
+	Saved   bool   `json:"saved,omitempty"`   // the plan was saved in the stack's default location
 }
 
 func writeNewest(root string, n newestPlan) error {
-	data, _ := json.Marshal(n) // it has only strings
+	data, _ := json.Marshal(n) // cannot fail: a newestPlan holds only plain values
 	return disk.WriteFile(filepath.Join(privatedir.Of(root), newestName), data)
 }
 
-// readNewest reports false if nothing was recorded since the rollout began.
+// readNewest returns the description of the newest plan. ok is false if no plan was recorded since the last rollout began.
 func readNewest(root string, last api.Rollout) (n newestPlan, ok bool) {
 	data, err := privatedir.ReadFile(root, newestName)
 	if err != nil || json.Unmarshal(data, &n) != nil || n.Rollout != last.ID {
@@ -44,16 +45,17 @@ func PlannedOutside(root string, last api.Rollout) bool {
 	return n.Outside
 }
 
-// NotePlanCommand runs before a plan command selects its stacks, in case it gets no further.
+// NotePlanCommand records that the newest plan is outside the last rollout. Call it before a plan command
+// selects its stacks, so that a command which fails early is recorded too.
 func NotePlanCommand(root string) error {
 	last, err := LastRollout(root)
-	if err != nil { // an apply without arguments fails too
+	if err != nil { // without a readable rollout, an apply without arguments fails anyway
 		return nil
 	}
 	return writeNewest(root, newestPlan{Rollout: last.ID, Outside: true})
 }
 
-// noteNewest runs after a plan of one stack, before the record has its result.
+// noteNewest records a single stack's plan as the newest plan. Call it before the rollout's record gets the plan's result.
 func (j *Job) noteNewest(o PlanOptions, r PlanResult) error {
 	last, err := LastRollout(j.Config.Root)
 	if err != nil {
@@ -68,12 +70,12 @@ func (j *Job) noteNewest(o PlanOptions, r PlanResult) error {
 		Outside: !hasWork || o.File != "" || isPartial || o.Flags.Destroy != destroying})
 }
 
-// An Ambiguity keeps an apply without arguments from starting: the newest plan is of one stack, and
-// older plans that it would apply destroy or replace objects.
+// An Ambiguity keeps an apply without arguments from starting. The user last planned a single stack, but the
+// apply would also run older plans that destroy or replace objects.
 type Ambiguity struct {
-	Newest     string   // "" if its command failed early
-	Saved      bool     // Newest has a plan to apply
-	Destroying []string // stacks
+	Newest     string   // the stack that was planned last; "" if that plan command failed early
+	Saved      bool     // the stack Newest has a saved plan to apply
+	Destroying []string // the stacks whose older plans destroy or replace objects
 	Objects    int
 }
 
@@ -88,11 +90,12 @@ func newAmbiguity(root string, newest newestPlan) Ambiguity {
 	return Ambiguity{Newest: newest.Stack, Saved: newest.Saved && err == nil && hasPlanFile(root, k)}
 }
 
-// FindAmbiguity examines an apply of the resumed rollout (docs/reference/rollouts.md#which-plans-are-applied).
+// FindAmbiguity reports whether an apply of the resumed rollout without arguments would run destructive plans
+// that the user may not mean (docs/reference/rollouts.md#which-plans-are-applied).
 func (r *Rollout) FindAmbiguity(keys []stack.Key) (_ Ambiguity, found bool) {
 	root := r.Repository.Config.Root
 	newest, recorded := readNewest(root, r.record.state)
-	if !recorded { // earlier releases left only the plans
+	if !recorded { // earlier releases did not record the newest plan, so look at the saved plans
 		for _, k := range r.PlannedSince() {
 			newest = newestPlan{Outside: true, Stack: k.String(), Saved: true}
 		}
@@ -111,9 +114,10 @@ func (r *Rollout) FindAmbiguity(keys []stack.Key) (_ Ambiguity, found bool) {
 	return a, a.Objects > 0
 }
 
-// FindAmbiguity examines an apply in the stack's directory, whose plan may be the last rollout's.
+// FindAmbiguity reports whether an apply in the stack's directory would run a destructive plan of the last
+// rollout, although the user has since planned something else.
 func (j *Job) FindAmbiguity() (_ Ambiguity, found bool) {
-	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
 	newest, _ := readNewest(j.Config.Root, last)
 	a := newAmbiguity(j.Config.Root, newest)
 	if !newest.Outside {
@@ -126,7 +130,8 @@ func (j *Job) FindAmbiguity() (_ Ambiguity, found bool) {
 	return a, a.Objects > 0
 }
 
-// NoteChosen records that the user has asked for the resumed rollout, so that it can be resumed again.
+// NoteChosen records that the user has explicitly chosen the resumed rollout, so that a later apply without
+// arguments can resume it too.
 func (r *Rollout) NoteChosen() error {
 	root := r.Repository.Config.Root
 	if !PlannedOutside(root, r.record.state) {

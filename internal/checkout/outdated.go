@@ -16,7 +16,8 @@ func affectsDependents(p *plan.Plan, summary api.Summary) bool {
 	return summary.BlastRadius > 0 || slices.ContainsFunc(p.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp })
 }
 
-// markDependents records which stacks an apply has left out of date. before is the stack's result before it.
+// markDependents records which stacks the job's apply has left out of date. The argument before is the stack's
+// result from before the apply.
 func (j *Job) markDependents(g stack.Graph, before api.StackResult) error {
 	if !j.appliedChanges {
 		return nil
@@ -25,7 +26,8 @@ func (j *Job) markDependents(g stack.Graph, before api.StackResult) error {
 	return j.record.update(func(all *api.Rollout) { rollout.MarkOutdated(g, all, j.Key, reopened) })
 }
 
-// markDependentsAlone is [Job.markDependents] outside a rollout. It scans only if a later wave has finished.
+// markDependentsAlone is [Job.markDependents] for a single-stack apply. It scans the repository only if a
+// stack of a later wave has already finished.
 func (j *Job) markDependentsAlone(ctx context.Context, before api.StackResult) error {
 	finishedLater := func(s api.StackResult) bool { return s.Wave > before.Wave && !rollout.Unfinished(s) }
 	if !j.appliedChanges || !slices.ContainsFunc(j.record.state.Stacks, finishedLater) {

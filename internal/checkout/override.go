@@ -19,23 +19,24 @@ import (
 
 // OverrideOptions describe an override of a run's soft failures.
 type OverrideOptions struct {
-	PlanFile             string   // "" for the default
-	File                 string   // where to write it; "" for [Job.OverrideFile]
-	Results              []string // digests; none for every soft failure
+	PlanFile             string   // "" for the default plan
+	File                 string   // the file to write; "" for [Job.OverrideFile]
+	Results              []string // the digests of the results to override; empty for every soft failure
 	Actor, Justification string
 	Created, Expires     time.Time
 }
 
-// ErrOverrideExists reports that the destination holds a usable override, or another file.
+// ErrOverrideExists reports that the file to write holds an override that is still usable, or is not an override file.
 var ErrOverrideExists = errors.New("override file exists")
 
-// Override writes an override. It replaces only a file whose overrides are all spent.
+// Override writes an override file for the run's soft failures. It replaces an existing file only if none of
+// that file's overrides is still usable.
 func (j *Job) Override(r run.Run, o OverrideOptions) ([]api.Override, error) {
 	doc, err := gate.Override(r.Warrant, gate.Grant{Results: o.Results, Actor: o.Actor, Justification: o.Justification, Expires: o.Expires}, o.Created)
 	if err != nil {
 		return nil, err
 	}
-	file, runID := o.File, "" // a named file may serve any run
+	file, runID := o.File, "" // the overrides in a file that the user names may belong to any run
 	if file == "" {
 		file, runID = j.OverrideFile(o.PlanFile), r.Warrant.Run
 	}
@@ -58,10 +59,10 @@ func (j *Job) Override(r run.Run, o OverrideOptions) ([]api.Override, error) {
 	return doc.Overrides, nil
 }
 
-// recordOverride replaces the last rollout's request for an override. The stack stays refused
-// until it is applied, because the override can expire.
+// recordOverride notes in the last rollout that the stack no longer waits for an override. The stack's status
+// stays refused until it is applied, because the override can expire.
 func (j *Job) recordOverride(r run.Run, expires time.Time) {
-	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds the override
+	record, _ := j.openOwnRecord() // if another process holds the record, the next apply still finds the override
 	if record == nil {
 		return
 	}
@@ -77,14 +78,14 @@ func (j *Job) recordOverride(r run.Run, expires time.Time) {
 	}
 }
 
-// hasOverrides reports whether each soft failure of a saved plan has an unexpired override.
-// It is a forecast: only the gate decides.
+// hasOverrides reports whether each soft failure of a saved plan has an unexpired override. The answer is only
+// a forecast, because the gate decides at the apply.
 func (j *Job) hasOverrides(r run.Run, o ApplyOptions) bool {
 	failures := r.SoftFailures()
 	if len(failures) == 0 {
 		return true
 	}
-	var noSecrets input.Canaries // nothing is printed
+	var noSecrets input.Canaries // the overrides are not printed here, so they need no check for secrets
 	overrides, err := j.readOverrides(o, noSecrets)
 	if err != nil {
 		return false
@@ -109,8 +110,8 @@ func overridesSpent(data []byte, runID string, now time.Time) bool {
 	})
 }
 
-// OverrideFile returns the default location of a plan's overrides, relative to the
-// stack if it is inside it.
+// OverrideFile returns the default location of a plan's overrides. The path is relative if the file is inside
+// the stack's directory.
 func (j *Job) OverrideFile(planFile string) string {
 	file := j.Stack.Plans.OverrideFile(planFile)
 	if rel, err := filepath.Rel(j.Stack.Dir(), file); err == nil && filepath.IsLocal(rel) {
@@ -119,8 +120,8 @@ func (j *Job) OverrideFile(planFile string) string {
 	return file
 }
 
-// readOverrides reads the named files, or the optional default one. A file that holds a
-// declared secret is an error, because overrides are printed.
+// readOverrides reads the override files that the options name, or else the default file if it exists. A file
+// that holds a declared secret is an error, because overrides are printed.
 func (j *Job) readOverrides(o ApplyOptions, secrets input.Canaries) ([]api.Override, error) {
 	files := o.Overrides
 	if len(files) == 0 {

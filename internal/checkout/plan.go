@@ -28,38 +28,38 @@ type PlanOptions struct {
 	Flags       plan.Flags
 	File        string   // where to save the plan; "" for the default
 	Reserve     Reserver // nil to take no reservation
-	BackUpMoves bool     // see [moves.Config.BackUpAtPlan]
-	Compared    bool     // see [runner.Options]
+	BackUpMoves bool     // back up states for moves at plan time; see [moves.Config.BackUpAtPlan]
+	Compared    bool     // the plan will be compared with another plan; see [runner.Options]
 
-	known    *api.Provenance   // of an earlier plan that this one replaces
-	verified *api.Binding      // see [runner.Options]
-	deferred *api.DeferredPlan // likewise
+	known    *api.Provenance   // the provenance of the earlier plan that this plan repeats
+	verified *api.Binding      // for a replan: the earlier plan's binding, which has just been verified
+	deferred *api.DeferredPlan // for a deferred stack's first plan: the options stored at its deferral
 	earlier  *earlierPlan
 	verify   func(*runner.Planned) error       // the last check before the plan is saved
 	upstream []string                          // for a preview: the stacks whose planned outputs it reads
-	outputs  map[string]map[string]plan.Output // likewise, for inputs
+	outputs  map[string]map[string]plan.Output // for a preview: the planned outputs of its dependencies, by stack key
 	overlay  func(into string) (*runner.Overlay, error)
 }
 
-// A PlanResult describes a plan, as far as it got.
+// A PlanResult describes a plan. After a failure, only the fields of the completed steps are set.
 type PlanResult struct {
 	run.Run
 	Plan        *plan.Plan
 	Changes     bool // the tool has something to apply
 	Saved       bool
-	Overridden  bool   // the overrides of the earlier plan cover its soft failures
+	Overridden  bool   // the earlier plan's overrides cover this plan's soft failures
 	Voided      bool   // an earlier saved plan was removed
 	EmptyReason string // why no policy applied, if none did
 	CloudRun    bool   // a server made the plan, under its own policies
 
-	UpdatesState bool // without Changes; see [runner.Planned]
-	OnlyHooks    bool // likewise
+	UpdatesState bool // the plan has no changes, but its apply would update the state; see [runner.Planned]
+	OnlyHooks    bool // the plan leaves the state as it is, but its apply would run hooks
 
 	// Refusal is set if the rollout check refuses the saved plan of a single stack.
 	Refusal error
 
 	states  stack.Observed
-	awaited inputsDigest // see [Job.findAwaitedInputs]
+	awaited inputsDigest // the inputs that the last rollout planned for the stack; see [Job.findAwaitedInputs]
 }
 
 // NeedsApply reports whether applying the plan would have an effect.
@@ -94,10 +94,10 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	return r, err
 }
 
-// recordReplan replaces the stack's failure in the last rollout, which will apply the new plan.
-// denial is the error of a plan that needs an override.
+// recordReplan replaces the stack's failure in the last rollout with the new plan, which the rollout will then
+// apply. denial is the plan's error if the plan needs an override, and otherwise nil.
 func (j *Job) recordReplan(p PlanResult, denial error) {
-	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds the plan
+	record, _ := j.openOwnRecord() // if another process holds the record, the next apply still finds the plan
 	if record == nil {
 		return
 	}
@@ -106,10 +106,11 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 	if before.Status != api.StackFailed && before.Status != api.StackRefused || rollout.Destroys(p.Warrant) != record.isDestroy() {
 		return
 	}
-	if rollout.CheckReplacement(before, p.Warrant) != nil { // the rollout's apply reports it
+	if rollout.CheckReplacement(before, p.Warrant) != nil {
+		// The rollout's apply reports that this plan cannot replace the rollout's plan.
 		return
 	}
-	// Even without changes, only its apply releases the stack's dependents.
+	// The stack counts as planned even without changes, because only its apply lets its dependents continue.
 	after.Stack, after.Status, after.Version, after.At = before.Stack, api.StackPlanned, before.Version, j.driver.timestamp()
 	if denial != nil {
 		after.Hint += " " + problem.ShellWord(before.Stack) + " --justification TEXT; then assize apply"
@@ -124,7 +125,7 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 
 // recordLostPlan records why a stack of the last rollout has no saved plan now.
 func (j *Job) recordLostPlan(p PlanResult, cause error) {
-	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds no plan
+	record, _ := j.openOwnRecord() // if another process holds the record, the next apply still finds that the plan is missing
 	if record == nil {
 		return
 	}
@@ -164,7 +165,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	}
 	j.noteFormerInputs(ctx, o)
 	r.Run = run.New(runID, j.driver.Now(), o.upstream)
-	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
+	rolloutID, version := j.rolloutVersion() // read the version before the tool reads any upstream state
 	r.awaited = j.findAwaitedInputs()
 	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Salt: r.awaited.Salt, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
 		Compared:   o.Compared,
@@ -254,8 +255,8 @@ func (j *Job) savePlan(ctx context.Context, r *run.Run, planned *runner.Planned,
 	return j.Stack.Save(planned, file, warrant)
 }
 
-// notSaved adds to an error that no plan was saved. A specification's error is a list of
-// positions and stays as it is.
+// notSaved adds "no plan file was written" to an error. The error of a CUE specification is a list of source
+// positions, and is returned unchanged.
 func notSaved(err error) error {
 	if _, ok := errors.AsType[*spec.Error](err); ok {
 		return err

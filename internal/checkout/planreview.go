@@ -18,7 +18,7 @@ type planReview struct {
 	policies set.Set
 	planned  *runner.Planned
 
-	// The steps fill these in.
+	// The steps of the review fill in the following fields.
 	results  checkResults
 	verdicts []api.Verdict
 	result   *PlanResult
@@ -50,7 +50,7 @@ func (p *planReview) evaluatePolicies(ctx context.Context) error {
 	j := p.job
 	policies := j.withRun(j.withChecks(p.policies, p.results), p.source, p.options.Policies.Trusted)
 	p.verdicts = j.evaluatePolicies(ctx, policies, p.planned.Plan)
-	if ctx.Err() != nil { // an interrupt also ends the evaluators, which is not a verdict
+	if ctx.Err() != nil { // an interrupt also stops the policy evaluators, so their errors are not verdicts
 		return notSaved(problem.New(api.Unavailable, "interrupted"))
 	}
 	return p.result.RecordVerdicts(p.policies.StackPath, p.verdicts)

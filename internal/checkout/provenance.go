@@ -37,7 +37,7 @@ func (p Provenance) Resolve(dir string) (policy.Run, error) {
 	return run, p.validate(run)
 }
 
-// mergeKnown parses p and takes its empty fields from known.
+// mergeKnown parses p, and fills the fields that p leaves empty from the provenance known.
 func (p Provenance) mergeKnown(known api.Provenance) (run policy.Run, err error) {
 	switch api.RunKind(p.Kind) {
 	case "", api.ManualRun, api.TrackedRun, api.SpeculativeRun:
@@ -69,7 +69,8 @@ func (p Provenance) mergeKnown(known api.Provenance) (run policy.Run, err error)
 	return run, err
 }
 
-// validate checks explicit values. Defaults are checked only by policies that use them.
+// validate checks the provenance if the user has set any part of it. Default values are checked only by the
+// policies that use them.
 func (p Provenance) validate(run policy.Run) error {
 	if !p.isExplicit() {
 		return nil
@@ -116,7 +117,8 @@ func (p Provenance) readMetadata() (map[string]string, error) {
 	return metadata, nil
 }
 
-// readSecrets rejects an unset variable, which would make any plan look free of it.
+// readSecrets returns the values of the --secret-env variables. An unset variable is an error, because every
+// plan would then seem free of that secret.
 func (p Provenance) readSecrets() (secrets input.Canaries, err error) {
 	for _, name := range p.SecretEnv {
 		value, ok := os.LookupEnv(name)

@@ -34,8 +34,8 @@ type record struct {
 	written time.Time
 }
 
-// lockRecord takes the record without reading it. The error is [api.Locked] while
-// another process holds it.
+// lockRecord locks the last rollout's record without reading it. The error is [api.Locked] while another
+// process holds the lock.
 func lockRecord(root string) (*record, error) {
 	lock, err := privatedir.Lock(root, lockName)
 	if problem.Code(err) == api.Locked {
@@ -47,13 +47,13 @@ func lockRecord(root string) (*record, error) {
 	return &record{root: root, lock: lock}, nil
 }
 
-// filePath is looked up for each use, because the private directory can be relocated.
+// filePath returns the path of the record's file. It is looked up for each use, because the private directory can be relocated.
 func (r *record) filePath() string { return filepath.Join(privatedir.Of(r.root), recordName) }
 
 func (r *record) close() { r.lock.Close() }
 
-// LastRollout reads the record without locking it. The error is [api.NotFound] if
-// there is none.
+// LastRollout reads the record of the checkout's last rollout without locking it. The error is [api.NotFound]
+// if there is no record.
 func LastRollout(root string) (api.Rollout, error) {
 	data, err := privatedir.ReadFile(root, recordName)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,14 +66,14 @@ func LastRollout(root string) (api.Rollout, error) {
 	return rollout.Decode(data)
 }
 
-// Busy reports whether a process holds the record.
+// Busy reports whether a process holds the lock on the last rollout's record.
 func Busy(root string) bool { return privatedir.IsLocked(root, lockName) }
 
-// openOwnRecord takes the record if it includes the job's stack, and otherwise returns nil.
-// The error is that of [lockRecord].
+// openOwnRecord locks and reads the last rollout's record if the rollout includes the job's stack, and
+// otherwise returns nil. The only error is a failure of [lockRecord].
 func (j *Job) openOwnRecord() (*record, error) {
 	root := j.Config.Root
-	if _, err := LastRollout(root); err != nil { // locking would create the directory
+	if _, err := LastRollout(root); err != nil { // check first, because locking would create the private directory
 		return nil, nil
 	}
 	r, err := lockRecord(root)
@@ -90,7 +90,7 @@ func (j *Job) openOwnRecord() (*record, error) {
 // rolloutVersion returns the ID and version of the checkout's last rollout, if any.
 func (j *Job) rolloutVersion() (string, int) {
 	if j.record == nil {
-		last, _ := LastRollout(j.Config.Root) // without one, an apply replans the stack
+		last, _ := LastRollout(j.Config.Root) // without a last rollout, an apply replans the stack
 		return last.ID, last.Version
 	}
 	j.record.mu.Lock()
@@ -100,7 +100,8 @@ func (j *Job) rolloutVersion() (string, int) {
 
 func (r *record) isDestroy() bool { return r.state.Kind == api.RolloutDestroy }
 
-// setKept records whether the last plan applied to a stack of a destroy was an ordinary one.
+// setKept records, for a stack of a destroy rollout, whether the plan last applied to it was an ordinary plan
+// instead of a destroy.
 func (r *record) setKept(k stack.Key, kept bool) error {
 	return r.update(func(all *api.Rollout) {
 		all.Kept = slices.DeleteFunc(all.Kept, func(key string) bool { return key == k.String() })
@@ -140,7 +141,8 @@ func (r *record) putResult(result api.StackResult) error {
 	return r.update(func(all *api.Rollout) { putInWave(all, result) })
 }
 
-// putInWave keeps the stack's wave, which a job does not know.
+// putInWave stores a stack's result in the rollout. It keeps the wave that is recorded for the stack, because
+// a job does not know its wave.
 func putInWave(all *api.Rollout, result api.StackResult) {
 	if k, err := stack.ParseKey(result.Stack); err == nil {
 		result.Wave = rollout.Find(all, k).Wave
@@ -151,7 +153,7 @@ func putInWave(all *api.Rollout, result api.StackResult) {
 // largeRecord is the number of stacks above which plan results are written in batches.
 const largeRecord = 200
 
-// putBatched is putResult for a result that may be lost in a crash: a large record is written
+// putBatched is putResult for a result that may be lost in a crash. The record of a large rollout is written
 // at most once a second.
 func (r *record) putBatched(result api.StackResult) error {
 	r.mu.Lock()

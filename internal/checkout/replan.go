@@ -28,7 +28,8 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 	if err := j.Stack.CompleteVariables(inputs, reviewed); err != nil {
 		return j.record.findResult(j.Key), err
 	}
-	// Unknown values in the reviewed plan would hide an edit (docs/reference/rollouts.md#applying).
+	// Compare the inputs as well as the plans, because unknown values in the reviewed plan would hide an edit
+	// (docs/reference/rollouts.md#applying).
 	mayDiffer := func(name string) bool {
 		return j.setPerMode(name) || inputs.Unit != nil && slices.Contains(inputs.Unit.Volatile, name)
 	}
@@ -82,7 +83,7 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	options.deferred = last.Deferred
 	planned, err := j.planStack(ctx, options)
 	if planned.Plan == nil && (problem.Code(err) == api.Refused || j.Stack.LockWasHeld()) {
-		return last, err // still deferred, so that the next apply can supply a missing variable or get the lock
+		return last, err // the stack stays deferred, so that the next apply can supply a missing variable or get the lock
 	}
 	if err == nil && planned.NeedsApply() {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
@@ -98,7 +99,8 @@ func (o ApplyOptions) planOptions(earlier api.Binding) (PlanOptions, error) {
 	return PlanOptions{Policies: o.Policies, Provenance: o.Provenance, Flags: flags, known: &earlier.Provenance}, err
 }
 
-// setPerMode reports whether the stack's env setting assigns a variable.
+// setPerMode reports whether the stack's env setting assigns an input variable, whose value may then differ
+// between plan and apply.
 func (j *Job) setPerMode(variable string) bool {
 	_, ok := j.settings.Env["TF_VAR_"+variable]
 	return ok
@@ -143,8 +145,8 @@ func (j *Job) verifyInputs(ctx context.Context, w api.Warrant, stored rootmodule
 	return err
 }
 
-// savedPreview returns the stored preview, after checking it against its warrant. The plan is nil
-// if the stack uses encryption: only the tool can read it.
+// savedPreview returns the stored preview, after checking it against its warrant. The returned plan is nil if
+// the stack uses encryption, because only the tool can read an encrypted plan.
 func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	kept, err := j.Stack.Plans.Kept()
 	if err != nil {
@@ -180,7 +182,7 @@ func (j *Job) SavedPlan(ctx context.Context) (p *plan.Plan, preview bool, err er
 	return p, false, err
 }
 
-// decryptPreview reads a preview for display, while its upstreams may not be applied yet.
+// decryptPreview has the tool render an encrypted preview for display. It works before the upstream stacks are applied.
 func (j *Job) decryptPreview(ctx context.Context, b api.Binding) (*plan.Plan, error) {
 	if err := j.Stack.VerifyFiles(ctx, b); err != nil {
 		return nil, err
@@ -195,7 +197,8 @@ func (j *Job) decryptPreview(ctx context.Context, b api.Binding) (*plan.Plan, er
 		}
 		return j.Stack.Prepare(ctx)
 	})
-	if err == nil && p.Digest != b.Document { // as when only the planned outputs tell which values are sensitive
+	if err == nil && p.Digest != b.Document {
+		// This happens, for example, if only the planned upstream outputs tell which values are sensitive.
 		return nil, problem.New(api.Stale, "the encrypted preview of %s cannot be shown as it was planned", j.Key).WithHint(hint)
 	}
 	return p, err

@@ -33,19 +33,19 @@ type Rollout struct {
 	Parallel   int
 	Observer   Observer
 
-	// These are for a pipeline, whose apply runs in another checkout.
+	// Hold and PreviewHint are for a CI pipeline, whose apply runs in another checkout.
 	Hold        HoldFunc // may be nil
-	PreviewHint string   // the next step after a failed preview; "" for the commands of a checkout
+	PreviewHint string   // the hint after a failed preview; "" to suggest the commands of a checkout
 
 	record *record
-	named  bool // the apply has arguments
+	named  bool // the apply selects its stacks with arguments
 }
 
-// An Observer presents a rollout.
+// An Observer shows a rollout's progress and results to the user.
 type Observer interface {
-	// Progress is called by one goroutine at a time.
+	// Progress receives the rollout's events. It is called by one goroutine at a time.
 	Progress(api.RolloutEvent)
-	// Attach connects a job's events. Everything about the job is to be written to output.
+	// Attach subscribes to a job's events. The observer must write everything about the job to output.
 	Attach(j *Job, output io.Writer)
 	// Explain adapts the hints in a job's result and error before they are recorded.
 	Explain(j *Job, r *api.StackResult, err error) error
@@ -53,14 +53,14 @@ type Observer interface {
 	Done(r api.StackResult, output []byte)
 }
 
-// Lock takes the repository's rollout record until [Rollout.Close].
+// Lock locks the repository's rollout record until [Rollout.Close] is called.
 func (r *Rollout) Lock() (err error) {
 	r.Driver.graph.set(r.Repository)
 	r.record, err = lockRecord(r.Repository.Config.Root)
 	return err
 }
 
-// Close releases the record.
+// Close releases the lock on the rollout's record.
 func (r *Rollout) Close() {
 	if r.record != nil {
 		r.record.close()
@@ -82,14 +82,14 @@ type task struct {
 	work func(context.Context, *Job) (api.StackResult, error)
 	// review, if set, amends the results once every stack has finished.
 	review func([]api.StackResult) error
-	// forecast, if set, makes the task an apply, which is checked before it starts. It returns the
-	// error that a stack is certain to end with, and changes nothing.
+	// forecast is set only if the task is an apply, which is checked before it starts. The function returns the
+	// error that a stack's apply is certain to end with, and changes nothing.
 	forecast func(context.Context, *Job) error
 
-	awaited   map[string][]string // see [rollout.CutoverFacts.AwaitedReaders]
+	awaited   map[string][]string // by stack, the former readers that go first; see [rollout.CutoverFacts.AwaitedReaders]
 	freshness repo.Freshness
 	moves     *repo.Moves
-	moving    *sync.Mutex // see [Rollout.takeMoveTurn]
+	moving    *sync.Mutex // makes the stacks of a move run one at a time; see [Rollout.takeMoveTurn]
 }
 
 // executeTask runs a task in dependency order and records the results.
@@ -148,7 +148,8 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	return out, errors.Join(reviewErr, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) }))
 }
 
-// newScheduler returns a scheduler that reports to the observer as the rollout out.
+// newScheduler returns a scheduler for a task that sends its events to the observer. The events take the
+// rollout's details from out.
 func (r *Rollout) newScheduler(t task, out api.Rollout) *scheduler {
 	watch := func(e api.RolloutEvent) {
 		if e.Rollout != nil {
@@ -164,8 +165,8 @@ func (r *Rollout) newScheduler(t task, out api.Rollout) *scheduler {
 	}
 }
 
-// prepareDirectories relocates the private directories that any of the stacks would read, before the
-// first one starts to use its own. It refuses a --var that none of the stacks declares.
+// prepareDirectories relocates each private directory that one of the stacks' configurations would read, before any
+// stack starts to use its private directory. It also refuses a --var that none of the stacks declares.
 func (r *Rollout) prepareDirectories(t task) error {
 	undeclared := map[string]int{}
 	root := r.Repository.Config.Root
@@ -176,7 +177,7 @@ func (r *Rollout) prepareDirectories(t task) error {
 	for _, k := range t.keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
 		if err != nil {
-			continue // reported as the stack's result
+			continue // the error is reported later, as the stack's result
 		}
 		for _, name := range slices.Compact(slices.Sorted(slices.Values(j.Stack.Variables.DropUndeclared()))) {
 			undeclared[name]++
@@ -205,7 +206,7 @@ func (r *Rollout) openJob(t task, k stack.Key, phase func(string)) (*Job, error)
 	}
 	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
 	j.formerDir = r.Repository.FormerDirs[k.Path]
-	j.Stack.Variables.DropUndeclared() // they are for other stacks
+	j.Stack.Variables.DropUndeclared() // variables that this stack does not declare are meant for other stacks
 	j.warn(j.freshness.Warning(k.String()))
 	j.Stack.Step = func(doing string) {
 		if doing != "" {
@@ -251,8 +252,8 @@ func (r *Rollout) concludeJob(j *Job, result api.StackResult, err error) api.Sta
 	return result
 }
 
-// storeResult records a result. A stack whose result cannot be written has failed, because
-// the next command would not know about it.
+// storeResult writes a stack's result to the rollout's record. If the write fails, the stack counts as failed,
+// because the next command would not know its result.
 func (r *Rollout) storeResult(kind api.RolloutKind, result api.StackResult) api.StackResult {
 	result.At = cmp.Or(result.At, r.Driver.timestamp())
 	if r.record == nil {

@@ -51,8 +51,8 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 	return keys, nil
 }
 
-// selectPlanned resolves patterns. A pattern may also match stacks that the change does not affect,
-// so it selects those that were planned, if any has work left.
+// selectPlanned returns the stacks that the patterns select for an apply. A pattern may also match stacks that the change
+// does not affect. So if a planned match has work left, the matches that need a plan and have none are left out.
 func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
 	selected := map[stack.Key]bool{}
 	for _, pattern := range patterns {
@@ -86,7 +86,8 @@ func (r *Rollout) Incomplete() bool { return r.record.state.Incomplete }
 
 // PlannedSince returns the stacks whose saved plan is newer than the resumed rollout, and not part of it.
 func (r *Rollout) PlannedSince() []stack.Key {
-	// Created has whole seconds. Until the record is rewritten, its file is more precise.
+	// Created has only whole seconds. The modification time of the record's file is more precise, until the record
+	// is rewritten.
 	since, _ := time.Parse(time.RFC3339, r.record.state.Created)
 	since = since.Add(time.Second)
 	if info, err := os.Stat(r.record.filePath()); err == nil && info.ModTime().Before(since) {
@@ -111,7 +112,7 @@ func (r *Rollout) PlannedSince() []stack.Key {
 // Unapplied returns the stacks with work left in the last rollout, and the other stacks
 // that have a saved plan.
 func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
-	last, _ := LastRollout(r.Config.Root) // without one, only saved plans count
+	last, _ := LastRollout(r.Config.Root) // without a last rollout, only saved plans count
 	for _, k := range r.Keys() {
 		if result := rollout.Find(&last, k); result.Status != "" && rollout.Unfinished(result) || rollout.AwaitsRelease(result) {
 			inRollout = append(inRollout, k)
@@ -122,7 +123,7 @@ func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
 	return inRollout, alone
 }
 
-// hasSeparatePlan reports whether a stack has a saved plan, other than one in which the rollout found no changes.
+// hasSeparatePlan reports whether a stack has a saved plan. The rollout's own plan does not count if it has no changes.
 func hasSeparatePlan(root string, k stack.Key, result api.StackResult) bool {
 	if !hasPlanFile(root, k) {
 		return false
@@ -130,8 +131,8 @@ func hasSeparatePlan(root string, k stack.Key, result api.StackResult) bool {
 	return result.Status != api.StackUnchanged || planstore.SavedRunID(filepath.Join(root, k.Path), k.Instance) != result.Run
 }
 
-// Unfinished reports whether a stack has work left, including a plan that was made
-// separately since (docs/reference/rollouts.md#resuming).
+// Unfinished reports whether a stack has work left. A plan that was made separately after the rollout counts
+// as work (docs/reference/rollouts.md#resuming).
 func (r *Rollout) Unfinished(k stack.Key) bool {
 	last := r.record.findResult(k)
 	if rollout.Unfinished(last) || rollout.AwaitsRelease(last) {
@@ -164,9 +165,8 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 	return keys
 }
 
-// Apply applies the stacks in the direction in which they were planned. All policies are
-// read first, so that one stack's apply cannot edit them for the next
-// (docs/reference/rollouts.md#applying).
+// Apply applies the stacks in dependency order, or in reverse order if the rollout is a destroy. All policies are
+// read first, so that one stack's apply cannot edit the policies of the next (docs/reference/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
 	if err := rollout.CheckOrder(r.Repository.Graph, &r.record.state, keys...); err != nil {
 		return api.Rollout{}, err
@@ -196,7 +196,8 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 			return j.checkCurrent(ctx)
 		}
 		j.snapshot = snapshots[j.Key]
-		step, _, err := r.chooseStep(j, stack.Graph{}, start) // the stacks before it are examined too
+		// An empty graph ignores the order, because the stacks that go first get a forecast of their own.
+		step, _, err := r.chooseStep(j, stack.Graph{}, start)
 		if err != nil || step != rollout.ApplySaved && step != rollout.ReplanSaved {
 			return err
 		}
@@ -207,7 +208,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
 		before := r.record.findResult(j.Key)
 		result, err := r.applyStack(ctx, j, o, start)
-		errMark := j.markDependents(r.Repository.Graph, before) // also if only the hook failed
+		errMark := j.markDependents(r.Repository.Graph, before) // the dependents are outdated even if only the post-apply hook failed
 		return result, cmp.Or(err, errMark)
 	}})
 }
@@ -215,8 +216,8 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 // An applyStart describes the saved plans when an apply began.
 type applyStart struct {
 	warrants map[stack.Key]api.Warrant
-	// kept is a stack of a destroy with a newer ordinary plan. The user may have abandoned the
-	// destroy, so no stack starts.
+	// kept names a stack of a destroy rollout that has since got an ordinary plan, or is "". The user may have
+	// abandoned the destroy, so no stack starts if kept is set.
 	kept string
 }
 
@@ -273,7 +274,7 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	switch step {
 	case rollout.Skip:
 		if last.Status != api.StackUnchanged {
-			last.Summary = nil // applied earlier; this command changes nothing
+			last.Summary = nil // the stack was applied earlier, so this command changes nothing
 		}
 		return last, nil
 	case rollout.PlanDeferred:
@@ -290,7 +291,8 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	return j.replanStack(ctx, reviewed, binding, o)
 }
 
-// markApplying returns the result that remains if the apply is killed. It names the log of the apply, not of the plan.
+// markApplying returns the result to record before an apply, which remains if the process is killed. The
+// result names the apply's log instead of the plan's log.
 func (j *Job) markApplying(last api.StackResult) api.StackResult {
 	last.Log = j.pathFromRoot(j.Stack.StartLog())
 	return rollout.Applying(last, j.driver.timestamp())

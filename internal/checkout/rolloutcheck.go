@@ -29,12 +29,14 @@ func (r *Rollout) newSurvey(last api.Rollout, keys []stack.Key, mode settings.Mo
 	return s
 }
 
-// CheckDestroy refuses a destroy before it is planned, so that it replaces no rollout.
+// CheckDestroy runs the rollout check on a destroy before it is planned, so that a refused destroy does not
+// replace the last rollout.
 func (r *Rollout) CheckDestroy(ctx context.Context, keys []stack.Key) error {
 	s := r.newSurvey(api.Rollout{Kind: api.RolloutDestroy}, keys, settings.Plan)
 	for _, k := range keys {
 		st := s.findStack(k)
-		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil { // its plan reports the error
+		// if the stack cannot be opened, its plan reports the error.
+		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil {
 			s.addJob(j)
 		}
 		st.Applies, st.DestroysAll, st.Changes.Destroy, st.footprint = true, true, 1, &footprint{}
@@ -57,12 +59,12 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 	for _, k := range keys {
 		st := s.findStack(k)
 		st.Included = true
-		if last.Kind == api.RolloutDestroy { // with or without a plan
+		if last.Kind == api.RolloutDestroy { // the destroy covers the stack, whether or not the stack has a plan
 			st.Applies, st.DestroysAll = true, true
 		}
 
 		j, err := s.openSilently(k)
-		if err != nil { // reported as the stack's result
+		if err != nil { // the error is reported later, as the stack's result
 			continue
 		}
 		st.Joins = st.Joins || rollout.AwaitsRelease(st.result) || st.result.Status == api.StackDeferred
@@ -70,14 +72,17 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 		if planned || st.Applies {
 			s.addJob(j)
 		}
-		if planned && rollout.Destroys(w) == st.DestroysAll { // the apply refuses a plan of the other kind
+		// The apply refuses an ordinary plan in a destroy, and a destroy plan in an ordinary rollout.
+		if planned && rollout.Destroys(w) == st.DestroysAll {
 			jobs[st], warrants[st], destroys = j, w, destroys || w.Summary.Destroy > 0
 		}
 	}
 
 	for st, w := range warrants {
 		f := *s.footprintOf(st)
-		if f.Run != w.Run { // an earlier release made the plan, or a later one was saved elsewhere
+		if f.Run != w.Run {
+			// The footprint describes another plan: an earlier release made this plan, or a later plan was saved to
+			// another file.
 			f = footprint{}
 		}
 		if f.Run == "" && destroys {
@@ -90,8 +95,8 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 	return s
 }
 
-// pendingWarrant returns the warrant of the stack's saved plan. For a preview, which is large, it
-// returns only the run and the summary unless objects move.
+// pendingWarrant returns the warrant of the stack's saved plan or preview. A preview is slow to read, so its
+// warrant has only the run and the summary, unless the preview moves objects between stacks.
 func (j *Job) pendingWarrant(last api.StackResult) (_ api.Warrant, ok bool) {
 	if saved, err := j.SavedRun(""); err == nil {
 		return saved.Warrant, true
@@ -106,8 +111,8 @@ func (j *Job) pendingWarrant(last api.StackResult) (_ api.Warrant, ok bool) {
 	return api.Warrant{}, false
 }
 
-// checkPlanned refuses the new plans that the apply would refuse. They stay saved, because the
-// cause may be corrected elsewhere.
+// checkPlanned runs the rollout check on new plans, and refuses the plans that the apply would refuse. Refused
+// plans stay saved, because the cause may be corrected in another stack.
 func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []api.StackResult) error {
 	last := r.record.state
 	last.Stacks = results
@@ -119,8 +124,8 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 		return err
 	}
 
-	// The reader has the error, and the upstream's plan can still be applied by name.
-	// A former reader may be applied in the meantime, or by another job.
+	// Two violations do not refuse a plan. After a failed preview, the reading stack already has the error, and the
+	// upstream's plan can still be applied by name. A former reader may be applied in the meantime, or by another job.
 	violations = slices.DeleteFunc(violations, func(v rollout.Violation) bool {
 		return v.Code == rollout.BrokenReader || v.Code == rollout.FormerReader
 	})
@@ -147,8 +152,9 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 	return nil
 }
 
-// checkApply runs before the first change of an apply. If it refuses, it reports a result for every
-// stack and leaves the record as it is. Otherwise it completes the task's order, and returns nil.
+// checkApply runs the rollout check before an apply changes anything. If the check refuses the apply,
+// checkApply returns a result for every stack and leaves the record as it is. Otherwise it adds the waits for
+// former readers to the task's order, and returns nil.
 func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error) {
 	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
 	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
@@ -167,7 +173,7 @@ func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error)
 	out := r.record.state
 	out.Kind = t.kind
 	scheduler := r.newScheduler(*t, out).unordered()
-	scheduler.parallel = 1 // reports in order
+	scheduler.parallel = 1 // report the results in order
 	out.Stacks = scheduler.run(ctx, func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
 		st := s.findStack(k)
 		result := api.StackResult{Stack: st.Key, Status: st.result.Status, Run: st.result.Run, Warrant: st.result.Warrant, SkipReason: st.result.SkipReason}
@@ -187,13 +193,14 @@ func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error)
 	return &out, nil
 }
 
-// lacksOnlyOverrides distinguishes a destroy that is not ready from one that a policy denies.
+// lacksOnlyOverrides reports whether missing overrides are the only reason for a refusal. Such a destroy is
+// merely not ready, unlike a destroy that a policy denies.
 func lacksOnlyOverrides(err error) bool {
 	denial, ok := errors.AsType[*run.PolicyError](err)
 	return ok && len(denial.Refusals) > 0 && !slices.ContainsFunc(denial.Refusals, func(n problem.Notice) bool { return n.What != "override" })
 }
 
-// addUnready runs the task's forecast for every stack.
+// addUnready runs the task's forecast for every pending stack, and marks the stacks whose apply is certain to be refused.
 func (r *Rollout) addUnready(ctx context.Context, s *survey, t task, pending []stack.Key) {
 	t.keys = pending
 	scheduler := r.newScheduler(t, api.Rollout{}).unordered()
@@ -207,7 +214,8 @@ func (r *Rollout) addUnready(ctx context.Context, s *survey, t task, pending []s
 			defer r.takeMoveTurn(t, k)()
 			_, err = j.runLogged(func() error { return t.forecast(ctx, j) })
 		}
-		// Outside a destroy, any other failure blocks just the stack's dependents, and nothing is lost.
+		// An outdated plan stops any apply, and any failure stops a destroy. In an ordinary apply, other failures
+		// block only the stack's dependents, and nothing is lost.
 		_, outdated := errors.AsType[*run.RefusedError](err)
 		if st := s.stacks[k.String()]; outdated || err != nil && t.kind == api.RolloutDestroy {
 			st.Unready, st.refusal, st.job = true, err, j
@@ -216,8 +224,8 @@ func (r *Rollout) addUnready(ctx context.Context, s *survey, t task, pending []s
 	})
 }
 
-// checkCurrent refuses a saved plan or a preview whose inputs have changed, or which the present entries contradict.
-// It evaluates no policy.
+// checkCurrent refuses a saved plan or a preview whose inputs have changed, or which the current moved entries
+// contradict. It evaluates no policy.
 func (j *Job) checkCurrent(ctx context.Context) error {
 	p, w, noPreview := j.savedPreview()
 	if noPreview != nil {
@@ -234,31 +242,32 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 	}
 
 	var err error
-	if noPreview == nil || j.Stack.IsUnit() { // their other inputs need upstream outputs, or would run hooks
+	if noPreview == nil || j.Stack.IsUnit() {
+		// Verify only the files: the other inputs of a preview or a Terragrunt unit need upstream outputs, or would run hooks.
 		err = j.Stack.VerifyFiles(ctx, w.Binding)
 		if err == nil && p != nil && noPreview == nil {
 			err = j.Stack.VerifyPreviewAddress(ctx, w.Binding, variables.OfPlan(p))
 		}
 	} else {
-		uncached := p == nil // as in another job of a pipeline
+		uncached := p == nil // for example, another job of the pipeline made the plan
 		p, w.Binding, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
 		if err == nil && uncached {
 			j.Stack.Plans.CachePlan(p, w.Binding)
 		}
 	}
-	if err != nil || p == nil { // the stack's own apply checks the entries too
+	if err != nil || p == nil { // the stack's own apply checks the moved entries too
 		return err
 	}
 	return j.recheckMoves(ctx, p)
 }
 
-// checkAlone checks the plan of a single-stack command. A plan that only adds objects can harm no
-// other stack, and spares the scan of the repository.
+// checkAlone runs the rollout check on the plan of a single-stack command. A plan that only adds objects can
+// harm no other stack, so it needs no scan of the repository.
 func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode settings.Mode) error {
-	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
 	if mode == settings.Plan {
-		last.FailedPreviews = nil     // the apply may name the stack
-		last.FormerDependencies = nil // the readers may be applied first
+		last.FailedPreviews = nil     // the apply may name the stack, which overrides a failed preview
+		last.FormerDependencies = nil // the former readers may be applied before this stack
 	}
 	if !rollout.AltersObjects(w.Summary) && !rollout.Destroys(w) && len(last.FailedPreviews)+len(last.FormerDependencies)+len(w.Binding.Moves) == 0 {
 		return nil
@@ -309,7 +318,7 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 func uncertainDependents(g stack.Graph, k stack.Key, w api.Warrant) string {
 	_, listed := g.Stack(k)
 	owner := k
-	if !listed { // a workspace that is not an instance
+	if !listed { // k names a workspace that is not a declared instance
 		owner.Instance = ""
 	}
 

@@ -25,9 +25,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Plan starts a new rollout and plans its stacks. The previous rollout and the stacks'
-// saved plans are voided first, and every stack is recorded as skipped, so that a killed
-// plan cannot pass for a complete one (docs/reference/rollouts.md#planning).
+// Plan starts a new rollout and plans its stacks. First it removes the previous rollout and the stacks' saved
+// plans, and records every stack as skipped, so that a killed command cannot leave a rollout that looks
+// complete (docs/reference/rollouts.md#planning).
 func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (api.Rollout, error) {
 	kind := api.RolloutPlan
 	if o.Flags.Destroy {
@@ -35,7 +35,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	}
 	started := r.newRecord(kind)
 	checkReferences := r.Repository.CheckReferences
-	if r.Hold != nil { // which refuses only the stacks whose references name nothing
+	if r.Hold != nil { // Hold refuses just the stacks whose references name nothing, so only a cycle stops the whole plan
 		checkReferences = r.Repository.Graph.CheckDeclaredCycles
 	}
 	if err := checkReferences(keys); err != nil {
@@ -59,7 +59,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	if err := r.record.update(func(all *api.Rollout) { *all = started }); err != nil || len(keys) == 0 {
 		return started, err
 	}
-	_, _ = r.voidPlans(keys) // each stack's plan reports its failure
+	_, _ = r.voidPlans(keys) // if a saved plan cannot be removed, the stack's new plan reports that failure
 	files, err := scan.Checkout(r.Repository.Config.Root)
 	if err != nil {
 		return started, err
@@ -95,28 +95,29 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planInWorkspace, review: review})
 }
 
-// A planner plans each stack against the planned outputs of earlier ones (docs/concepts/preview.md).
+// A planner plans each stack of a rollout against the planned outputs of the stacks before it (docs/concepts/preview.md).
 type planner struct {
-	keys     []stack.Key // of the rollout
+	keys     []stack.Key // the stacks of the rollout
 	options  PlanOptions
 	earlier  map[stack.Key]*earlierPlan
 	files    fs.FS
 	stacks   stack.Graph
-	owners   map[stack.State]stack.Key // of the rollout's states
+	owners   map[stack.State]stack.Key // the rollout's stacks, by the address of their state
 	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
 
 	mu       sync.Mutex
 	pending  preview.Pending
-	changed  map[string]bool // by stack key
-	altered  map[string]bool // see [rollout.AltersOutputs]
+	changed  map[string]bool // the keys of the stacks that have changes or are deferred
+	altered  map[string]bool // the keys of the stacks that change or remove an existing output; see [rollout.AltersOutputs]
 	deferred map[string]bool
 	observed map[stack.Key]stack.Observed
 	turnover []statemove.Turnover
 
-	unaffected map[stack.Key]bool // failed readers that use no output that changes
+	unaffected map[stack.Key]bool // the stacks whose preview failed, but which use no output that changes
 }
 
-// planInWorkspace is planStack, and records a workspace that the apply will need again.
+// planInWorkspace calls planStack, and adds the selected workspace to the result, because the apply must use
+// the same workspace.
 func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult, error) {
 	workspace, fromVariable := j.Stack.Env.ExternalWorkspace()
 	if workspace != "" && !fromVariable && len(p.keys) > 1 {
@@ -152,7 +153,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if err != nil && planned.Plan == nil && ctx.Err() == nil {
 		use = j.Stack.ClassifyOutputUse(reading, pending)
 		if upstream, reason := p.findDeferral(j, pending, use, err); reason != "" {
-			j.output.Reset() // the tool's advice does not apply; it stays in the log
+			j.output.Reset() // the tool's advice does not fit a deferred stack; the output stays in the log
 			j.warn(reason)
 			return p.deferStack(j, upstream)
 		}
@@ -162,7 +163,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		}
 		_, err = j.restoreAfterLock(o, pending.Annotate(err, j.output.String()))
 	}
-	if planned.Plan != nil && len(p.keys) > 1 { // also if a policy denies the destroy
+	if planned.Plan != nil && len(p.keys) > 1 { // record the plan's creates and destroys even if a policy denies the plan
 		turnover := statemove.TurnoverOf(j.Key.String(), planned.Plan)
 		turnover.Environment, turnover.Encrypted = j.settings.Environment, j.Stack.Work.EncryptsState()
 		p.mu.Lock()
@@ -181,16 +182,17 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.changed[j.Key.String()], p.altered[j.Key.String()] = true, rollout.AltersOutputs(planned.Plan)
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
-	return planned.stackResult(), err // of a plan that needs an override
+	return planned.stackResult(), err // err is set if the plan needs an override
 }
 
-// stateReads returns the tool's directory, relative to the root, and the states that the
-// configuration there reads.
+// stateReads returns the directory in which the tool runs, relative to the repository's root, and the states
+// that the configuration in that directory reads.
 func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading scan.Reading, err error) {
 	if j.Stack.IsUnit() {
 		return "", p.scannedReads(j.Key), p.checkUnitOrder(j)
 	}
-	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil { // Plan reports the error
+	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil {
+		// The plan itself reports a failure to find the tool.
 		return "", reading, nil
 	}
 	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Work.ToolDir()); err != nil {
@@ -208,8 +210,8 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 	return effective.Path, reading, p.checkOrder(j.Key, reading)
 }
 
-// checkOrder refuses a specification that, once evaluated, reads a stack of this rollout
-// that the graph does not place before it (docs/concepts/scan.md#cue-specifications).
+// checkOrder refuses a CUE specification that, once evaluated, reads the state of a stack in this rollout
+// which the graph does not place first (docs/concepts/scan.md#cue-specifications).
 func (p *planner) checkOrder(k stack.Key, reading scan.Reading) error {
 	s, _ := p.stacks.Stack(k)
 	dependencies := p.stacks.Dependencies(k)
@@ -232,7 +234,7 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 	pending, dependencies := p.pending.ReadBy(reading), p.stacks.Dependencies(j.Key)
 	upstreams := p.passedUpstreams(j)
 	maps.Copy(pending, p.pending.Of(upstreams))
-	// Any other stack has been planned by now only by chance.
+	// Keep only the dependencies. Whether any other stack has been planned by now is a matter of chance.
 	maps.DeleteFunc(pending, func(key string, _ preview.PendingStack) bool {
 		return !slices.ContainsFunc(dependencies, func(k stack.Key) bool { return k.String() == key })
 	})
@@ -264,7 +266,8 @@ func (p *planner) overlayFunc(j *Job, m preview.Mirroring, memory *preview.Memor
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session().DataDir()
 		dir, warnings, err := preview.Mirror(m)
 		j.Warnings = append(j.Warnings, warnings...)
-		native := func(raw []byte) ([]byte, error) { // abspath and path.cwd name the mirror
+		// Abspath and path.cwd put the mirror's path into the plan, so replace it with the checkout's path.
+		native := func(raw []byte) ([]byte, error) {
 			return preview.Native(bytes.ReplaceAll(raw, []byte(filepath.ToSlash(m.Into)), []byte(filepath.ToSlash(m.Root))))
 		}
 		return &runner.Overlay{Dir: dir, Environ: []string{environ}, Native: native}, err

@@ -75,8 +75,8 @@ func (s *scheduler) run(ctx context.Context, work stackFunc) []api.StackResult {
 	}
 }
 
-// queueStatus returns the status that decides whether later stacks start. A saved plan that only
-// lacks an override does not block their plans, so that the whole rollout is reviewed at once.
+// queueStatus returns the status that decides whether later stacks start. A saved plan that only lacks an
+// override does not block the plans of later stacks, so that the whole rollout can be reviewed at once.
 func (s *scheduler) queueStatus(result api.StackResult) api.StackStatus {
 	if s.planning && result.Status == api.StackRefused && result.Warrant != "" {
 		return api.StackPlanned
@@ -84,12 +84,12 @@ func (s *scheduler) queueStatus(result api.StackResult) api.StackStatus {
 	return result.Status
 }
 
-// runStack records a result however work ends (docs/reference/rollouts.md#order-and-status).
+// runStack runs work for one stack, and records a result even if work panics (docs/reference/rollouts.md#order-and-status).
 func (s *scheduler) runStack(ctx context.Context, i int, k stack.Key, work stackFunc) {
 	started := s.now()
 	var result api.StackResult
 	defer func() {
-		_ = recover() // not shown: the value may come from the plan
+		_ = recover() // do not show the panic's value, which may contain data from the plan
 		s.finishStack(i, rollout.Validated(result), s.now().Sub(started))
 	}()
 	result = work(ctx, k, func(phase string) {

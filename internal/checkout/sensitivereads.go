@@ -24,7 +24,8 @@ func (g *lazyGraph) load(cfg repo.Config) (*repo.Repository, error) {
 	return g.repository, g.err
 }
 
-// get returns an empty graph after an error, which may be another stack's. Outputs named like credentials are still masked.
+// get returns the repository's graph, or an empty graph if the scan fails, because the error may concern
+// another stack. Without the graph, outputs that are named like credentials are still masked.
 func (g *lazyGraph) get(cfg repo.Config) stack.Graph {
 	if r, err := g.load(cfg); err == nil {
 		return r.Graph

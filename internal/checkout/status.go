@@ -15,7 +15,7 @@ type Status struct {
 	AbandonedBy string // the stack whose newer, ordinary plan keeps a destroy from continuing
 }
 
-// ReadStatus brings a copy of the last rollout up to date with the plans that have replaced its own.
+// ReadStatus returns a copy of the last rollout, updated with the newer saved plans that have replaced the rollout's plans.
 func (d *Driver) ReadStatus(cfg repo.Config, last api.Rollout) Status {
 	status := Status{Rollout: last}
 	if last.Discarded || !slices.ContainsFunc(last.Stacks, rollout.Unfinished) {
@@ -26,7 +26,7 @@ func (d *Driver) ReadStatus(cfg repo.Config, last api.Rollout) Status {
 	var keys []stack.Key
 	for i, result := range last.Stacks {
 		k, err := stack.ParseKey(result.Stack)
-		if err != nil { // the apply reports it
+		if err != nil { // the apply reports an invalid key
 			continue
 		}
 		keys = append(keys, k)
@@ -46,7 +46,7 @@ func (d *Driver) ReadStatus(cfg repo.Config, last api.Rollout) Status {
 // describeReplacement returns a stack's result with the changes of its newer plan.
 func describeReplacement(last *api.Rollout, result api.StackResult, saved api.Warrant) api.StackResult {
 	result.Summary, result.At = &saved.Summary, saved.Created
-	result.OutputChanges = 0 // a warrant does not count them
+	result.OutputChanges = 0 // a warrant does not count changes to outputs
 	if err := rollout.CheckSaved(last, result, saved); err != nil {
 		result.Status, result.Error, result.Hint = api.StackRefused, err.Error(), ""
 	}

@@ -21,23 +21,24 @@ type survey struct {
 	repository *repo.Repository
 	last       api.Rollout
 	mode       settings.Mode
-	stacks     map[string]*surveyedStack // the whole repository
+	stacks     map[string]*surveyedStack // every stack of the repository, by key
 
-	// alone is true if the command names one stack, so that its environment may be meant for no other.
+	// alone is true if the command selects a single stack. The command's environment variables may then be meant
+	// only for that stack.
 	alone bool
 }
 
 type surveyedStack struct {
 	rollout.StackFacts
 	key        stack.Key
-	result     api.StackResult // in the last rollout
+	result     api.StackResult // the stack's result in the last rollout
 	footprint  *footprint      // nil until it is needed
-	complete   bool            // the footprint is of the plan to apply, which covers the whole state
-	workspace  string          // if it applies, and the user has selected one
-	configured bool            // its settings select the workspace instead
+	complete   bool            // the footprint describes the plan to apply, and that plan covers the whole state
+	workspace  string          // the workspace that the user has selected; set only if the stack is to be applied
+	configured bool            // the stack's settings select the workspace, instead of the user
 
-	refusal error // why it is unready
-	job     *Job  // with the output of that refusal
+	refusal error // why the stack is not ready to be applied
+	job     *Job  // the job that holds the output of the refusal
 
 	stateRead bool
 	stateErr  error // why a dependent is not known to be empty
@@ -72,7 +73,8 @@ func (d *Driver) newSurvey(repository *repo.Repository, last api.Rollout, mode s
 	return s
 }
 
-// findStack adds a stack if necessary. A single-stack command can run one that the graph lacks.
+// findStack returns the survey's entry for a stack, and adds the entry if it is missing. A single-stack
+// command can run a stack that the graph lacks.
 func (s *survey) findStack(k stack.Key) *surveyedStack {
 	name := k.String()
 	if s.stacks[name] == nil {
@@ -89,9 +91,10 @@ func (st *surveyedStack) isPending() bool {
 func (s *survey) addJob(j *Job) *surveyedStack {
 	st := s.findStack(j.Key)
 	st.Applies = true
-	st.Named = slices.Contains(s.driver.Named, j.Key) || slices.Contains(s.driver.Named, stack.Key{Path: j.Key.Path}) // of its only instance
+	// A path alone names the directory's only instance.
+	st.Named = slices.Contains(s.driver.Named, j.Key) || slices.Contains(s.driver.Named, stack.Key{Path: j.Key.Path})
 	st.SharesWith, st.IgnoreDependents = j.settings.SharesWith, s.driver.IgnoreDependents
-	if s.mode == settings.Apply && !s.driver.LossesReviewed { // a plan only warns
+	if s.mode == settings.Apply && !s.driver.LossesReviewed { // at plan time, a suspected move is only a warning
 		st.MayMoveTo = st.result.MayMoveTo
 	}
 	st.workspace, _ = j.Stack.Env.ExternalWorkspace()
@@ -99,7 +102,8 @@ func (s *survey) addJob(j *Job) *surveyedStack {
 	return st
 }
 
-// setPlan describes the plan that the apply would run. Its moves replace those of the last rollout, even if it has none.
+// setPlan records the plan that the apply would run. The plan's moves replace the moves recorded in the last
+// rollout, even if the plan has none.
 func (st *surveyedStack) setPlan(w api.Warrant, f footprint) {
 	st.Changes, st.Destroys, st.footprint = w.Summary, f.Destroyed, &f
 	st.MoveFacts = rollout.MoveFacts{Moves: w.Binding.Moves, Policies: rollout.MandatoryPolicies(w.Verdicts), Joins: true}
@@ -114,7 +118,7 @@ func (s *survey) footprintOf(st *surveyedStack) *footprint {
 	return st.footprint
 }
 
-// check completes the facts and returns the violations.
+// check gathers the remaining facts, runs [rollout.Check] and returns its violations.
 func (s *survey) check(ctx context.Context) ([]rollout.Violation, error) {
 	unreadable := s.repository.ListUnreadableSettings()
 	for _, st := range s.stacks {
@@ -139,8 +143,8 @@ func (s *survey) listFacts() []rollout.StackFacts {
 	return facts
 }
 
-// openSilently opens a stack that the command only reads. Options that would change how its
-// directory is initialised are not for it.
+// openSilently opens a stack that the command only reads, and discards its output. The options -reconfigure
+// and -upgrade are dropped, because the user did not mean them for this stack's directory.
 func (s *survey) openSilently(k stack.Key) (*Job, error) {
 	options := slices.DeleteFunc(slices.Clone(s.driver.Options), func(option string) bool {
 		name, _, _ := strings.Cut(option, "=")

@@ -16,11 +16,12 @@ import (
 
 // This file finds out whether the dependents of a destroyed stack are still in use.
 
-// inUseMax is the number of dependents in use after which no more states are read. One is enough
-// to refuse; a few more make the message exact in most repositories.
+// inUseMax limits the reading of states before a destroy: the search stops once this many dependents are found in
+// use. One dependent is enough to refuse the destroy; a few more make the message complete in most repositories.
 const inUseMax = 5
 
-// checkUnreadable refuses a destroy whose dependents the graph may lack.
+// checkUnreadable refuses a destroy if the graph may lack some of its dependents, because their configuration
+// could not be read.
 func (s *survey) checkUnreadable() error {
 	var destroyed []stack.Key
 	for _, facts := range s.listFacts() {
@@ -31,8 +32,8 @@ func (s *survey) checkUnreadable() error {
 	return s.repository.CheckUnreadableDependents(destroyed)
 }
 
-// ignoreSkippedUnits drops the dependencies of the units that Terragrunt leaves out of a destroy, as it
-// does itself (docs/reference/terragrunt.md#excluded-units).
+// ignoreSkippedUnits drops the dependencies of the units that Terragrunt leaves out of a destroy. Terragrunt
+// ignores those dependencies too (docs/reference/terragrunt.md#excluded-units).
 func (s *survey) ignoreSkippedUnits() {
 	kept, _ := s.repository.WithoutSkipped(s.repository.Keys())
 	for _, st := range s.stacks {
@@ -42,8 +43,8 @@ func (s *survey) ignoreSkippedUnits() {
 	}
 }
 
-// addWorkspaceDependents gives PATH:WORKSPACE, which the graph lacks, the same workspace of each
-// dependent of PATH.
+// addWorkspaceDependents handles a key of the form PATH:WORKSPACE that the graph lacks. For each dependent of
+// PATH, the workspace with the same name counts as a dependent of that key.
 func (s *survey) addWorkspaceDependents(k stack.Key) {
 	if _, listed := s.repository.Graph.Stack(k); listed || k.Instance == "" {
 		return
@@ -57,7 +58,7 @@ func (s *survey) addWorkspaceDependents(k stack.Key) {
 	}
 }
 
-// addEmptyDependents reads the states of the dependents that would refuse a destroy.
+// addEmptyDependents reads the states of the dependents that would block a destroy, and marks the dependents that are empty.
 func (s *survey) addEmptyDependents(ctx context.Context) {
 	inUse := 0
 	for _, v := range rollout.Check(s.listFacts()) {
@@ -81,7 +82,7 @@ func (s *survey) isEmpty(ctx context.Context, dependent, destroyed *surveyedStac
 		return false, err
 	}
 
-	// A leftover selection would show the state of another environment.
+	// If the dependent's directory has another workspace selected, the tool would read the state of another environment.
 	if name, _ := j.Stack.Env.ExternalWorkspace(); name != destroyed.workspace && !j.Stack.Env.ConfiguresWorkspace() && !destroyed.configured {
 		return false, problem.New(api.Conflict, "it has selected another workspace, %q", cmp.Or(name, "default"))
 	}
@@ -89,12 +90,12 @@ func (s *survey) isEmpty(ctx context.Context, dependent, destroyed *surveyedStac
 	contents, err := j.readContents(ctx)
 	wasDestroyed := s.last.Kind == api.RolloutDestroy && dependent.result.Status != "" && !dependent.isPending()
 
-	// A dependency whose destroy failed halfway has lost outputs. Without them Terragrunt can
-	// neither read the unit's state nor apply it again.
+	// A dependency whose destroy failed halfway has lost its outputs. Without those outputs, Terragrunt can neither read
+	// the dependent unit's state nor apply the unit again, so a unit that was destroyed counts as empty.
 	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() && wasDestroyed {
 		return true, nil
 	}
 
-	// A stack with only outputs passes its dependencies' values on to others.
+	// A stack with only outputs is still in use, because it passes its dependencies' values on to other stacks.
 	return err == nil && contents.Resources == 0 && (contents.Outputs == 0 || wasDestroyed), err
 }

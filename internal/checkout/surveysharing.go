@@ -18,7 +18,7 @@ import (
 
 func (s *survey) addStateSharers() {
 	graph := s.repository.Graph
-	unscanned := map[stack.State][]*surveyedStack{} // whose state only a plan has revealed
+	unscanned := map[stack.State][]*surveyedStack{} // the stacks whose state is known only from a plan, not from the scan
 	for _, st := range s.stacks {
 		if scanned, _ := graph.Stack(st.key); scanned.State == (stack.State{}) {
 			state := s.footprintOf(st).State
@@ -48,7 +48,7 @@ func (f *footprint) hasStateOf(other *footprint) bool {
 	return f.State != (stack.State{}) && f.State == other.State && (other.Lineage == "" || other.Lineage == f.Lineage)
 }
 
-// scannedSharers returns the stacks to which the graph gives the state that a stack's plan used.
+// scannedSharers returns the other stacks that, according to the graph, have the state that the plan of st used.
 func (s *survey) scannedSharers(st *surveyedStack) []stack.Key {
 	graph, own := s.repository.Graph, s.footprintOf(st)
 	scanned, listed := graph.Stack(st.key)
@@ -66,8 +66,9 @@ func (s *survey) scannedSharers(st *surveyedStack) []stack.Key {
 		return sharers
 	}
 
-	// A CI job for each stack may set its own address, such as TF_HTTP_ADDRESS. The other stacks then
-	// only seem to have that address, and their last plans decide. Without one, nothing may be destroyed.
+	// A CI job for each stack may set its own state address, for example in TF_HTTP_ADDRESS. The other stacks then
+	// only seem to have that address, so the address in their last plan decides. A stack without a last plan
+	// counts as sharing the state only if this plan destroys objects.
 	committed, err := s.repository.GraphWithoutEnvironment()
 	if err != nil {
 		return sharers
@@ -105,7 +106,8 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 		case st.isPending() && f.Rollout == s.last.ID, hasPlanFile(s.repository.Config.Root, st.key):
 			st.Keeps = slices.DeleteFunc(st.Keeps, func(object string) bool { return slices.Contains(f.Forgotten, object) })
 			st.Keeps = append(st.Keeps, f.Imported...)
-			if st.Applies && !st.DestroysAll && st.isPending() && f.Run != st.result.Run { // a destroy or targeted plan has replaced the rollout's
+			if st.Applies && !st.DestroysAll && st.isPending() && f.Run != st.result.Run {
+				// A destroy or a targeted plan has replaced the rollout's plan.
 				st.MayImport = s.readImports(st.key)
 			}
 		case st.isPending() && s.last.Kind != api.RolloutDestroy:
@@ -115,7 +117,7 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 	s.addDeclaredImports()
 }
 
-// addNames adds the plain names of the plans to apply, and of the other plans of their rollout.
+// addNames adds the objects that only a plain name identifies, from the plans to apply and the other plans of the same rollout.
 func (s *survey) addNames() {
 	for _, st := range s.stacks {
 		if st.Applies || st.result.Status != "" && s.footprintOf(st).Rollout == s.last.ID {
@@ -141,7 +143,8 @@ func (s *survey) addDeclaredImports() {
 			continue
 		}
 		for _, i := range s.readImports(st.key) {
-			// Instances share a directory's blocks, which often remain after the import.
+			// The instances of a directory share its import blocks, which often remain after the import. So a block does
+			// not protect an object that a stack of the same directory destroys.
 			if i.Object != "" && !destroyed[destruction{st.key.Path, i.Object}] {
 				st.Keeps = append(st.Keeps, i.Object)
 			}
@@ -149,12 +152,12 @@ func (s *survey) addDeclaredImports() {
 	}
 }
 
-// storedObjects returns the objects in a stack's state. Reading a remote state takes seconds and
-// credentials, so that happens only if the stack's last plan had an object that another one destroys,
-// or may have missed it.
+// storedObjects returns the objects in a stack's state. Reading a remote state takes seconds and needs credentials, so it is
+// read only if the stack's last plan had an object that another stack destroys, or if the state was edited after that plan.
 func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed map[string]string) []string {
 	destroys := func(k stack.Key) bool { return len(s.findStack(k).Destroys) > 0 }
-	if slices.ContainsFunc(s.repository.Graph.StateSharers(st.key), destroys) { // it would read that stack's own state
+	if slices.ContainsFunc(s.repository.Graph.StateSharers(st.key), destroys) {
+		// A shared state would only show the destroying stack's own objects.
 		return nil
 	}
 

@@ -22,7 +22,7 @@ func (p *planner) passedUpstreams(j *Job) (keys []string) {
 		return p.stacks.InputSources(j.Key)
 	}
 	unit, err := j.Stack.Unit.Scan()
-	if err != nil { // the plan reports it
+	if err != nil { // the unit's plan reports the error
 		return nil
 	}
 
@@ -34,24 +34,26 @@ func (p *planner) passedUpstreams(j *Job) (keys []string) {
 	return keys
 }
 
-// skippedResult returns the result of a unit that Terragrunt excludes. Its dependents go on.
+// skippedResult returns the result of a unit that Terragrunt excludes. The unit's dependents are not blocked.
 func skippedResult() api.StackResult {
 	return api.StackResult{Status: api.StackUnchanged, SkipReason: run.SkipReason}
 }
 
-// noteFormerInputs lets the plan of a unit mask the secrets that earlier commits gave it.
+// noteFormerInputs tells a Terragrunt unit which of its inputs had secrets in earlier commits, so that its
+// plan masks the old values.
 func (j *Job) noteFormerInputs(ctx context.Context, o PlanOptions) {
 	switch {
 	case !j.Stack.IsUnit():
-	case o.verified != nil && o.verified.Unit != nil: // the plans are compared with their marks
+	case o.verified != nil && o.verified.Unit != nil:
+		// A replan reuses the earlier list, because the comparison of the two plans includes their sensitive marks.
 		j.Stack.UnitDetails.SetFormerInputs(o.verified.Unit.FormerInputs)
 	default:
 		j.Stack.UnitDetails.SetFormerInputs(j.Config.FormerSecretInputs(ctx, j.Key.Path))
 	}
 }
 
-// checkUnitOrder refuses a unit whose environment selects an upstream in this rollout that
-// the graph does not place before it (docs/reference/terragrunt.md#unknown-values).
+// checkUnitOrder refuses a Terragrunt unit if its environment variables make it depend on a stack in this
+// rollout which the graph does not place first (docs/reference/terragrunt.md#unknown-values).
 func (p *planner) checkUnitOrder(j *Job) error {
 	dependencies := p.stacks.Dependencies(j.Key)
 	for _, key := range p.passedUpstreams(j) {
@@ -64,8 +66,8 @@ func (p *planner) checkUnitOrder(j *Job) error {
 	return nil
 }
 
-// scannedReads returns the states that the graph has for a unit's module. Its blocks can be found only
-// once Terragrunt has created the working directory.
+// scannedReads returns the states that a stack reads according to the graph. A Terragrunt unit needs this,
+// because the blocks of its module can be found only once Terragrunt has created the working directory.
 func (p *planner) scannedReads(k stack.Key) scan.Reading {
 	s, _ := p.stacks.Stack(k)
 	states := map[string]stack.State{}
@@ -75,8 +77,8 @@ func (p *planner) scannedReads(k stack.Key) scan.Reading {
 	return scan.Reading{Reads: []scan.Read{{States: states}}}
 }
 
-// plannedOutputs returns the planned outputs of all that a stack depends on, because Terragrunt
-// may evaluate an upstream in order to read it.
+// plannedOutputs returns the planned outputs of all dependencies of a stack, including indirect dependencies,
+// because Terragrunt may evaluate an upstream unit's configuration in order to read that unit's outputs.
 func (p *planner) plannedOutputs(j *Job) map[string]map[string]plan.Output {
 	var keys []string
 	for _, k := range p.stacks.Dependencies(j.Key) {
@@ -87,13 +89,13 @@ func (p *planner) plannedOutputs(j *Job) map[string]map[string]plan.Output {
 	return p.pending.Of(keys).ByKey()
 }
 
-// instanceTurns lets the units of one instance run at a time. The instances share Terragrunt's caches,
-// and a job uses its working directory for longer than Terragrunt locks it.
+// instanceTurns lets Terragrunt units run concurrently only if they belong to the same instance. The instances share
+// Terragrunt's caches, and a job uses its working directory for longer than Terragrunt locks that directory.
 type instanceTurns struct {
 	mu      sync.Mutex
 	current string
 	running int
-	idle    chan struct{} // closed when none is running
+	idle    chan struct{} // closed when no unit is running
 }
 
 func (t *instanceTurns) take(instance string) (release func()) {

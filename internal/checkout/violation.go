@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// explain returns violations as one error with the commands of a checkout, or nil if there are none.
+// explain returns the violations as one error, whose hints name the commands of a checkout. It returns nil if
+// there are no violations.
 func (s *survey) explain(violations []rollout.Violation) error {
 	if len(violations) == 0 {
 		return nil
@@ -45,7 +46,7 @@ func (s *survey) explain(violations []rollout.Violation) error {
 	return run.RefuseAs(err, notices)
 }
 
-// explainByStack is [survey.explain] for each stack. An unready stack has an error of its own.
+// explainByStack is [survey.explain] for each stack. A stack that is not ready to be applied gets its own refusal instead.
 func (s *survey) explainByStack(violations []rollout.Violation) map[string]error {
 	grouped := map[string][]rollout.Violation{}
 	for _, v := range violations {
@@ -77,7 +78,8 @@ func (s *survey) dependentsHint(v rollout.Violation) string {
 		return "assize apply --all destroys the dependents first" + wayOn
 	}
 
-	if _, listed := s.repository.Graph.Stack(s.stacks[v.Stack].key); !listed { // no rollout can name it
+	if _, listed := s.repository.Graph.Stack(s.stacks[v.Stack].key); !listed {
+		// The graph lacks the stack, so no rollout can include it.
 		return "first destroy each of them, with assize plan --destroy KEY and assize apply KEY" + wayOn
 	}
 
@@ -104,12 +106,14 @@ func (s *survey) dependentsHint(v rollout.Violation) string {
 // hintKeysMax is the number of stacks above which a hint describes a plan command instead of giving it.
 const hintKeysMax = 10
 
-// previewHint gives both ways to go on after a failed preview.
+// previewHint offers both ways to continue after a failed preview: correct the preview, or apply the upstream
+// stacks regardless.
 func previewHint(r api.Rollout, upstreams []string) string {
 	return correctPreviewHint(r) + "; to change the outputs regardless: assize apply" + shellWords(upstreams)
 }
 
-// correctPreviewHint gives the safe way to go on after a failed preview. Only a new rollout previews again.
+// correctPreviewHint offers the safe way to continue after a failed preview: correct it and plan all stacks
+// again, because only a new rollout repeats a preview.
 func correctPreviewHint(r api.Rollout) string {
 	return "correct the failed preview, and " + planTogetherHint(r)
 }
@@ -141,10 +145,10 @@ func HeldByReaders(r api.Rollout) string {
 	return ""
 }
 
-// AdviseAfterSeparatePlan returns the next step if a plan of one stack hides what the last rollout has
-// found about it, or "". Applying that stack by name would pass the rollout's guards.
+// AdviseAfterSeparatePlan returns the next step if a single stack's plan hides a problem that the last rollout
+// found in that stack, or "". Applying the stack by name would bypass the rollout's guards.
 func (j *Job) AdviseAfterSeparatePlan(p PlanResult) string {
-	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
 	own := rollout.Find(&last, j.Key)
 	if !rollout.Unfinished(own) || rollout.Destroys(p.Warrant) {
 		return ""
