@@ -6,7 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// A planBasis holds all that a rollout's plans and policy results take from its commits.
+// A planBasis holds everything from a rollout's commits that its plans and policy results depend on.
 type planBasis struct {
 	commit, mergedWith, branch, hooks, failure string
 	repair                                     bool
@@ -32,11 +32,11 @@ func (r *Rollout) basisOf(members []*Member) planBasis {
 	return b
 }
 
-// Rebase takes over the gate settings of next, a newer resolution of the same change. It reports
-// false instead if the plans or policy results of r no longer hold.
+// Rebase copies the gate settings from next, a newer resolution of the same change, into r. If the plans or
+// policy results of r do not hold for next, Rebase changes nothing and reports false.
 func (r *Rollout) Rebase(next *Rollout) bool {
 	members := r.Members
-	if r.isMerged() { // next has no speculative plans
+	if r.isMerged() { // after the merge, next lacks the linked stacks, whose plans were only speculative
 		members = r.Members.ownMembers()
 	}
 	if !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// Ties are a member's relations to other stacks, for [rollout.Check].
+// Ties are the relations between a stack of a rollout and other stacks, which [rollout.Check] needs.
 type Ties struct {
 	StateSharers    []string         `json:"state_sharers,omitempty"`
 	PossibleSharers []string         `json:"possible_sharers,omitempty"` // stacks that may have the same state; they count only for a destroy
@@ -26,12 +26,12 @@ type Ties struct {
 
 	RemovesOutputs bool     `json:"removes_outputs,omitempty"`
 	AltersOutputs  bool     `json:"alters_outputs,omitempty"`
-	Policies       []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
+	Policies       []string `json:"policies,omitempty"` // the stack's mandatory policies, as in [rollout.MoveFacts]
 
 	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // the commit's invalid settings files
-	Encrypted          bool     `json:"encrypted,omitempty"`           // as in [statemove.Turnover]
+	Encrypted          bool     `json:"encrypted,omitempty"`           // the stack encrypts its state; see [statemove.Turnover]
 
-	// The objects that enter or leave its state with the plan of ObjectsRun.
+	// The following fields list the objects that enter or leave the stack's state, according to the plan of the run ObjectsRun.
 	ObjectsRun string            `json:"objects_run,omitempty"`
 	Destroyed  map[string]string `json:"destroyed,omitempty"`
 	Imported   []string          `json:"imported,omitempty"`
@@ -46,10 +46,10 @@ type Dependent struct {
 	Empty      bool   `json:"empty,omitempty"`       // the dependent's state was empty when last read; set only for a destroy
 }
 
-// DestroysAll reports whether the stack's plan destroys all of it.
+// DestroysAll reports whether the stack's plan destroys the whole stack, and not only some targets.
 func (m *Member) DestroysAll() bool { return m.Destroys() && !m.Targeted() }
 
-// listFacts describes an apply of the selected stacks, or of all if that is nil.
+// listFacts returns the input of [rollout.Check] for an apply of the selected stacks, or of all stacks if selected is nil.
 func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 	all := make([]rollout.StackFacts, 0, len(r.Members))
 	positions := map[string]int{}
@@ -75,7 +75,8 @@ func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 		}
 
 		for _, d := range m.Ties.Dependents {
-			// The dependents of a deleted stack are the base commit's. A changed one is applied first.
+			// The dependents of a deleted stack come from the base commit. A dependent that the rollout changes is applied
+			// first, so it does not block the destroy.
 			member := r.Member(d.Key)
 			if member == nil || (m.Operation.BaseCommit == "" && !member.DestroysAll()) {
 				f := find(d.Key)
@@ -89,7 +90,7 @@ func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 	return all
 }
 
-// describe fills in the facts that come from the member itself.
+// describe fills in the facts for the rollout check that come from this stack alone.
 func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
 	included := selected && !m.IsSkipped()
@@ -124,7 +125,8 @@ func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	f.Keeps = append(slices.DeleteFunc(slices.Clone(f.Keeps), leaves), m.Ties.Imported...)
 }
 
-// ViolationRefusals returns the violations of an apply of the selected stacks, except for broken readers.
+// ViolationRefusals returns the refusals of the rollout check for an apply of the selected stacks. Failed
+// previews are left to [Rollout.ReaderRefusals].
 func (r *Rollout) ViolationRefusals(selected []string) (out []problem.Notice) {
 	for _, v := range rollout.Check(r.listFacts(selected)) {
 		out = append(out, r.wordViolation(v))
@@ -132,8 +134,8 @@ func (r *Rollout) ViolationRefusals(selected []string) (out []problem.Notice) {
 	return out
 }
 
-// ReaderRefusals returns the broken readers. Whether they refuse an apply depends on the arguments of
-// its request, so they are checked when it starts.
+// ReaderRefusals refuses to apply a stack whose planned outputs have left a reading stack without a successful preview. A
+// request that names the stack in its arguments overrides this, so these refusals are checked when the apply starts.
 func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.Notice) {
 	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return len(r.Members.previewedUpstreams(m)) > 0 }) {
 		return nil
@@ -172,7 +174,8 @@ func (members Members) previewedUpstreams(m *Member) (upstreams []*Member) {
 
 var plainKey = lazy.Regexp(`^[\w./:-]+$`)
 
-// hintKey returns a key as it may appear in a hint, which comments show as Markdown.
+// hintKey returns a stack's key for use in a hint, or the placeholder STACK if the key has unusual characters.
+// Pull request comments render hints as Markdown.
 func hintKey(key string) string {
 	if plainKey().MatchString(key) {
 		return key
@@ -223,7 +226,7 @@ func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 	return problem.Notice{Code: v.Code, What: LayerPlan, Stacks: append([]string{found.Stack}, found.Others...), Message: found.Message(), Hint: hint}
 }
 
-// FailImpossibleDestroys fails a new rollout whose destroys are refused whatever their plans.
+// FailImpossibleDestroys fails a new rollout if the rollout check would refuse one of its destroys, whatever the plans contain.
 func (r *Rollout) FailImpossibleDestroys() {
 	if refusals := r.ViolationRefusals(nil); len(refusals) > 0 {
 		r.Fail(problem.Join(refusals[0].Message, refusals[0].Hint))

@@ -32,15 +32,14 @@ const (
 // Limits in bytes.
 const (
 	commandMax    = 10_000
-	skipReasonMax = 300 // each skipped stack stores it
+	skipReasonMax = 300 // small, because every skipped stack stores the reason
 )
 
-// A Command is a request from a pull request comment or the API. Only comments have the
-// fields that are not stored.
+// A Command is a request from a pull request comment or the API. The fields that JSON omits are set only for comments.
 type Command struct {
 	Verb    string   `json:"verb"`
 	Stacks  []string `json:"stacks,omitempty"`
-	RerunBy string   `json:"rerun_by,omitempty"` // a forge login, not yet authorised
+	RerunBy string   `json:"rerun_by,omitempty"` // the forge login of the user who reran a check; not yet authorised
 
 	Push *PushRequest `json:"push,omitempty"`
 	By   *run.Actor   `json:"by,omitempty"` // the user of the server who asked for a plan
@@ -51,14 +50,14 @@ type Command struct {
 	Override  Override      `json:"-"`
 	KeepOpen  bool          `json:"-"` // leave the pull request open despite apply.auto_merge
 
-	// Err says why the comment is not a valid command. Verb is then help.
+	// Err says why the comment is not a valid command. If Err is set, Verb is [VerbHelp].
 	Err error `json:"-"`
 }
 
 // An Override waives the soft failures of plans.
 type Override struct {
 	Reason   string
-	Policy   string // "" for all
+	Policy   string // the policy to waive; "" for all policies
 	Lifetime time.Duration
 }
 
@@ -143,7 +142,8 @@ func parseVerb(word string) (string, error) {
 	return word, nil
 }
 
-// readOperands takes the verb's arguments from the end. The other operands name stacks.
+// readOperands takes the verb's own arguments, such as an address and an ID, from the end of operands. The
+// operands before them name stacks.
 func (c *Command) readOperands(operands []string) error {
 	n := len(operands)
 	switch c.Verb {

@@ -61,7 +61,7 @@ func splitWords(line string) (words []word, err error) {
 	return words, nil
 }
 
-// commandFlags lists the verbs that accept each flag. An empty list stands for all.
+// commandFlags lists the verbs that accept each flag. An empty list means that every verb accepts the flag.
 var commandFlags = map[string][]string{
 	"d": {}, "dir": {}, "p": {}, "project": {}, "w": {}, "workspace": {},
 	"target":              {VerbPlan, VerbDestroy},
@@ -91,8 +91,8 @@ var flagAlternatives = map[string]string{
 	"auto-approve":      "leave it out; no command asks for confirmation",
 }
 
-// readFlags sets the flags, with one dash or two, and returns the other words. Atlantis
-// wants -- before the tool's flags, so that does not end them.
+// readFlags parses the flags, which may have one dash or two, and returns the other words. A bare -- does not
+// end the flags, because Atlantis users write it before the tool's flags.
 func (c *Command) readFlags(words []word) (operands []string, err error) {
 	for i := 0; i < len(words); i++ {
 		w := words[i]

@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	// A slash joins no command, because assize/apply is the name of a check.
+	// joinedName matches typos such as assize-plan. It does not match a slash, because assize/apply is the name of a check.
 	joinedName = lazy.Regexp("(?i)^( {0,3}[`/]?)assize[-_:.]?([a-z].*)")
 	firstWord  = lazy.Regexp("(?i)^( {0,3}[`/]?)([a-z]{5,7}) (.*)")
 	// sentenceWord matches the operands that make a line a remark, as in "assize plan looks good".
@@ -20,7 +20,7 @@ var (
 // ParseMistyped recognises an attempt at a command in a comment that [ParseCommand] ignores.
 // The result only explains the mistake, so a wrong guess runs nothing.
 func ParseMistyped(body string) (c Command, ok bool) {
-	if strings.HasPrefix(body, "<!-- assize") { // from another server, or from CI
+	if strings.HasPrefix(body, "<!-- assize") { // another Assize server, or Assize in CI, wrote this comment
 		return c, false
 	}
 	fenced := false
@@ -53,7 +53,8 @@ func correctName(line string) string {
 	return line
 }
 
-// isMisspeltName allows one slip of the keyboard. Two would match "assume" and "resize".
+// isMisspeltName reports whether word is "assize" with exactly one typing mistake. Allowing two mistakes would
+// match "assume" and "resize".
 func isMisspeltName(word string) bool {
 	name := "assize"
 	for word != "" && name != "" && word[0] == name[0] {

@@ -14,10 +14,11 @@ func (members Members) totalCost() *api.Cost {
 	return api.TotalCost(costs)
 }
 
-// unpricedMax is the number of unpriced resources that the stacks of a stored rollout share.
+// unpricedMax limits how many resources without a price a stored rollout lists. Its stacks share this number,
+// but each may list three.
 const unpricedMax = 500
 
-// SetCost records the estimate among a stack's verdicts.
+// SetCost finds the cost estimate in a stack's verdicts, and records it for the stack.
 func (r *Rollout) SetCost(m *Member, verdicts []api.Verdict) {
 	m.Cost = nil
 	if found := api.CostOf(verdicts); found != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// awaitedReaders is [rollout.CutoverFacts.AwaitedReaders] for the current plans.
+// awaitedReaders maps each stack that destroys objects or removes outputs to the stacks that used to read it
+// and must be applied first; see [rollout.CutoverFacts.AwaitedReaders].
 func (r *Rollout) awaitedReaders() map[string][]string {
 	former := maps.Collect(maps.All(r.PendingCutovers))
 	for _, m := range r.Members {
@@ -40,7 +41,8 @@ func (members Members) predecessorsOf(key string) []string {
 	return nil
 }
 
-// NoteCutovers explains the order of the stacks that wait for their former readers, which the waves do not show.
+// NoteCutovers adds a warning for each stack that is applied after the stacks that used to read it, because
+// the waves do not show that order.
 func (r *Rollout) NoteCutovers() {
 	awaited := r.awaitedReaders()
 	for _, key := range slices.Sorted(maps.Keys(awaited)) {
@@ -48,7 +50,8 @@ func (r *Rollout) NoteCutovers() {
 	}
 }
 
-// formerReaderHint gives the way on after a [rollout.FormerReader] violation. v has the keys as hints show them.
+// formerReaderHint tells the user how to continue after a [rollout.FormerReader] violation. The keys in v have
+// already passed through hintKey.
 func (r *Rollout) formerReaderHint(v rollout.Violation, reader *Member) string {
 	skip := "to leave " + v.Stack + " until after the merge, comment: assize skip " + v.Stack + " --reason TEXT"
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// progress sums up how far some stacks have come.
+// progress summarises the planning and applying of a set of stacks, such as the dependencies of one stack.
 type progress struct {
 	planning  bool // a stack has no plan yet
 	unapplied bool // a stack has changes to apply
@@ -29,7 +29,7 @@ func (p progress) add(other progress) progress {
 
 func (p progress) isDone() bool { return !p.planning && !p.unapplied && !p.failed }
 
-// ownProgress returns the progress of the stack alone. before is that of its dependencies.
+// ownProgress returns the progress of this stack alone. The argument before is the progress of the stack's dependencies.
 func (m *Member) ownProgress(before progress) progress {
 	step := rollout.StepFacts{Plan: m.planKind(), Outdated: before.appliedAt > m.PlannedAt}.NextStep()
 	return progress{planning: m.Is(v1.StackPending, v1.StackPlanning), unapplied: step != rollout.Skip || m.Is(api.StackApplying),
@@ -50,8 +50,9 @@ func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
 	return canWait && x.Stage == run.StageFailed && failure.Deferrable()
 }
 
-// decideFailure defers or fails a stack whose plan failed, as soon as the plans of its
-// dependencies show whether it ran without their changes.
+// decideFailure decides whether a stack whose plan failed is deferred or has failed. The stack is deferred if
+// the plan ran before its dependencies' changes were applied. It stays undecided until the dependencies' plans
+// show whether they have changes.
 func (m *Member) decideFailure(before progress) {
 	switch {
 	case before.unapplied || before.appliedAt > m.PlannedAt:

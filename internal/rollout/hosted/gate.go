@@ -35,14 +35,14 @@ func (all *refusals) addForStacks(keys []string, layer, message, hint string) {
 	}
 }
 
-// listStacks returns n for the stacks, with a message that names them after its summary.
+// listStacks attaches the stacks to the notice n, whose message becomes its summary followed by the stacks' keys.
 func listStacks(n problem.Notice, keys []string) problem.Notice {
 	n.Stacks = keys
 	n.Message = n.Summary + ": " + stack.Abbreviate(keys, 5)
 	return n
 }
 
-// runRefusal returns a blocker of a stack's run as one of its rollout.
+// runRefusal turns a notice that blocks a stack's run into a refusal of the whole rollout.
 func runRefusal(key string, b problem.Notice) problem.Notice {
 	summary := key + ": " + b.Message
 	return problem.Notice{What: LayerCheck, Stacks: []string{key}, Summary: summary, Message: summary + "; run: " + b.Hint,
@@ -56,8 +56,8 @@ func failedCheck(c v1.NamedCheck) problem.Notice {
 // StackRefusals evaluates the gate's plan, check and lock layers, which need no facts from the forge.
 func (r *Rollout) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r.Selected) }
 
-// StackRefusalsFor is [Rollout.StackRefusals] for an apply of the selected stacks, which
-// only they and their dependencies can block.
+// StackRefusalsFor is [Rollout.StackRefusals] for an apply of the selected stacks. Only the selected stacks
+// and their dependencies can block such an apply.
 func (r *Rollout) StackRefusalsFor(selected []string) []problem.Notice {
 	needed := r.Members.Needed(selected)
 	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed), r.lockRefusals(needed))
@@ -84,7 +84,7 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	} else { // a locked stack has a refusal of its own, and is planned again on release
 		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), LayerPlan, "the base branch has changed", "wait for the new plans")
 	}
-	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so this blocks every stack
+	if len(r.Unapplied()) > 0 { // requirements and locks belong to a stack's key, so a state under two keys blocks every stack
 		const taken = "another stack of the default branch has the state of"
 		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), LayerPlan, taken,
 			"to withdraw the destroy, comment `assize reset`")
@@ -139,8 +139,8 @@ func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
 	return out
 }
 
-// Lockable returns the stacks that an apply of the selected ones locks: those that it
-// needs, and all others that no other pull request holds. It leaves out the unchanged readers.
+// Lockable returns the stacks that an apply of the selected stacks locks: the stacks that the apply needs, and every other
+// stack of the rollout that no other pull request holds. It leaves out the stacks that [Members.IsUnchangedReader] reports.
 func (members Members) Lockable(selected []string) []*Member {
 	needed := members.Needed(selected)
 	return slices.DeleteFunc(members.Needed(nil), func(m *Member) bool {
@@ -149,8 +149,8 @@ func (members Members) Lockable(selected []string) []*Member {
 	})
 }
 
-// Locks returns the keys of [Members.Lockable], with the number of unlocks that each must still have. Until its
-// merge, others know a renamed stack by its former key.
+// Locks returns the keys of [Members.Lockable], each with the unlock count that the stack must still have when it is
+// locked. A renamed stack is locked under its former key until the merge, because other pull requests know it by that key.
 func (r *Rollout) Locks(selected []string) map[string]int {
 	unlocks := map[string]int{}
 	for _, m := range r.Members.Lockable(selected) {
@@ -163,7 +163,8 @@ func (r *Rollout) Locks(selected []string) map[string]int {
 	return unlocks
 }
 
-// StartRefusals returns the further reasons against starting an apply of the selected stacks.
+// StartRefusals returns the refusals that matter only when an apply of the selected stacks starts: another
+// apply in progress, missing plans, and unselected dependencies that must be applied first.
 func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 	var out refusals
 	if r.Status == v1.RolloutApplying {
@@ -176,7 +177,7 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 		summary := fmt.Sprintf("commit %.8s has no plan yet for", r.Commit)
 		out = append(out, listStacks(problem.Notice{Code: PlansPending, What: LayerPlan, Summary: summary, Hint: "review the plans when they are ready"}, unplanned))
 	}
-	// An unchanged dependency counts too if an apply before it may change its plan.
+	// A dependency without changes must be selected too, if an earlier apply may change its plan.
 	changing := map[string]bool{}
 	first := keysOf(needed, func(m *Member) bool {
 		changing[m.Key] = steps.of(m) != rollout.Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
@@ -190,7 +191,8 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 	return out
 }
 
-// dependenciesOf returns the keys of the stacks that the selected ones depend on or follow, directly or not.
+// dependenciesOf returns the keys of the stacks that the selected stacks depend on or are ordered after,
+// directly or indirectly.
 func (members Members) dependenciesOf(selected []string) map[string]bool {
 	needed := map[string]bool{}
 	for _, m := range slices.Backward(members) {

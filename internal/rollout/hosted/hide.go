@@ -7,14 +7,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Shown is a rollout as one reader sees it.
+// Shown is a rollout as one user may see it, without the stacks that are hidden from that user.
 type Shown struct {
 	Document           v1.Rollout
 	Blockers, Refusals []problem.Notice // the typed form of Document.Blockers and Document.Refusals
 }
 
-// HideStacks returns the rollout without the plans and results of some stacks. Their keys may remain
-// in its texts, because every reader of the repository knows those.
+// HideStacks returns the rollout without the plans and results of some stacks. The hidden stacks' keys may
+// remain in messages, because everyone who can read the repository knows the keys.
 func (r *Rollout) HideStacks(keys []string) Shown {
 	doc := r.Document()
 	if len(keys) == 0 {
@@ -39,8 +39,8 @@ func (r *Rollout) HideStacks(keys []string) Shown {
 	return Shown{doc, blockers, refusals}
 }
 
-// hideRefusals narrows refusals to the visible stacks. One refusal stands in for all that cannot be
-// narrowed, or the gate would look open.
+// hideRefusals removes the hidden stacks from refusals. The refusals that cannot be reworded are replaced by
+// one general refusal, because the gate would look open without any.
 func hideRefusals(all []problem.Notice, isHidden func(key string) bool) (shown []problem.Notice) {
 	replaced := false
 	for _, n := range all {
@@ -49,7 +49,7 @@ func hideRefusals(all []problem.Notice, isHidden func(key string) bool) (shown [
 		case len(visible) == len(n.Stacks):
 			shown = append(shown, n)
 		case len(visible) > 0 && n.Summary != "":
-			if n.Code == ChecksPending { // its hint names stacks too
+			if n.Code == ChecksPending { // the original hint may name hidden stacks too
 				n = n.WithHint("wait for them")
 			}
 			shown = append(shown, listStacks(n, visible))

@@ -12,8 +12,8 @@ import (
 // States holds the states of some stacks, by key.
 type States map[string]stack.State
 
-// Identity returns s if it identifies a stack, and otherwise the zero value. The server holds
-// a local state under its stack's key, whatever its path.
+// Identity returns the state s if its address identifies a stack, and otherwise the zero value. A local state
+// identifies no stack, because the server stores it under the stack's key, whatever its path.
 func Identity(s stack.State) stack.State {
 	if s.ID == "" || s.Type == "local" {
 		return stack.State{}
@@ -21,7 +21,7 @@ func Identity(s stack.State) stack.State {
 	return s
 }
 
-// keysWith returns the sorted keys of the stack that has a state.
+// keysWith returns the sorted keys whose state is s, or nil if s does not identify a stack.
 func (all States) keysWith(s stack.State) (keys []string) {
 	if Identity(s).ID == "" {
 		return nil
@@ -35,7 +35,8 @@ func (all States) keysWith(s stack.State) (keys []string) {
 	return keys
 }
 
-// Follow returns the keys that some stacks have in a commit. One that the commit lacks keeps its key.
+// Follow returns the keys that the given stacks have in a commit, and recognises a renamed stack by its state.
+// A stack that the commit lacks keeps its key.
 func (all States) Follow(keys []string, commit States) (followed []string) {
 	for _, key := range keys {
 		if _, present := commit[key]; !present {
@@ -55,8 +56,9 @@ func (m *Member) IsSameStack(other *Member) bool {
 	return m.Key == other.Key || renamed || sameState
 }
 
-// OtherKeys returns the further keys whose requirements hold for a member: the one that it succeeds,
-// and the one that its state has on the default branch or, failing both, had on the server.
+// OtherKeys returns the other keys whose requirements also apply to this stack: the key that it is renamed
+// from, and the keys that have its state on the default branch. If there are none and the stack is new, it
+// returns the keys that had its state on the server.
 func (m *Member) OtherKeys(defaultBranch, server States) (keys []string) {
 	if m.Renames {
 		keys = append(keys, m.MovedFrom)

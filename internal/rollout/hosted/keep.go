@@ -9,7 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 )
 
-// An OfferedPlan is a plan of the previous rollout that the push has not affected.
+// An OfferedPlan is a plan of the previous rollout that the latest push has not affected, so the new rollout may keep it.
 type OfferedPlan struct {
 	Run     string    `json:"run"`
 	Commit  string    `json:"commit"` // the commit that was planned
@@ -33,7 +33,8 @@ func (r *Rollout) HasFilesOf(other *Rollout) bool {
 	return r.Commit == other.Commit && r.MergedWith == other.MergedWith
 }
 
-// HasSameBasis reports whether two rollouts plan a stack alike, apart from its files.
+// HasSameBasis reports whether two rollouts plan a stack with the same tool, settings and policies. The argument
+// was is the stack's member in r, and m is its member in next. The stack's files are not compared.
 func (r *Rollout) HasSameBasis(was *Member, next *Rollout, m *Member) bool {
 	before := r.basisOf([]*Member{was})
 	after := next.basisOf([]*Member{m})
@@ -43,14 +44,14 @@ func (r *Rollout) HasSameBasis(was *Member, next *Rollout, m *Member) bool {
 	return runsAlike && reflect.DeepEqual(before, after)
 }
 
-// KeepPlan gives a stack the run of its offered plan.
+// KeepPlan makes a stack reuse the run that the previous rollout offers, instead of starting a new plan.
 func (r *Rollout) KeepPlan(m *Member, url string, now time.Time) {
 	offered := m.Offered
 	r.StartPlan(m, offered.Run, url, offered.Started)
 	m.Kept = &v1.KeptPlan{Commit: offered.Commit, Planned: offered.Started.UTC(), AgeSeconds: int(now.Sub(offered.Started).Seconds())}
 }
 
-// ListOffered returns the runs of the previous rollout that this one may still take.
+// ListOffered returns the runs of the previous rollout that this rollout may still reuse.
 func (r *Rollout) ListOffered() (runs []string) {
 	for _, m := range r.Members {
 		if m.Offered != nil && m.Is(v1.StackPending) && !r.Stale {

@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// DecodeLegacy completes a stored record, and gives types to refusals and warnings that have only their text. The
-// wording in this file is that of the releases which stored such records, so it never changes.
+// DecodeLegacy completes a rollout that an older release stored, and adds codes, stacks and actions to the refusals and
+// warnings that have only text. The wording in this file is the wording of those releases, so it must never change.
 func (r *Rollout) DecodeLegacy() {
 	r.decodeRequirements()
 	if r.Typed {
@@ -56,7 +56,7 @@ func decodeRunCommand(command string) problem.Action {
 	return problem.Action{}
 }
 
-// decodeWarning decodes the warnings that are still looked for once a rollout is stored.
+// decodeWarning recognises the warnings of older releases that the server still needs to find in a stored rollout.
 func (r *Rollout) decodeWarning(text string) (problem.Notice, bool) {
 	if pattern, ok := strings.CutPrefix(text, "no stack matches "); ok {
 		return problem.Notice{Code: rollout.NoMatch, Subject: pattern, Message: text}, true
@@ -74,8 +74,8 @@ func (r *Rollout) decodeWarning(text string) (problem.Notice, bool) {
 	return n, true
 }
 
-// keysIn returns the stacks that a text may name. A key that is also a word of the sentence counts,
-// which hides too much rather than too little.
+// keysIn returns the keys of the stacks that a message may name. A key that is also an ordinary word of the
+// message counts, so that users without access to a stack see too little rather than too much.
 func (members Members) keysIn(text string) []string {
 	text = " " + text + " "
 	return members.matchingKeys(func(m *Member) bool {

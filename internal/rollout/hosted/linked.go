@@ -17,7 +17,7 @@ func (members Members) OwnKeys() []string {
 	return members.matchingKeys(func(m *Member) bool { return !m.Linked })
 }
 
-// linkedVerdict returns "" unless a linked stack has changes.
+// linkedVerdict returns the verdict that counts the linked stacks with changes, or "" if there are none.
 func (members Members) linkedVerdict() string {
 	changed := members.matchingKeys(func(m *Member) bool { return m.Linked && m.Is(api.StackPlanned) })
 	if len(changed) == 0 {
@@ -26,7 +26,8 @@ func (members Members) linkedVerdict() string {
 	return "Changes in " + problem.Count(len(changed), "linked stack", "linked stacks")
 }
 
-// linkedOverrideAdvice returns "" unless only soft-mandatory failures deny a linked stack.
+// linkedOverrideAdvice explains when a linked stack can be overridden, if only soft-mandatory failures deny
+// one. Otherwise it returns "".
 func (members Members) linkedOverrideAdvice() string {
 	if !slices.ContainsFunc(members, func(m *Member) bool { return m.OnlySoft && m.Is(api.StackRefused) }) {
 		return ""

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// LoweringRefusals holds back the merge of lower requirements until they are reviewed.
-// Otherwise an author could remove a requirement alone, and apply in the next pull request.
+// LoweringRefusals refuses to merge a change that lowers a stack's requirements until the change is reviewed.
+// Otherwise an author could remove a requirement without any review, and apply in the next pull request.
 func (r *Rollout) LoweringRefusals(people require.People, approvers Approvers) []problem.Notice {
 	var lackApprovals, lackOwner, lackTeam, owners []string
 	var needed, have int

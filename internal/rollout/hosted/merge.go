@@ -11,19 +11,19 @@ import (
 
 const approveMergeHint = "have a reviewer comment `assize approve` here, then comment `assize apply`"
 
-// A MergeConsent follows a pull request that applies on merge through its rollouts after the merge
-// (docs/reference/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
-// may read settings that it wrote, so the requirements at the merge are kept here.
+// A MergeConsent stays with a pull request that is applied on merge, for all its rollouts after the merge
+// (docs/reference/pull-requests.md#applying-on-merge). Those rollouts no longer see which files the pull request
+// changed, and may read settings that it wrote. So the MergeConsent keeps the requirements that held at the merge.
 type MergeConsent struct {
-	Stacks map[string]require.Set `json:"stacks,omitzero"` // by key; nil until a merge is recorded
+	Stacks map[string]require.Set `json:"stacks,omitzero"` // the requirements by stack key; nil until a merge is recorded
 
-	// Approvers have commented assize approve, because a merged pull request takes no reviews.
+	// Approvers are the users who have commented assize approve, which replaces reviews once a pull request is merged.
 	Approvers []string `json:"approvers,omitempty"`
 	// Mixed means that the plans may include changes from other commits, whose authors are unknown.
 	Mixed bool `json:"mixed,omitempty"`
 }
 
-// Require adds the review requirements of a rollout.
+// Require adds the review requirements of a rollout's stacks to the requirements that are kept from the merge.
 func (c *MergeConsent) Require(r *Rollout) {
 	if c.Stacks == nil {
 		c.Stacks = map[string]require.Set{}
@@ -33,7 +33,7 @@ func (c *MergeConsent) Require(r *Rollout) {
 	}
 }
 
-// Enforce raises the requirements of a later rollout to those at the merge.
+// Enforce raises the requirements of a later rollout to at least the requirements that held at the merge.
 func (c *MergeConsent) Enforce(r *Rollout) {
 	for _, m := range r.Members.ownMembers() {
 		m.Requires = c.Stacks[m.Key].Strictest(m.Requires)
@@ -42,7 +42,7 @@ func (c *MergeConsent) Enforce(r *Rollout) {
 
 func (r *Rollout) isMerged() bool { return r.PullRequest != nil && r.PullRequest.Merged }
 
-// ReviewHint returns the step that gets a pull request an approval.
+// ReviewHint tells the user how to get an approval for the pull request.
 func (r *Rollout) ReviewHint() string {
 	if r.isMerged() {
 		return approveMergeHint
@@ -81,8 +81,8 @@ func (r *Rollout) ApproveRefusals(login string) []problem.Notice {
 	return out
 }
 
-// SelfApprovalRefusals refuses an apply that needs its requester's own approval of changes with unknown
-// authors. Otherwise a user could approve their own push on another user's merged pull request.
+// SelfApprovalRefusals refuses an apply that depends on the requester's own approval, if the plans may include changes by
+// unknown authors. Otherwise a user could approve their own push by commenting on another user's merged pull request.
 func (r *Rollout) SelfApprovalRefusals(people require.People, c MergeConsent, login string, approvers Approvers, selected []string) []problem.Notice {
 	namedLater := slices.ContainsFunc(selected, func(key string) bool { _, merged := c.Stacks[key]; return !merged })
 	if !slices.Contains(c.Approvers, login) || (!c.Mixed && !namedLater) {
@@ -105,8 +105,8 @@ func (r *Rollout) ChecksBypass(selected []string) bool {
 	return r.isMerged() && r.Members.combineRequirements(selected).Mergeable
 }
 
-// BypassRefusals applies apply.require_mergeable to a merge that went around branch protection. The
-// forge's rules can no longer be met, so an approval by comment takes their place.
+// BypassRefusals enforces apply.require_mergeable after a merge that bypassed branch protection. The forge's
+// rules can no longer be met after the merge, so an approval by comment takes their place.
 func (r *Rollout) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
 	byComment := approvers.filter(func(login string) bool { return slices.Contains(c.Approvers, login) })
 	if !r.ChecksBypass(selected) || r.Members.HasApproval(byComment, selected) {

@@ -13,12 +13,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// awaitsRelease reports whether an applied stack still has objects that move to another. A further plan and apply release them.
+// awaitsRelease reports whether an applied stack's state still has objects that move to another stack. A
+// further plan and apply remove those objects from the state.
 func (m *Member) awaitsRelease() bool {
 	return m.Is(api.StackApplied) && statemove.Retains(m.Moves, m.Key)
 }
 
-// mayRelease reports whether all destinations of a stack's objects have been applied.
+// mayRelease reports whether every stack that receives objects from m has been applied, so that m can remove
+// them from its state.
 func (members Members) mayRelease(m *Member) bool {
 	return !slices.ContainsFunc(statemove.Awaited(m.Moves, m.Key), func(key string) bool {
 		d := members.Find(key)
@@ -37,13 +39,15 @@ func (m *Member) observeMoves(x *run.Remote) {
 	takesState := slices.ContainsFunc(m.Moves, func(move api.StateMove) bool { return move.Renamed })
 	foundEmpty := x.Rollout != nil && x.Rollout.LeavesNothing && x.Rollout.Locations.Left.ID == m.Ties.StateChange.Was.ID
 	m.Ties.StateChange.Emptied = takesState || foundEmpty
-	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) { // without a failure, the stack would be planned and applied for ever
+	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) {
+		// Fail the stack, or it would be planned and applied for ever.
 		m.Status = api.StackFailed
 		m.Error = "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
 	}
 }
 
-// RetractEmptiedStates withdraws the warnings about states that have turned out to need no move.
+// RetractEmptiedStates withdraws the warning that a stack leaves its former state behind, if the stack's plan
+// has taken that state over or found it empty.
 func (r *Rollout) RetractEmptiedStates() {
 	for _, m := range r.Members {
 		if m.Ties.StateChange.Emptied {
@@ -52,8 +56,8 @@ func (r *Rollout) RetractEmptiedStates() {
 	}
 }
 
-// ListMoveCandidates returns the stacks whose plans [Rollout.SuggestMoves] needs: none, unless one stack may create
-// a type of resource that another destroys.
+// ListMoveCandidates returns the stacks whose plans [Rollout.SuggestMoves] needs. It returns nil unless one
+// stack may create a type of resource that another stack destroys.
 func (r *Rollout) ListMoveCandidates() Members {
 	if r.Kind == v1.RolloutDrift {
 		return nil
@@ -90,7 +94,8 @@ func (r *Rollout) ListMoveCandidates() Members {
 	return candidates
 }
 
-// mayDelete allows for the changes that a long list omits. It starts with the deletes and replacements.
+// mayDelete reports whether the stack's plan may delete a resource. The stored list of changes can be cut short, and
+// starts with deletes and replacements. So a shortened list with only replacements may hide a delete.
 func (m *Member) mayDelete() bool {
 	onlyReplacements := len(m.listAddresses(plan.Replace)) == len(m.Changes)
 	return len(m.listAddresses(plan.Delete)) > 0 || onlyReplacements && m.ChangesOmitted > 0
@@ -114,8 +119,8 @@ func (m *Member) listTypes(action plan.Action) (types []string) {
 	return slices.Compact(types)
 }
 
-// Turnover returns the objects that the stack's plan creates and destroys. If the plan is gone, and so nil,
-// it has only their stored addresses.
+// Turnover returns the objects that the stack's plan p creates and destroys. If p is nil because the plan is
+// no longer stored, the result has only the addresses that the rollout recorded.
 func (m *Member) Turnover(p *plan.Plan) statemove.Turnover {
 	var t statemove.Turnover
 	if p != nil {
@@ -127,7 +132,7 @@ func (m *Member) Turnover(p *plan.Plan) statemove.Turnover {
 	return t
 }
 
-// SuggestMoves warns of the stacks that seem to create objects again which others destroy.
+// SuggestMoves warns of each stack that seems to create objects which another stack destroys.
 func (r *Rollout) SuggestMoves(stacks []statemove.Turnover) {
 	advice := statemove.Suggest(stacks)
 	for _, key := range slices.Sorted(maps.Keys(advice)) {
@@ -135,7 +140,7 @@ func (r *Rollout) SuggestMoves(stacks []statemove.Turnover) {
 	}
 }
 
-// DeclaresRename reports whether an entry gives the stack the state of MovedFrom.
+// DeclaresRename reports whether a moved entry declares that the stack takes over the state of the key MovedFrom.
 func (m *Member) DeclaresRename() bool {
 	return m.Renames && slices.ContainsFunc(m.Moved, func(e statemove.Entry) bool { return e.TakesFormerState() && e.Source == m.MovedFrom })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// NextPlans returns the stacks whose first plan can start, and marks those that are
+// NextPlans returns the stacks whose first plan can start, and marks the stacks that are
 // blocked or deferred by a dependency.
 func (r *Rollout) NextPlans() (ready []*Member) {
 	if r.Stale || r.Retired() || len(r.YieldsTo) > 0 {
@@ -40,8 +40,8 @@ func (r *Rollout) NextPlans() (ready []*Member) {
 	return ready
 }
 
-// admitPlan reports whether a pending stack can be planned now. If it never can, it marks
-// the stack as blocked or deferred.
+// admitPlan reports whether a pending stack can be planned now. It marks the stack as blocked if a dependency
+// has failed, and as deferred if the stack reads a deferred stack.
 func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
 	find := func(keys []string, match func(*Member) bool) int {
 		return slices.IndexFunc(keys, func(key string) bool { return earlier[key] != nil && match(earlier[key]) })
@@ -53,7 +53,7 @@ func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
 		m.Status = api.StackBlocked
 		m.Error = "it depends on " + m.After[failed]
 	case r.SpareReader(m):
-	case r.Holds(m): // checked before deferring, because a deferred stack is planned without asking
+	case r.Holds(m): // this check precedes the deferral, because a deferred stack is later planned without an approval or a comment
 	case find(m.Reads, func(d *Member) bool { return !d.Status.Good() }) >= 0:
 	case find(m.Reads, func(d *Member) bool { return d.Is(api.StackDeferred) }) >= 0:
 		m.Status = api.StackDeferred
@@ -78,10 +78,10 @@ func (m *Member) planKind() rollout.PlanKind {
 	return rollout.AbsentPlan
 }
 
-// remoteSteps tells the next step towards applying each stack of a rollout.
+// remoteSteps holds the facts that decide the next step towards applying each stack of a rollout.
 type remoteSteps struct {
 	replan   bool
-	outdated map[string]bool // planned before the last apply of a dependency
+	outdated map[string]bool // the keys of the stacks that were planned before a dependency's last apply
 }
 
 func (r *Rollout) applySteps() remoteSteps {
@@ -112,8 +112,8 @@ func (s remoteSteps) of(m *Member) rollout.Step {
 	return rollout.StepFacts{Plan: m.planKind(), Outdated: s.outdated[m.Key], Replan: s.replan && !m.Replanned}.NextStep()
 }
 
-// Needed returns the stacks that an apply of the selected ones depends on: those and their
-// predecessors, unless they are skipped. A nil selection needs all stacks.
+// Needed returns the selected stacks and the stacks that must be applied before them, without any skipped
+// stack. A nil selection stands for all stacks.
 func (members Members) Needed(selected []string) []*Member {
 	return slices.DeleteFunc(members.withPredecessors(selected), (*Member).IsSkipped)
 }
@@ -129,7 +129,8 @@ func (members Members) withPredecessors(selected []string) []*Member {
 	return slices.DeleteFunc(members.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
 }
 
-// applySchedule orders members, which are sorted by wave. A queue uses keys only as names.
+// applySchedule returns the order of an apply of members, which must be sorted by wave. A queue uses keys only
+// as names, so each key is put into Path unparsed.
 func applySchedule(members []*Member) rollout.Schedule {
 	dependents := map[stack.Key][]stack.Key{}
 	s := rollout.Schedule{OnFailure: rollout.StopAll, Blocks: func(k stack.Key) []stack.Key { return dependents[k] }}
@@ -149,7 +150,8 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 	if r.Selected == nil {
 		return nil, 0
 	}
-	needed := r.Members.withPredecessors(r.Selected) // a skipped stack still passes the order on
+	// Include skipped stacks, because they still order the stacks before and after them.
+	needed := r.Members.withPredecessors(r.Selected)
 	queue := rollout.NewQueue(applySchedule(needed))
 	awaited := r.awaitedReaders()
 	byKey := map[string]*Member{}
@@ -170,7 +172,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 			queue.Finish(action.Stack, api.StackUnchanged)
 		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination of the moved objects may depend on this stack
 			queue.Finish(action.Stack, m.Status)
-		case !m.Status.Good(), len(awaited[m.Key]) > 0: // its dependents wait
+		case !m.Status.Good(), len(awaited[m.Key]) > 0: // the stack stays unfinished in the queue, so its dependents wait
 		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):
 			due = append(due, m)
 		default:
@@ -205,7 +207,7 @@ func (r *Rollout) Unapplied() []string {
 	return r.Members.matchingKeys(func(m *Member) bool { return steps.of(m) != rollout.Skip })
 }
 
-// Settle ends an apply that has nothing left to do, and derives the rollout's status.
+// Settle ends an apply that has nothing left to do, and derives the rollout's status, blockers and verdict.
 func (r *Rollout) Settle() {
 	if due, running := r.dueStacks(r.applySteps()); len(due)+running == 0 {
 		r.Selected = nil
@@ -244,7 +246,7 @@ func (r *Rollout) Settle() {
 	}
 }
 
-// needsReview reports whether the review layer holds back an apply, or the merge of a change that needs none.
+// needsReview reports whether missing reviews matter: they hold back an apply, or the merge of a change that needs no apply.
 func (r *Rollout) needsReview() bool {
 	if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
 		return true
@@ -252,8 +254,8 @@ func (r *Rollout) needsReview() bool {
 	return !r.isMerged() && len(r.Members.SkippedKeys())+len(r.Lowered) > 0
 }
 
-// sharesState reports whether a running or starting stack has the same state as m. Such
-// stacks go one at a time, so the later plan is refused as stale even without a state lock.
+// sharesState reports whether a running or starting stack has the same state as m. Such stacks are applied one
+// at a time, so that the later plan is refused as stale even if the backend has no state lock.
 func (members Members) sharesState(m *Member, starting []*Member) bool {
 	return m.State.ID != "" && slices.ContainsFunc(members, func(other *Member) bool {
 		sameState := other != m && other.State.Address() == m.State.Address()
@@ -264,7 +266,7 @@ func (members Members) sharesState(m *Member, starting []*Member) bool {
 // IsReplan reports whether a stack's next plan is part of an apply.
 func (r *Rollout) IsReplan(m *Member) bool { return !m.Is(v1.StackPending) && r.Selected != nil }
 
-// StartPlan gives a stack a new run.
+// StartPlan assigns a new run to a stack, and clears the results of the stack's previous run.
 func (r *Rollout) StartPlan(m *Member, id, url string, started time.Time) {
 	m.PlanStarted = started
 	m.Offered = nil

@@ -6,7 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The codes of refusals.
+// The codes of the notices that explain why an apply is refused or a run waits.
 const (
 	ApprovalsMissing problem.NoticeCode = "approvals_missing"
 	ChecksPending    problem.NoticeCode = "checks_pending"

@@ -33,7 +33,7 @@ func (r *Rollout) operationBlockers() []problem.Notice {
 	return out
 }
 
-// staleLockAdvice gives the way out after a run has failed to get its backend's lock.
+// staleLockAdvice explains how to release the backend's state lock if a run has failed to get it. Otherwise it returns "".
 func (r *Rollout) staleLockAdvice() string {
 	locked := r.Members.matchingKeys(func(m *Member) bool {
 		return slices.ContainsFunc(m.Diagnostics, diagnostic.IsLockConflict)
@@ -47,7 +47,8 @@ func (r *Rollout) staleLockAdvice() string {
 	return " If the state lock's holder has ended, release it: `assize force-unlock STACK LOCK_ID`."
 }
 
-// operationRefusals treats an operation's requester as one of the change's authors.
+// operationRefusals enforces apply.four_eyes for operations, such as an import or a destroy. The user who
+// requested the operation counts as an author of the change, and so may not apply it.
 func (r *Rollout) operationRefusals(login string, selected []string) []problem.Notice {
 	if !r.NeedsFourEyes() {
 		return nil
@@ -59,9 +60,9 @@ func (r *Rollout) operationRefusals(login string, selected []string) []problem.N
 	return out
 }
 
-// OrderDestroys reverses every dependency of or on a destroyed stack, and numbers the waves
-// again. A stack is then destroyed after its dependents have let go of it, and before the
-// stacks that it reads have changed, unless that would close a cycle.
+// OrderDestroys reverses every dependency of or on a stack that is destroyed, and numbers the waves again. A
+// stack is then destroyed after its dependents have stopped using it, and before the stacks that it reads have
+// changed. A reversed dependency that would close a cycle is dropped.
 func (r *Rollout) OrderDestroys() {
 	type edge struct{ dependent, dependency *Member }
 	var first, second []edge
@@ -99,8 +100,8 @@ func (r *Rollout) OrderDestroys() {
 	slices.SortFunc(r.Members, func(a, b *Member) int { return cmp.Or(cmp.Compare(a.Wave, b.Wave), cmp.Compare(a.Key, b.Key)) })
 }
 
-// reverseDestroyedOrder adds the order of after settings where no dependency opposes it. Between
-// two destroyed stacks it is reversed.
+// reverseDestroyedOrder restores the order that the stacks' after settings ask for, wherever no dependency
+// opposes it. The order is reversed between two stacks that are both destroyed.
 func (members Members) reverseDestroyedOrder(follows map[string][]string) {
 	for _, m := range members {
 		for _, key := range follows[m.Key] {
@@ -136,7 +137,7 @@ func (members Members) waveOf(m *Member, known map[string]int) int {
 	return wave
 }
 
-// overrideHint names the comment that can lift one of a run's blockers, if there is one.
+// overrideHint suggests the comment assize override if a missing override blocks a run. Otherwise it returns "".
 func overrideHint(b problem.Notice) string {
 	if b.What != "override" {
 		return ""

@@ -14,8 +14,8 @@ import (
 // A Project names one stack in the terms of Atlantis: by -p, or by -d and -w.
 type Project struct{ Name, Directory, Workspace string }
 
-// Key returns the one key that the project names. A flag that selected a single project
-// in Atlantis never selects several stacks.
+// Key returns the one stack key among keys that the project names. Several matches are an error, because the
+// same flags selected a single project in Atlantis.
 func (p Project) Key(keys []string) (string, error) {
 	found := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !p.matchesStack(key) })
 	switch {
@@ -41,8 +41,9 @@ func (p Project) Key(keys []string) (string, error) {
 
 var dashes = strings.NewReplacer("/", "-", ":", "-", "_", "-")
 
-// matchesStack follows assize init, which names an instance after its workspace or project.
-// Other projects usually spell out the directory; if not, it gives the stack an alias.
+// matchesStack reports whether the Atlantis project corresponds to a stack's key. It follows assize init,
+// which names an instance after its workspace or project. Other projects are usually named after their
+// directory; if not, assize init gives the stack an alias.
 func (p Project) matchesStack(key string) bool {
 	directory, instance, _ := strings.Cut(key, ":")
 	if p.Name == "" {

@@ -10,18 +10,19 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 )
 
-// A PushRequest completes a [Command] for the rollout of the default branch.
+// A PushRequest holds the further details of a [Command] for the rollout of the default branch.
 type PushRequest struct {
 	Since string `json:"since,omitempty"` // the previous tip, if the branch has changed
 
-	// From the API.
+	// Rollout and User are set for a request from the API.
 	Rollout string      `json:"rollout,omitempty"` // the ID of the rollout that the user has read
-	User    v1.Approver `json:"user,omitzero"`     // without an ID for a team or organisation token
+	User    v1.Approver `json:"user,omitzero"`     // the requester; a team or organisation token has no ID
 
-	// From a stack's page: plan the command's one stack with this, which may be empty.
+	// Operation is set for a request from a stack's web page. The command's only stack is planned with this
+	// operation, which may be empty.
 	Operation *api.Operation `json:"operation,omitempty"`
 
-	// From a comment on a merged pull request.
+	// The following fields are set for a comment on a merged pull request.
 	PullRequest int         `json:"pull_request,omitempty"`
 	Login       string      `json:"login,omitempty"`
 	Written     CommentTime `json:"written,omitzero"`
@@ -29,12 +30,12 @@ type PushRequest struct {
 
 // A CommentTime says when a comment was written.
 type CommentTime struct {
-	Created time.Time `json:"created"` // by the forge's clock
-	After   time.Time `json:"after"`   // by the server's clock: the last read of the comments that lacked this one
+	Created time.Time `json:"created"` // the comment's time by the forge's clock
+	After   time.Time `json:"after"`   // the last time, by the server's clock, that a read of the comments lacked this comment
 }
 
-// Predates reports whether the comment's author cannot have seen something that the server had at a time. The forge's clock
-// may differ and has whole seconds, so it decides only if the server's cannot.
+// Predates reports whether the comment was written before an event on the server, so that its author cannot have seen the
+// event. The forge's clock may be off and has only whole seconds, so it decides only if the server's clock cannot.
 func (t CommentTime) Predates(event time.Time) bool {
 	return event.After(t.After) && event.Truncate(time.Second).After(t.Created)
 }
@@ -44,7 +45,7 @@ func (r *Rollout) Appliable() bool {
 	return !r.PlanOnly && (r.Kind == v1.RolloutPullRequest || r.Kind == v1.RolloutPush)
 }
 
-// LockHolder returns the number under which the rollout locks its stacks.
+// LockHolder returns the holder that the rollout's stack locks name: the pull request's number, or [v1.HeldByDefaultBranch].
 func (r *Rollout) LockHolder() int {
 	if r.Kind == v1.RolloutPush {
 		return v1.HeldByDefaultBranch
@@ -67,7 +68,8 @@ func (r *Rollout) subjectName() string {
 	return "this pull request"
 }
 
-// Finished returns the keys of the stacks that match the commit, as do their dependencies.
+// Finished returns the keys of the stacks that have nothing left to apply for the commit, and whose
+// dependencies are finished too.
 func (r *Rollout) Finished() []string {
 	unapplied := r.Unapplied()
 	finished := map[string]bool{}

@@ -10,11 +10,11 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A MergedReview holds the review data that a merged pull request contributes to the gate of the
-// default branch, for the stacks that nothing else has changed since.
+// A MergedReview holds the reviews and checks that a merged pull request contributes to the gate of the
+// default branch. They count only for the stacks that no other change has touched since the merge.
 type MergedReview struct {
-	// PullRequest is empty after a direct push. Its Merged is unset, because the hints
-	// for a merged pull request do not help on a branch.
+	// PullRequest is empty after a direct push. Its field Merged is left unset, because the hints for a merged
+	// pull request do not help on a branch.
 	PullRequest v1.PullRequest
 
 	Pushers   []string
@@ -27,8 +27,8 @@ type MergedReview struct {
 
 const catchUpHint = "open a pull request, comment `assize plan STACK` and apply that"
 
-// PushRefusals returns the requester and review layers for an apply of the default branch. Without a
-// requester, it returns the refusals that apply to every requester.
+// PushRefusals returns the refusals of the gate's requester and review layers for an apply of the default
+// branch. If requester is nil, it returns the refusals that apply to every requester.
 func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
 	left := r.Members.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
@@ -36,7 +36,8 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 	var out refusals
 	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
 		part := *r
-		part.Rules.Root.FourEyes = r.NeedsFourEyes() // a stack of another part may require it
+		// Four eyes cover the whole rollout, even if only a stack outside this part requires them.
+		part.Rules.Root.FourEyes = r.NeedsFourEyes()
 		part.Pushers = review.Pushers
 		part.Voided = review.Voided
 		part.PullRequest = &review.PullRequest
@@ -87,8 +88,8 @@ func (r *Rollout) pushRequesterRefusals(people require.People, requester *PushRe
 	return out
 }
 
-// pushReviewRefusals accepts enough approvals on the forge or enough on the server. They are
-// not added up, because one person can have both accounts.
+// pushReviewRefusals checks the reviews for an apply of the default branch. There must be enough approvals on the
+// forge, or enough on the server. The two counts are not added up, because one person can have both accounts.
 func (r *Rollout) pushReviewRefusals(people require.People, requester *PushRequest, review MergedReview) []problem.Notice {
 	onForge := r.ReviewRefusals(people, review.Approvers, nil)
 	approvers := r.serverApprovers(requester)
@@ -100,7 +101,7 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 	if len(approvers) > len(review.Approvers.Of(r.Members[0].Key)) {
 		out = onServer
 	}
-	// Users of the server can add approvals, but they own no code and meet no other requirement.
+	// Approvals on the server can make up for missing approvals, but not for a code owner's review or any other requirement.
 	needsPullRequest := r.Members.combineRequirements(nil).CodeOwner ||
 		slices.ContainsFunc(out, func(n problem.Notice) bool { return n.Code != ApprovalsMissing })
 	for i := range out {
@@ -132,12 +133,13 @@ func (members Members) listNeedingStatus() []string {
 	return members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
 }
 
-// serverApprovers omits the requester: the author of a push is unknown, so one person more than
-// the required approvals takes part. A commenter or a shared token could be any of them.
+// serverApprovers returns the server's users who have approved the rollout, without the requester. The author
+// of a push is unknown, so one more person than the required approvals must take part. If a comment or a
+// shared token made the request, no approval counts, because the requester could be any of the approvers.
 func (r *Rollout) serverApprovers(requester *PushRequest) (names []string) {
 	for _, a := range r.Approvers {
 		if requester == nil || (requester.User.ID != "" && requester.User.ID != a.ID) {
-			names = append(names, "user "+a.ID) // no login has a space
+			names = append(names, "user "+a.ID) // no forge login has a space, so these names cannot match one
 		}
 	}
 	return names

@@ -7,10 +7,10 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 )
 
-// This file keeps a rollout from holding, or waiting for, the readers that it does not change.
+// This file keeps a rollout from locking, or waiting for, the stacks that only read its stacks and that it does not change.
 
-// IsUnchangedReader reports whether a stack is planned only because it depends on another, and neither it nor an
-// output that it reads has changes. Such a stack is locked only if it has changes after its dependency's apply.
+// IsUnchangedReader reports whether a stack is planned only because it depends on another stack, and neither the stack nor
+// an output that it reads has changes. Such a stack is locked only if it has changes after its dependency's apply.
 func (members Members) IsUnchangedReader(m *Member) bool {
 	if len(m.Reasons) == 0 || m.HasEditedInput() || !m.Is(api.StackUnchanged) {
 		return false
@@ -18,8 +18,8 @@ func (members Members) IsUnchangedReader(m *Member) bool {
 	return len(members.previewedUpstreams(m)) == 0
 }
 
-// ListSettledReaders returns the unchanged readers once nothing is left to apply. Other changes to them are then
-// no concern of the rollout.
+// ListSettledReaders returns the stacks that [Members.IsUnchangedReader] reports, once the rollout has nothing
+// left to apply. From then on, other changes to those stacks do not concern the rollout.
 func (r *Rollout) ListSettledReaders() []*Member {
 	if r.Busy() || len(r.Unfinished()) > 0 {
 		return nil
@@ -27,13 +27,14 @@ func (r *Rollout) ListSettledReaders() []*Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !r.Members.IsUnchangedReader(m) })
 }
 
-// HasEditedInput reports whether a stack is selected for more than its dependencies.
+// HasEditedInput reports whether a stack is in the rollout for any reason other than a change in its dependencies.
 func (m *Member) HasEditedInput() bool {
 	return slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonReadsState && why != api.ReasonDependent })
 }
 
-// SpareReader leaves a stack to the other pull request that holds it, if this one changes nothing that it reads. A plan
-// could only undo the holder's changes. It reports whether the stack is spared, which outlasts that lock.
+// SpareReader marks a stack as unchanged, without a plan, if another pull request holds its lock and this pull
+// request changes nothing that it reads. A plan could only undo the lock holder's changes. SpareReader reports
+// whether the stack is spared; it stays spared after the lock is released.
 func (r *Rollout) SpareReader(m *Member) bool {
 	isOpen := r.Kind == v1.RolloutPullRequest && !r.isMerged()
 	isHeld := isOpen && m.LockedBy > 0
@@ -49,7 +50,8 @@ func (r *Rollout) SpareReader(m *Member) bool {
 	return true
 }
 
-// isSpared becomes false if a later plan of a dependency changes an output after all.
+// isSpared reports whether [Rollout.SpareReader] has spared a stack. It becomes false if a later plan of a
+// dependency changes an output after all.
 func (r *Rollout) isSpared(m *Member) bool { return m.Spared && r.keepsInputsOf(m) }
 
 // keepsInputsOf reports whether a stack is affected only through states whose outputs stay the same.

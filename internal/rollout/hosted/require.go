@@ -17,7 +17,7 @@ import (
 type EnvBranch struct {
 	Name string `json:"name"`
 	Tip  string `json:"tip"`
-	Base string `json:"base"` // the commit that the change is compared with; Tip until the merge
+	Base string `json:"base"` // the commit that the change is compared with; equal to Tip until the merge
 }
 
 // BaseBranch returns the branch that the rollout's stacks are applied from.
@@ -51,10 +51,10 @@ func (r *Rollout) awaitsComment(m *Member) bool {
 	return r.Kind == v1.RolloutPullRequest && m.Is(v1.StackPending) && lacksComment
 }
 
-// Held returns the keys of the stacks that [Rollout.Holds] reports.
+// Held returns the keys of the stacks whose first plan waits for an approval or a comment.
 func (r *Rollout) Held() []string { return r.Members.matchingKeys(r.Holds) }
 
-// onlyWaits reports whether no plan is running, and some wait for a person.
+// onlyWaits reports whether no plan is running, and some stacks wait for an approval or a comment before they are planned.
 func (r *Rollout) onlyWaits() bool {
 	running := func(m *Member) bool { return m.isRunning() && !m.Undecided }
 	return r.Status == v1.RolloutPlanning && len(r.Held()) > 0 && !slices.ContainsFunc(r.Members, running)
@@ -75,7 +75,7 @@ func (r *Rollout) holdVerdict() (verdict, next string) {
 	return verdict, "Review the code and approve this commit, then comment `assize plan`." + reason
 }
 
-// NeedsFourEyes reports whether apply.four_eyes holds. If one stack requires it, it covers the whole rollout.
+// NeedsFourEyes reports whether apply.four_eyes is in force. If one stack requires the setting, it covers the whole rollout.
 func (r *Rollout) NeedsFourEyes() bool {
 	return r.Rules.Root.FourEyes || slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Requires.FourEyes })
 }
@@ -95,8 +95,9 @@ func (members Members) combineRequirements(selected []string) (all require.Set) 
 	return all
 }
 
-// statusRequirements leaves out branch protection for a pull request with on_merge. The forge enforces its
-// rules before that apply, and [Rollout.BypassRefusals] checks that it has.
+// statusRequirements returns the combined requirements of the selected stacks. It drops require_mergeable for
+// a pull request that is applied on merge: the forge enforces branch protection at the merge, and
+// [Rollout.BypassRefusals] checks that the merge did not bypass it.
 func (r *Rollout) statusRequirements(selected []string) require.Set {
 	all := r.Members.combineRequirements(selected)
 	if r.Rules.OnMerge && r.Kind != v1.RolloutPush {
@@ -132,7 +133,7 @@ func (m *Member) selectedBy(selected []string) bool {
 	return !m.Linked && (selected == nil || slices.Contains(selected, m.Key))
 }
 
-// unmetChecks are named checks, with the keys of their stacks.
+// unmetChecks lists the required named checks that have not passed, and the keys of the stacks that they belong to.
 type unmetChecks struct{ names, keys []string }
 
 func (u *unmetChecks) add(patterns []string, key string) {
@@ -142,7 +143,8 @@ func (u *unmetChecks) add(patterns []string, key string) {
 	}
 }
 
-// addForChecks adds n for any number of checks.
+// addForChecks adds one refusal, based on n, that lists the unmet checks on the forge and the unmet named
+// checks. It adds nothing if there are none.
 func (all *refusals) addForChecks(onForge []string, named unmetChecks, n problem.Notice) {
 	if names := slices.Concat(onForge, named.names); len(names) > 0 {
 		n.What = LayerReview
@@ -152,7 +154,8 @@ func (all *refusals) addForChecks(onForge []string, named unmetChecks, n problem
 	}
 }
 
-// unmetNamedChecks names the required named checks that a changed stack has failed or lacks.
+// unmetNamedChecks returns the required checks of assize rollout check that have failed or are missing for a
+// stack with changes.
 func (r *Rollout) unmetNamedChecks(selected []string) (failed, missing unmetChecks) {
 	byStack := map[string][]forge.CheckResult{}
 	for _, c := range r.Checks {
@@ -173,8 +176,8 @@ func (r *Rollout) unmetNamedChecks(selected []string) (failed, missing unmetChec
 	return failed, missing
 }
 
-// ChecksWait returns how long an apply of the selected stacks may wait instead of being refused:
-// their longest apply.wait_for_checks if only unfinished checks refuse it, and otherwise 0.
+// ChecksWait returns how long an apply of the selected stacks may wait instead of being refused. If unfinished
+// checks are the only refusal, that is the longest apply.wait_for_checks of those stacks. Otherwise it is 0.
 func (members Members) ChecksWait(selected []string, refusals []problem.Notice) time.Duration {
 	if len(refusals) != 1 || refusals[0].Code != ChecksPending {
 		return 0

@@ -15,10 +15,11 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// reopenHint is the way out when all members of a small team have pushed.
+// reopenHint helps a small team whose members have all pushed to a pull request, so that apply.four_eyes leaves no approver.
 const reopenHint = "or have its author open a new pull request with these commits"
 
-// explainPushers completes the hint for a missing approval.
+// explainPushers returns the end of the hint for a missing approval, which names the users whose approvals do
+// not count because they pushed. It returns "" if there are none.
 func (r *Rollout) explainPushers() string {
 	if len(r.Pushers) == 0 {
 		return ""
@@ -49,8 +50,8 @@ func (r *Rollout) RequesterRefusals(people require.People, login string, selecte
 
 // Approvers are the users whose approvals count.
 type Approvers struct {
-	OfHead  []string            // for a change without stacks, and for a stack that ByStack lacks
-	ByStack map[string][]string // by key
+	OfHead  []string            // the approvers of a change without stacks, and of a stack that ByStack lacks
+	ByStack map[string][]string // the approvers of each stack, by key
 }
 
 // Of returns the approvers of one stack.
@@ -73,7 +74,7 @@ func (a Approvers) filter(keep func(login string) bool) Approvers {
 	return kept
 }
 
-// HasApproval reports whether each selected stack has an approver. If no stack is selected, the head needs one.
+// HasApproval reports whether each selected stack has an approver. If no stack is selected, the head commit needs an approver.
 func (members Members) HasApproval(a Approvers, selected []string) bool {
 	keys := members.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) })
 	if len(keys) == 0 {
@@ -82,7 +83,8 @@ func (members Members) HasApproval(a Approvers, selected []string) bool {
 	return !slices.ContainsFunc(keys, func(key string) bool { return len(a.Of(key)) == 0 })
 }
 
-// Objectors returns the users with write access whose latest decision requests changes. A push does not end that.
+// Objectors returns the users with write access whose latest review decision requests changes. A push does not
+// clear such a request.
 func Objectors(people require.People, reviews []forge.Review) (logins []string) {
 	seen := map[string]bool{}
 	for _, review := range slices.Backward(forge.Decisions(reviews)) {
@@ -102,7 +104,7 @@ func (r *Rollout) PullRequestRefusals(pr forge.PullRequest, defaultBranch string
 	switch base := r.BaseBranch(defaultBranch); {
 	case pr.Base != base:
 		out.add(LayerReview, "change its base branch", "the pull request does not target %s", base)
-	case pr.Merged && r.Rules.OnMerge: // allowed here; ReviewRefusals still checks the approvals
+	case pr.Merged && r.Rules.OnMerge: // a merged pull request may be applied on merge; ReviewRefusals still checks the approvals
 	case !pr.Open:
 		out.add(LayerReview, "open a pull request", "the pull request is closed")
 	case pr.Draft:
@@ -129,7 +131,7 @@ func (r *Rollout) ReviewRefusals(people require.People, approvers Approvers, sel
 	return slices.Concat(out, r.approvalRefusals(approvers, unmet, selected), r.ownerRefusals(unmet))
 }
 
-// shortfalls has an entry for each selected stack.
+// shortfalls holds the unmet requirements of each selected stack. A stack that meets them all has an entry too.
 type shortfalls map[*Member]require.Shortfall
 
 func (r *Rollout) ownerRefusals(unmet shortfalls) (out refusals) {
@@ -164,7 +166,8 @@ func joinOwners(lists []string) string {
 	return strings.ReplaceAll(stack.Abbreviate(rollout.Union(lists, nil), 5), ", ", ", and also ")
 }
 
-// describeOwners leaves out the @ of GitLab's names, with which a comment would notify them.
+// describeOwners lists code owners for a hint. It leaves out the @ of GitLab's names, because a comment with
+// the @ would notify the owners.
 func describeOwners(needed int, owners []string) string {
 	names := make([]string, len(owners))
 	for i, owner := range owners {
@@ -173,8 +176,8 @@ func describeOwners(needed int, owners []string) string {
 	return strings.Join(forge.WithQuorum(needed, []string{strings.Join(names, " or ")}), " ")
 }
 
-// approvalRefusals reports on the selected stacks that lack the most approvals.
-// For a pull request, it names them unless all lack as many.
+// approvalRefusals returns one refusal for the selected stacks that lack the most approvals. For a pull
+// request, the refusal names those stacks, unless all stacks lack the same number.
 func (r *Rollout) approvalRefusals(approvers Approvers, unmet shortfalls, selected []string) refusals {
 	untouched := r.untouchedStacks(selected)
 	byMissing := map[int][]string{}
@@ -203,9 +206,9 @@ func (r *Rollout) approvalRefusals(approvers Approvers, unmet shortfalls, select
 	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: r.ReviewHint()}}
 }
 
-// untouchedStacks returns the stacks whose approvals an apply of the other selected ones does
-// not need: they have no changes, and no dependency can cause any. A change to settings can
-// lower the requirements, so it needs those approvals regardless.
+// untouchedStacks returns the stacks that need no approval when other selected stacks are applied: they have
+// no changes, and no dependency can cause any. A stack whose settings change still needs its approvals,
+// because the change can lower its requirements.
 func (r *Rollout) untouchedStacks(selected []string) map[string]bool {
 	steps := r.applySteps()
 	changing := map[string]bool{}

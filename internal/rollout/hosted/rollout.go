@@ -1,5 +1,5 @@
 // Package hosted holds a rollout on a server: its stored form, its commands, the layers of its gate and its
-// verdict. It does no I/O. Package rollout has the rules that it shares with checkouts.
+// verdict. It does no I/O. The rules that servers share with checkouts are in package rollout.
 package hosted
 
 import (
@@ -20,47 +20,52 @@ import (
 // A Rollout is a rollout on a server (docs/guides/pull-requests.md).
 type Rollout struct {
 	v1.Rollout
-	Members Members `json:"members"`          // by wave and key; they replace Stacks
-	Head    string  `json:"head"`             // of the pull request; after a merge, Commit can differ
+	Members Members `json:"members"`          // Members are sorted by wave and key. They take the place of the embedded field Stacks.
+	Head    string  `json:"head"`             // the pull request's head; Commit can differ after a merge
 	Branch  string  `json:"branch,omitempty"` // the branch that Commit was read from
-	Tip     string  `json:"tip"`              // of the default branch when it was last compared
+	Tip     string  `json:"tip"`              // the default branch's tip when the rollout was last compared with it
 	Archive string  `json:"archive"`          // digest of the archive of the files to plan
 	Rules   Rules   `json:"rules"`
 
-	FormerCode string `json:"former_code,omitempty"` // digest of [run.FileFormerCode]
+	FormerCode string `json:"former_code,omitempty"` // digest of the code before the change; see [run.FileFormerCode]
 
-	// For checks.
-	BaseArchive string             `json:"base_archive,omitempty"` // digest of [run.FileBase]
+	// The following fields are inputs of the stacks' checks.
+	BaseArchive string             `json:"base_archive,omitempty"` // digest of the base branch's files; see [run.FileBase]
 	Changed     check.ChangedFiles `json:"changed,omitzero"`
 	Ignores     check.Ignores      `json:"ignores,omitzero"`
 
 	EnvBranch EnvBranch `json:"env_branch,omitzero"`
 	Links     string    `json:"links,omitempty"` // digest of the repository's linked stacks when it was last compared
 
-	// Whether the head has had the approval and the comment that some stacks need before a plan.
+	// Some stacks need an approval or the comment assize plan before they are planned. PlanApproved and
+	// PlanRequested say whether the head commit has had each.
 	PlanApproved  bool `json:"plan_approved,omitempty"`
 	PlanRequested bool `json:"plan_requested,omitempty"`
 
-	// Hooks is the digest of the default branch's hooks, if Archive has them instead of the commit's.
+	// Hooks is the digest of the default branch's hooks. It is set if Archive contains those hooks instead of the
+	// commit's own hooks.
 	Hooks string `json:"hooks,omitempty"`
 
 	// FullArchive is false for the archives of older releases, which lack submodules and LFS files.
 	FullArchive bool `json:"full_archive,omitempty"`
 
-	// HeadOnly means that the server cannot or may not merge the base, so a branch that is behind needs an update.
+	// HeadOnly means that the server plans the head commit alone, because it cannot or may not merge the base. The
+	// author must then update a branch that is behind.
 	HeadOnly bool `json:"head_only,omitempty"`
 	// Target is the base branch of the pull request when it was last compared.
 	Target string `json:"target,omitempty"`
 	// Footprint tells which pushes to the base can matter to the pull request.
 	Footprint *stack.Footprint `json:"footprint,omitempty"`
-	// Automatic means that the rollout plans a head again, although no user has asked for that.
+	// Automatic means that the rollout plans a head commit again, although no user has asked for a new plan.
 	Automatic bool `json:"automatic,omitempty"`
-	// YieldsTo are the pull requests whose applies would outdate its plans, which do not start while there are any.
+	// YieldsTo lists the pull requests whose applies would outdate this rollout's plans. No plan starts until the
+	// list is empty.
 	YieldsTo []int `json:"yields_to,omitempty"`
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
 
-	// Lowered has what the merge needs for each stack, of any branch, whose requirements the change lowers.
+	// Lowered has an entry for each stack, of any branch, whose requirements the change lowers. The entry holds
+	// the requirements that the pull request must meet before it is merged.
 	Lowered map[string]require.Set `json:"lowered,omitempty"`
 	// Replaced are the removed stacks whose keys now name a directory of instances.
 	Replaced []string `json:"replaced,omitempty"`
@@ -70,30 +75,32 @@ type Rollout struct {
 	// AppliedBefore are the stacks that earlier rollouts of the pull request have applied.
 	AppliedBefore []string `json:"applied_before,omitempty"`
 
-	// Recorded means that a reply has listed what the rollout applied.
+	// Recorded means that a reply on the pull request has listed the stacks that the rollout applied.
 	Recorded bool `json:"recorded,omitempty"`
-	// Pushers count as authors of the pull request under apply.four_eyes.
+	// Pushers are the users who have pushed to the pull request. They count as its authors under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 
 	// Voided are the users whose approval of the head does not cover all its plans and operations.
 	Voided []string `json:"voided,omitempty"`
 
-	// KeepOpen means that no apply has asked for the merge of apply.auto_merge.
+	// KeepOpen means that the pull request stays open despite apply.auto_merge, because no apply has asked for the merge.
 	KeepOpen bool `json:"keep_open,omitempty"`
 
-	// Keepers has the objects that the plans destroy and other states hold, as last read. It is by key, or by ID
-	// for a stack outside the repository.
+	// Keepers lists the objects that the plans destroy although another state holds them, as last read. The map's
+	// key is the key of the stack that holds them, or its ID if the stack is outside the repository.
 	Keepers map[string][]string `json:"keepers,omitempty"`
 
-	// PendingCutovers has the former dependencies of the branch's unapplied changes, by reader, as last read.
+	// PendingCutovers lists the dependencies that the branch's unapplied changes remove, as last read. The map's
+	// key is the stack that used to read those dependencies.
 	PendingCutovers map[string][]string `json:"pending_cutovers,omitempty"`
 
-	// Reserved are the runs that outlast this rollout, for the next one to keep.
+	// Reserved are the runs that stay open when this rollout ends, so that the next rollout can keep their plans.
 	Reserved []string `json:"reserved,omitempty"`
-	// Previous is the rollout before a push, until each of its reserved runs has been kept or ended.
+	// Previous is the ID of the rollout before the latest push. It is cleared once each of that rollout's reserved
+	// runs has been kept or ended.
 	Previous string `json:"previous,omitempty"`
 
-	// Selected are the keys of the apply in progress, or nil.
+	// Selected are the keys of the stacks that the apply in progress selects. It is nil if no apply is in progress.
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // the number of completed applies
 	// Stale means that a new rollout replaces this one once its applies have ended.
@@ -101,13 +108,15 @@ type Rollout struct {
 	StaleCause string           `json:"stale_cause,omitempty"`
 	Reviews    []problem.Notice `json:"reviews"` // the refusals of the gate's review layer, as last read
 
-	// These replace the fields of Rollout, whose JSON they extend.
+	// Blockers and Refusals replace the fields of the same names in the embedded v1.Rollout. Their JSON is a
+	// superset of those fields' JSON.
 	Blockers []problem.Notice `json:"blockers"`
 	Refusals []problem.Notice `json:"refusals,omitempty"`
 
-	// Notices are the typed form of those Warnings that code looks for, or that report on a stack's plan.
+	// Notices are the typed form of some Warnings: the warnings that code looks for, and the warnings that report
+	// on a stack's plan.
 	Notices []problem.Notice `json:"notices,omitempty"`
-	// Typed is false in a record that a release without notices has stored; see [Rollout.DecodeLegacy].
+	// Typed is false if the rollout was stored by an older release, which had no typed notices; see [Rollout.DecodeLegacy].
 	Typed bool `json:"typed,omitempty"`
 
 	PlanOnly bool `json:"plan_only,omitempty"` // the repository was connected only for plans
@@ -115,7 +124,8 @@ type Rollout struct {
 
 // Rules are the settings of the default branch that govern a rollout.
 type Rules struct {
-	// Root has the approvals, code owner review and four eyes of the root settings, for a change without stacks.
+	// Root has the root settings' requirements for approvals, code owner review and four eyes. They govern a
+	// change that affects no stack.
 	Root require.Set `json:"-"`
 
 	OnMerge     bool `json:"on_merge"`
@@ -127,7 +137,7 @@ type Rules struct {
 	UpToDate      bool `json:"up_to_date,omitempty"`
 	KeepApprovals bool `json:"keep_approvals,omitempty"`
 
-	AutoMerge   string   `json:"auto_merge,omitempty"` // the merge method; "" is off
+	AutoMerge   string   `json:"auto_merge,omitempty"` // the merge method; "" disables automatic merges
 	TrustedBots []string `json:"trusted_bots,omitempty"`
 	Branches    []string `json:"branches,omitempty"` // names of the environment branches
 
@@ -138,110 +148,130 @@ type Rules struct {
 type Member struct {
 	v1.RolloutStack
 
-	// From the commit.
+	// The following fields come from the planned commit.
 	Tool     api.Tool       `json:"tool"`
 	State    stack.State    `json:"state"`
-	Upstream []run.Upstream `json:"upstream"`          // the upstream stacks, whether or not the change affects them
-	Unit     string         `json:"unit,omitempty"`    // see [stack.Stack.Unit]
-	Reads    []string       `json:"reads"`             // keys of the stacks whose state it reads
-	Follows  []string       `json:"follows,omitempty"` // keys of the nearest stacks that only after settings put first
-	PerMode  []string       `json:"per_mode"`          // variables that may differ between plan and apply
+	Upstream []run.Upstream `json:"upstream"`       // the upstream stacks, whether or not the change affects them
+	Unit     string         `json:"unit,omitempty"` // a unit's Terragrunt configuration; see [stack.Stack.Unit]
+	Reads    []string       `json:"reads"`          // keys of the stacks whose state it reads
+	// Follows has the keys of the nearest stacks that go first only because of an after setting, and not because
+	// of a dependency.
+	Follows []string `json:"follows,omitempty"`
+	PerMode []string `json:"per_mode"` // variables that may differ between plan and apply
 
-	FormerDependencies []string `json:"former_dependencies,omitempty"` // keys of the stacks that the change takes from its dependencies
+	// FormerDependencies are the keys of the stacks that the change removes from this stack's dependencies.
+	FormerDependencies []string `json:"former_dependencies,omitempty"`
 
 	SensitiveReads []string `json:"sensitive_reads,omitempty"` // the outputs that upstream stacks declare sensitive
 	CheckSecrets   []string `json:"check_secrets,omitempty"`   // the names of the secrets of the repository's checks
-	FormerInputs   []string `json:"former_inputs,omitempty"`   // the inputs of a unit that earlier commits gave a sensitive output
+	// FormerInputs are the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
+	FormerInputs []string `json:"former_inputs,omitempty"`
 
-	NewOptions   bool   `json:"new_options,omitempty"`   // the change edits the stack's plan options along with something else
-	CommitsState bool   `json:"commits_state,omitempty"` // the change adds or edits its local state file
-	Unreadable   bool   `json:"unreadable,omitempty"`    // the scan found errors in the stack or its modules, so it has no run
-	SharesState  bool   `json:"shares_state,omitempty"`  // the stack reads another state, or did before the change
-	Added        bool   `json:"added,omitempty"`         // the base branch has no stack with its key
-	HasHistory   bool   `json:"has_history,omitempty"`   // the base or default branch has, or once had, a stack with this key
-	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives the stack another state
-	RenamedFrom  string `json:"renamed_from,omitempty"`  // its key before an unapplied change of the branch
+	// NewOptions means that the change edits the stack's plan options, and also makes other edits.
+	NewOptions   bool `json:"new_options,omitempty"`
+	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits the stack's local state file
+	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in the stack or its modules, so it has no run
+	SharesState  bool `json:"shares_state,omitempty"`  // the stack reads another state, or did before the change
+	Added        bool `json:"added,omitempty"`         // the base branch has no stack with this key
+	HasHistory   bool `json:"has_history,omitempty"`   // the base or default branch has, or once had, a stack with this key
+	LeavesState  bool `json:"leaves_state,omitempty"`  // the change gives the stack another state
+	// RenamedFrom is the stack's former key, if a change on the branch has renamed the stack and is not applied yet.
+	RenamedFrom string `json:"renamed_from,omitempty"`
 
 	// Takeover names the existing server stack that the repository may not use yet. The member then has no run.
 	Takeover string `json:"takeover,omitempty"`
 
-	Lowers   require.Set `json:"lowers,omitzero"`   // what the change's own settings no longer require
-	Inherits require.Set `json:"inherits,omitzero"` // what its branch's unapplied changes still require
+	Lowers   require.Set `json:"lowers,omitzero"`   // the stack's requirements that the change's own settings drop
+	Inherits require.Set `json:"inherits,omitzero"` // the requirements that the branch's unapplied changes still impose
 
 	Moved        []statemove.Entry   `json:"moved,omitempty"`         // the declared moves that name the stack
-	DroppedMoves []statemove.Entry   `json:"dropped_moves,omitempty"` // the related entries of [statemove.Select]
+	DroppedMoves []statemove.Entry   `json:"dropped_moves,omitempty"` // other moved entries that concern it; see [statemove.Select]
 	Locations    statemove.Locations `json:"locations,omitzero"`
-	// Renames means that the stack succeeds MovedFrom, whose requirements and lock its apply needs too.
+	// Renames means that the change renames the stack, whose former key is MovedFrom. The stack's apply also needs the
+	// requirements and the lock of that former key.
 	Renames     bool `json:"renames,omitempty"`
-	LocksFormer bool `json:"locks_former,omitempty"` // the member runs in the server's stack of MovedFrom
+	LocksFormer bool `json:"locks_former,omitempty"` // the stack's runs use the server's stack for the former key MovedFrom
 
 	Ties Ties `json:"ties,omitzero"`
 
-	// Why the plan is refused.
-	OnlyChecks  bool `json:"only_checks,omitempty"` // checks block the plan, and no policy does
-	OnlySoft    bool `json:"only_soft,omitempty"`   // a linked stack whose run after the merge can be overridden
+	// The following fields say why the stack's plan is refused.
+	OnlyChecks bool `json:"only_checks,omitempty"` // checks block the plan, and no policy does
+	// OnlySoft means that only soft failures deny a linked stack, so its run after the merge can be overridden.
+	OnlySoft    bool `json:"only_soft,omitempty"`
 	Unevaluated bool `json:"unevaluated,omitempty"` // a policy or check has an error
 
 	Starters []run.Actor `json:"starters,omitempty"` // the users who asked for the plan, the latest one last
 
-	// With an operation.
-	Archive        string `json:"archive,omitempty"`         // digest of its base commit, if it has one
-	OperationDone  bool   `json:"operation_done,omitempty"`  // the subject has noted that the operation was applied
-	InheritedEdits string `json:"inherited_edits,omitempty"` // digest of the parts that merged pull requests left unapplied
+	// The following fields are set only for a stack with an operation, such as an import or a destroy.
+	Archive string `json:"archive,omitempty"` // digest of the files of the operation's base commit, if any
+	// OperationDone means that the record of the pull request or branch has noted that the operation was applied.
+	OperationDone bool `json:"operation_done,omitempty"`
+	// InheritedEdits is the digest of the parts of operations that merged pull requests left unapplied.
+	InheritedEdits string `json:"inherited_edits,omitempty"`
 
-	Partial *run.PartialOperation `json:"partial,omitempty"` // after a failed apply
+	Partial *run.PartialOperation `json:"partial,omitempty"` // the progress of the operation, if its apply failed
 
-	// From the default branch.
+	// The following fields come from the default branch.
 	Policies    []run.Policy `json:"policies"`
 	MovedFrom   string       `json:"moved_from"`           // the other key that has this stack's state on the default branch
 	StateFile   string       `json:"state_file,omitempty"` // the path of the local backend's state on the default branch
 	SummaryOnly bool         `json:"summary_only"`
 
-	// stored.go stores these.
+	// The following fields are encoded and decoded by the methods in stored.go.
 	Requires     require.Set `json:"-"`
-	AppliedFrom  string      `json:"-"` // its environment branch; "" for the default one
-	NeedsSecrets bool        `json:"-"` // its plan would get a secret that is withheld until an approval
+	AppliedFrom  string      `json:"-"` // the stack's environment branch; "" for the default branch
+	NeedsSecrets bool        `json:"-"` // the stack's plan would get a secret that is withheld until an approval
 	lacksCount   bool        // the member was stored without its own number of approvals
 
-	MinimalRefresh bool          `json:"minimal_refresh,omitempty"`
-	KeepFor        time.Duration `json:"keep_for,omitempty"`       // 0 if the scan does not know all its inputs
-	KnowsFiles     bool          `json:"knows_files,omitempty"`    // the scan knows every file that the stack reads
-	MayReadFiles   bool          `json:"may_read_files,omitempty"` // see [stack.Stack.MayReadFiles]
+	MinimalRefresh bool `json:"minimal_refresh,omitempty"`
+	// KeepFor is how long later commits may keep the stack's plan. It is 0 if the scan does not know all inputs of the stack.
+	KeepFor    time.Duration `json:"keep_for,omitempty"`
+	KnowsFiles bool          `json:"knows_files,omitempty"` // the scan knows every file that the stack reads
+	// MayReadFiles means that an argument which may be a path has an unknown value; see [stack.Stack.MayReadFiles].
+	MayReadFiles bool `json:"may_read_files,omitempty"`
 
 	Offered     *OfferedPlan `json:"offered,omitempty"`
 	PlanStarted time.Time    `json:"plan_started,omitzero"`
 
-	Plans  int `json:"plans"`  // runs started
+	Plans  int `json:"plans"`  // the number of runs that were started for the stack
 	Events int `json:"events"` // the number of events of Run, when it was last read
 
-	RunBlockers   []problem.Notice `json:"run_blockers"`         // such as a missing override
-	NewOutputs    bool             `json:"new_outputs"`          // dependents must be previewed
-	NoChanges     bool             `json:"no_changes,omitempty"` // its plan at most updates the state
-	Incomplete    bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
-	Replanned     bool             `json:"replanned"`
-	Reviewed      string           `json:"reviewed"`                 // the run that a replan is compared with
-	Within        map[string]bool  `json:"within,omitempty"`         // by earlier run: whether that run's plan showed every change of this plan
-	Spent         bool             `json:"spent,omitempty"`          // the applied changes have been deducted from the approvals
-	PlannedAt     int              `json:"planned_at"`               // Rollout.Applies when Run was created
-	AppliedAt     int              `json:"applied_at"`               // Rollout.Applies after this stack's apply
-	Unlocks       int              `json:"unlocks"`                  // the stack's unlock count when the rollout was created
-	FormerUnlocks int              `json:"former_unlocks,omitempty"` // the unlock count of MovedFrom when the rollout was created
-	AliasUnlocks  int              `json:"alias_unlocks,omitempty"`  // the total unlock count of the other keys with this state when the rollout was created
+	// RunBlockers are the reasons why the stack's run cannot be applied, such as a missing override.
+	RunBlockers []problem.Notice `json:"run_blockers"`
+	NewOutputs  bool             `json:"new_outputs"`          // the plan changes outputs, so dependents must be previewed
+	NoChanges   bool             `json:"no_changes,omitempty"` // the stack's plan does no more than update the state
+	Incomplete  bool             `json:"incomplete,omitempty"` // options such as -target leave changes out of the stack's plan
+	Replanned   bool             `json:"replanned"`
+	Reviewed    string           `json:"reviewed"` // the run that a replan is compared with
+	// Within says, for each earlier run by ID, whether that run's plan showed every change of the current plan.
+	Within map[string]bool `json:"within,omitempty"`
+	// Spent means that the applied changes have been deducted from the approvals, which then no longer cover them.
+	Spent         bool `json:"spent,omitempty"`
+	PlannedAt     int  `json:"planned_at"`               // Rollout.Applies when Run was created
+	AppliedAt     int  `json:"applied_at"`               // Rollout.Applies after this stack's apply
+	Unlocks       int  `json:"unlocks"`                  // the stack's unlock count when the rollout was created
+	FormerUnlocks int  `json:"former_unlocks,omitempty"` // the unlock count of MovedFrom when the rollout was created
+	// AliasUnlocks is the total unlock count of the other keys with this stack's state, when the rollout was created.
+	AliasUnlocks int `json:"alias_unlocks,omitempty"`
 
-	Spared bool `json:"spared,omitempty"` // see [Rollout.SpareReader]
+	Spared bool `json:"spared,omitempty"` // the stack is left to another pull request; see [Rollout.SpareReader]
 
-	Wait   *problem.Notice `json:"wait,omitempty"`   // see [Member.SetWait]
-	Undoes []int           `json:"undoes,omitempty"` // pull requests whose unmerged applies its plan changes
+	Wait *problem.Notice `json:"wait,omitempty"` // why the stack's run waits; see [Member.SetWait]
+	// Undoes lists the unmerged pull requests whose applied changes the stack's plan would undo or alter.
+	Undoes []int `json:"undoes,omitempty"`
 
-	Overridden []string  `json:"overridden,omitempty"` // policies whose soft failures are waived
-	PlanRead   time.Time `json:"plan_read,omitzero"`   // when a pass first read the plan; the forge cannot have shown it earlier
+	Overridden []string `json:"overridden,omitempty"` // policies whose soft failures are waived
+	// PlanRead is when the server first read the finished plan. The forge cannot have shown the plan to reviewers any earlier.
+	PlanRead time.Time `json:"plan_read,omitzero"`
 
-	PartlyApplied bool `json:"partly_applied,omitempty"` // its apply failed after it may have made changes
-	Undecided     bool `json:"undecided,omitempty"`      // its plan failed; it counts as planning until it is failed or deferred
-	WasDeferred   bool `json:"was_deferred,omitempty"`   // Run is the first plan of a deferred stack, which no approval covers
+	PartlyApplied bool `json:"partly_applied,omitempty"` // the stack's apply failed, and may have made changes
+	// Undecided means that the stack's plan has failed, but the stack may still be deferred. Until that is
+	// decided, its status is planning.
+	Undecided   bool `json:"undecided,omitempty"`
+	WasDeferred bool `json:"was_deferred,omitempty"` // Run is the first plan of a deferred stack, which no approval covers
 }
 
-// predecessors returns the keys of the nearest stacks that are applied before it.
+// predecessors returns the keys of the nearest stacks that are applied before this stack.
 func (m *Member) predecessors() []string { return append(slices.Clip(m.After), m.Follows...) }
 
 // Is reports whether the stack has one of the statuses.
@@ -250,7 +280,7 @@ func (m *Member) Is(statuses ...api.StackStatus) bool { return slices.Contains(s
 // HasPlan reports whether the stack's run has a plan or a preview that awaits its apply.
 func (m *Member) HasPlan() bool { return m.Is(api.StackPlanned, api.StackConditional) }
 
-// FollowsApply reports whether the stack's run was started by an apply, or has waited for one.
+// FollowsApply reports whether the stack's run is a replan that an apply started, or a deferred plan that waited for an apply.
 func (m *Member) FollowsApply() bool { return m.Replanned || m.WasDeferred }
 
 func (m *Member) isRunning() bool { return m.Is(v1.StackPlanning, api.StackApplying) }
@@ -274,7 +304,8 @@ func (r *Rollout) Document() v1.Rollout {
 	return doc
 }
 
-// withoutImportIDs removes import IDs. Only the plan shows them, because only it knows which are secret.
+// withoutImportIDs returns a copy of the operation without its import IDs. Only the plan shows the IDs,
+// because only the plan knows which of them are secret.
 func withoutImportIDs(o *api.Operation) *api.Operation {
 	if o == nil {
 		return nil
@@ -293,7 +324,7 @@ func (r *Rollout) Member(key string) *Member { return r.Members.Find(key) }
 // Keys is short for [Members.Keys].
 func (r *Rollout) Keys(statuses ...api.StackStatus) []string { return r.Members.Keys(statuses...) }
 
-// Members are the stacks of a rollout. Their methods need nothing else of it.
+// Members are the stacks of a rollout. The methods of Members need no other part of the rollout.
 type Members []*Member
 
 // Find returns the stack with a key, or nil.
@@ -339,7 +370,7 @@ func (r *Rollout) Busy() bool {
 	return r.Status == v1.RolloutPlanning || r.Status == v1.RolloutApplying
 }
 
-// A rollout is one stored document, so its stacks share the room for diagnostics and apply results.
+// A rollout is stored as one document, so its stacks share a size limit for their diagnostics and apply results.
 const (
 	reportsBytes   = 500 << 10
 	reportBytesMin = 1 << 10 // per stack
@@ -358,8 +389,8 @@ func (r *Rollout) IsLive() bool {
 
 // Observe derives a stack's status from its run.
 func (r *Rollout) Observe(m *Member, x *run.Remote) {
-	// Only a plan that can be applied can be overridden. A preview's replan will need that.
-	// A linked stack has no replan that could stop the merge, so it counts as denied.
+	// Only a plan that can be applied can be overridden. So a preview with soft failures counts as finished, and its
+	// replan will need the override. A linked stack has no replan that could stop the merge, so it counts as denied.
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events = len(x.Events)
@@ -380,7 +411,7 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	}
 	onlyRenamed := x.UpdatesState && m.MovedFrom != "" && len(x.Request.Moves) == 0
 	switch {
-	case x.Stage.Reviewable() && onlyRenamed: // a rename needs no apply; the next plan has the update too
+	case x.Stage.Reviewable() && onlyRenamed: // a rename needs no apply, because the next plan has the same state update
 		m.Status = api.StackUnchanged
 		m.RunBlockers = nil
 	case x.Stage.Reviewable():
@@ -407,7 +438,8 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	case x.Stage == run.StageDiscarded && r.Stale && x.Abandoned != "":
 		m.Status = api.StackSkipped
 		m.Error = "its apply was withdrawn"
-	case x.Stage == run.StageDiscarded && m.LockedBy != 0: // the holder changed the state; its release replans
+	case x.Stage == run.StageDiscarded && m.LockedBy != 0:
+		// The lock's holder changed the state; the stack is planned again when the lock is released.
 		m.Status = api.StackPlanned
 		m.Error = ""
 	case x.Rollout.Deferred:

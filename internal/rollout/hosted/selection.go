@@ -17,21 +17,21 @@ const ForkMessage = "pull requests from forks are not planned, because a plan ru
 // A Selection says which stacks of which commit to plan.
 type Selection struct {
 	Commit    string
-	MergeWith string   // a commit of the base to merge Commit into first, or ""
+	MergeWith string   // a commit of the base branch to merge with Commit before planning, or ""
 	Trusted   string   // the commit that supplies settings and policies
-	Diff      bool     // select the stacks that differ from trusted
-	Named     []string // further keys or patterns
-	Tracked   []string // further keys, whose stacks are selected under any key that they have now
-	Fork      bool     // refuse to plan anything
+	Diff      bool     // select the stacks that differ between Commit and Trusted
+	Named     []string // keys or patterns of further stacks to select
+	Tracked   []string // keys of further stacks to select, even if they have been renamed since
+	Fork      bool     // the commit comes from a fork, so nothing may be planned
 
-	States States // of the keys that the server knows
+	States States // the states of the stacks that the server knows, by key
 
-	OfDeleted bool // Commit is the base, for the stacks that the pull request deletes
+	OfDeleted bool // Commit is the base commit, which is read for the stacks that the pull request deletes
 
-	EnvBranch EnvBranch // selects its stacks, and is compared instead of Trusted
+	EnvBranch EnvBranch // if set, this branch's stacks are selected, and compared with the branch instead of with Trusted
 }
 
-// CheckPlannable refuses to plan a fork's stacks, or too many.
+// CheckPlannable refuses to plan any stack of a fork, or more than [StacksMax] stacks.
 func CheckPlannable(stacks int, fork bool) error {
 	switch {
 	case fork && stacks > 0:
@@ -72,7 +72,7 @@ func absentAppliedStack(key string) error {
 			"if it was renamed, merge it under its former name first", key)
 }
 
-// Fail leaves a new rollout without stacks.
+// Fail records why a new rollout cannot be planned, and removes its stacks.
 func (r *Rollout) Fail(reason string) {
 	r.Members = nil
 	r.Error = reason

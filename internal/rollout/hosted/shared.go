@@ -11,20 +11,21 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// A Sibling is another open pull request with the same head. A forge attaches checks to the
-// commit, so both show the same ones (docs/reference/pull-requests.md#pull-requests-with-the-same-commit).
+// A Sibling is another open pull request with the same head commit. A forge attaches checks to the commit, so both
+// pull requests show the same checks (docs/reference/pull-requests.md#pull-requests-with-the-same-commit).
 type Sibling struct {
 	Number  int
 	Rollout *Rollout // nil until the sibling has a rollout for its current head and base
 }
 
-// SelectSiblings returns the open pull requests that a check of own on a commit must also hold for.
-// yield means that the checks belong to those alone. For a merge group, own is the zero value.
+// SelectSiblings returns the other open pull requests that would show a check which the pull request own publishes on commit.
+// yield means that own must leave the commit's checks to the other pull requests. For a merge group, own is the zero value.
 func SelectSiblings(own forge.PullRequest, commit string, open []forge.PullRequest) (siblings []forge.PullRequest, yield bool) {
 	for _, pr := range open {
 		switch {
 		case pr.Head != commit:
-		case pr.Number == own.Number && pr.Base == own.Base: // with another base, its results are unknown
+		case pr.Number == own.Number && pr.Base == own.Base:
+			// Skip own, unless its base has changed: its results for the new base are unknown.
 		case pr.Fork && !own.Fork: // anyone can fork a commit, so a fork must not block the original
 		case own.Fork && !pr.Fork, own.Number != 0 && !own.Open:
 			return nil, true
@@ -35,7 +36,7 @@ func SelectSiblings(own forge.PullRequest, commit string, open []forge.PullReque
 	return siblings, false
 }
 
-// ShareCheck returns c as the commit must show it: it passes only if it does for every sibling.
+// ShareCheck returns the check c as the commit must show it. The check passes only if it also passes for every sibling.
 func ShareCheck(c forge.Check, siblings []Sibling) forge.Check {
 	if c.State != forge.Success {
 		return c
@@ -82,7 +83,8 @@ func (s Sibling) checkState(name string) forge.CheckState {
 	return state
 }
 
-// ReportedChecks returns the named checks, without passes of stacks that r lacks, as after a change of its base.
+// ReportedChecks returns the rollout's named checks. It omits the passed checks of stacks that the rollout no
+// longer has, for example after a change of the base branch.
 func (r *Rollout) ReportedChecks() []v1.NamedCheck {
 	return slices.DeleteFunc(slices.Clone(r.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" && r.Member(c.Key) == nil })
 }

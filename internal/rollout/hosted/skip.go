@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// IsSkipped reports whether the pull request leaves the stack unapplied (docs/reference/pull-requests.md#skip-a-stack).
-// It is still planned, and still needs its approvals.
+// IsSkipped reports whether the pull request leaves the stack unapplied
+// (docs/reference/pull-requests.md#skip-a-stack). A skipped stack is still planned, and still needs its approvals.
 func (m *Member) IsSkipped() bool { return m.Skip != nil }
 
 // SkippedKeys returns the keys of the stacks that the pull request skips.
@@ -35,7 +35,7 @@ func (members Members) WithDependents(keys []string) []string {
 	})
 }
 
-// SetSkips skips the stacks that have an entry, and their dependents.
+// SetSkips marks the stacks in skips and their dependents as skipped, and clears the mark of every other stack.
 func (members Members) SetSkips(skips map[string]v1.StackSkip) {
 	marked := map[string]v1.StackSkip{}
 	for _, m := range members.ownMembers() {
@@ -56,7 +56,8 @@ func (members Members) SetSkips(skips map[string]v1.StackSkip) {
 	}
 }
 
-// SkipRefusals returns the reasons why stacks cannot wait until after the merge.
+// SkipRefusals returns the reasons why some of the given stacks cannot be skipped, that is, left unapplied
+// until after the merge.
 func (members Members) SkipRefusals(keys []string, hint string) []problem.Notice {
 	var out refusals
 	out.addForStacks(members.matchingKeys(func(m *Member) bool {
@@ -67,7 +68,7 @@ func (members Members) SkipRefusals(keys []string, hint string) []problem.Notice
 	return out
 }
 
-// skipBlockers covers the stacks that have changed since they were skipped.
+// skipBlockers returns the refusals for skipped stacks that have since changed in a way that rules out skipping.
 func (members Members) skipBlockers() []problem.Notice {
 	return members.SkipRefusals(members.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
 }

@@ -9,13 +9,14 @@ import (
 // A ServerStack is a stack of a repository with its pull request lock.
 type ServerStack struct {
 	v1.RepositoryStack
-	Applied bool // the lock's holder has applied the stack
+	Applied bool // the pull request that holds the lock has applied the stack
 	Unlocks int
 
-	// Unmerged is by pull request. It outlasts the lock, until the merge or another complete apply.
+	// Unmerged holds what each unmerged pull request has applied to the stack, by the pull request's number. An
+	// entry outlasts the lock, until the merge or another complete apply.
 	Unmerged map[int]run.UnmergedApply
 
-	State stack.State // see [Identity]
+	State stack.State // the state that identifies the stack across renames; see [Identity]
 }
 
 // A RunProgress is the progress of one run in a rollout.

@@ -6,10 +6,10 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// Older releases store a stack's requirements under several keys of the stack and of its rollout. This file reads
-// those keys, and writes them for the older replicas of a rolling upgrade.
+// Older releases store a stack's requirements in several JSON fields of the stack and of its rollout. This
+// file reads those fields, and still writes them for the older replicas during a rolling upgrade.
 
-type plainMember Member // without its methods
+type plainMember Member // a Member without its JSON methods, so that encoding does not recurse
 
 type storedMember struct {
 	*plainMember
@@ -17,7 +17,7 @@ type storedMember struct {
 	Owners   [][]string `json:"owners"`
 	Requires struct {
 		require.Set
-		Approvals *int   `json:"approvals"` // nil if only the rollout has the count
+		Approvals *int   `json:"approvals"` // nil if an older release stored the count only in the rollout
 		Branch    string `json:"branch,omitempty"`
 		Secrets   bool   `json:"secrets,omitempty"`
 	} `json:"requires"`
@@ -35,7 +35,8 @@ func (m *Member) MarshalJSON() ([]byte, error) {
 	return json.Marshal(stored)
 }
 
-// UnmarshalJSON reads the stored form, which [Rollout.DecodeLegacy] completes.
+// UnmarshalJSON reads the stored form of a member. [Rollout.DecodeLegacy] then adds the requirements that
+// older releases store in the rollout.
 func (m *Member) UnmarshalJSON(data []byte) error {
 	stored := storedMember{plainMember: (*plainMember)(m)}
 	if err := json.Unmarshal(data, &stored); err != nil {

@@ -24,8 +24,8 @@ func (r *Rollout) Title() string {
 	return fmt.Sprintf("Rollout of %s (%s)", r.RepositoryName, r.Kind)
 }
 
-// commands are the ways in which the readers of a verdict ask for plans and applies. A rollout that
-// is never applied has none.
+// commands holds the phrases with which a verdict tells users how to request a plan and an apply. Both are
+// empty for a rollout that is never applied.
 type commands struct{ plan, apply string }
 
 func (r *Rollout) listCommands() commands {
@@ -47,7 +47,8 @@ func (r *Rollout) listCommands() commands {
 	return commands{}
 }
 
-// decideVerdict summarises a rollout of any kind, in words that contain no user text.
+// decideVerdict returns the summary of a rollout of any kind, and the user's next step. Neither contains text
+// that a user wrote.
 func (r *Rollout) decideVerdict() (verdict, next string) {
 	switch {
 	case r.Status == v1.RolloutSuperseded:
@@ -129,7 +130,7 @@ func (members Members) failedAfterApplying() bool {
 	return len(applied) > 0 && len(applied) == len(members.activeKeys(api.StackFailed))
 }
 
-// onlyChecksBlock reports whether every mandatory result that did not pass is that of a check.
+// onlyChecksBlock reports whether checks block a plan and no policy does. Advisory failures do not count.
 func onlyChecksBlock(c *api.Composition) (only bool) {
 	if c == nil {
 		return false
@@ -146,7 +147,8 @@ func onlyChecksBlock(c *api.Composition) (only bool) {
 	return only
 }
 
-// namedApplyAdvice points to the stacks that a failure does not block.
+// namedApplyAdvice tells the user that the stacks which no failure blocks can be applied by name. It returns
+// "" if no stack can.
 func (r *Rollout) namedApplyAdvice() string {
 	if r.Kind != v1.RolloutPullRequest || r.breaksPolicies() {
 		return ""
@@ -165,7 +167,7 @@ func (r *Rollout) namedApplyAdvice() string {
 	return ""
 }
 
-// deferralAdvice explains that more than one apply is needed.
+// deferralAdvice warns that the apply will stop for a review of the deferred stacks. It returns "" if no stack is deferred.
 func (members Members) deferralAdvice() string {
 	deferred := members.activeKeys(api.StackDeferred)
 	if len(deferred) == 0 {
@@ -175,7 +177,7 @@ func (members Members) deferralAdvice() string {
 		", which can be planned only after the dependencies are applied."
 }
 
-// onlyOutdated reports whether all that an apply has left to do is to repeat plans without changes.
+// onlyOutdated reports whether the only work left for an apply is to repeat outdated plans that had no changes.
 func (r *Rollout) onlyOutdated() bool {
 	todo := r.Unapplied()
 	return len(todo) > 0 && !slices.ContainsFunc(todo, func(key string) bool { return !r.Member(key).Is(api.StackUnchanged) })
@@ -190,7 +192,7 @@ func (r *Rollout) outdatedVerdict(apply string) (verdict, next string) {
 	return verdict, next + apply
 }
 
-// applyVerdict is for a rollout with stacks left to apply.
+// applyVerdict returns the verdict and the next step of a rollout that has stacks left to apply.
 func (r *Rollout) applyVerdict() (verdict, next string) {
 	apply := r.listCommands().apply + "." + r.Members.deferralAdvice() + r.Members.undoAdvice()
 	todo := countStacks(r.Unapplied())
@@ -221,7 +223,7 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 	return "Changes in " + todo + ", not ready to apply", next
 }
 
-// finishedVerdict is for a rollout with nothing left to apply.
+// finishedVerdict returns the verdict and the next step of a rollout that has nothing left to apply.
 func (r *Rollout) finishedVerdict() (verdict, next string) {
 	const resolve = "Resolve the blockers below."
 	switch blocked := r.Kind == v1.RolloutPullRequest && len(r.Blockers) > 0; {
@@ -285,7 +287,8 @@ func (members Members) undoAdvice() string {
 	return " The plans undo or change what " + stack.Abbreviate(names, rollout.NamesMax) + " applied without being merged."
 }
 
-// describeEarlierApplies counts the stacks that have no changes because the pull request has applied them.
+// describeEarlierApplies returns the end of a verdict, which counts the stacks that have no changes because an
+// earlier rollout of the pull request applied them.
 func (r *Rollout) describeEarlierApplies() string {
 	earlier := r.Members.matchingKeys(func(m *Member) bool { return m.Is(api.StackUnchanged) && slices.Contains(r.AppliedBefore, m.Key) })
 	if len(earlier) == 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// SetWait records why the stack's run does not go on.
+// SetWait records why the stack's run is waiting, or clears that reason.
 func (m *Member) SetWait(w wait.Wait) {
 	m.Waiting = ""
 	m.Wait = nil
@@ -42,7 +42,8 @@ func (r *Rollout) listWaits() (waits []problem.Notice) {
 	return waits
 }
 
-// Waits reports whether one of the stacks waits for something outside the rollout. A queue for a sandbox moves by itself.
+// Waits reports whether one of the stacks waits for something outside the rollout, such as a lock or an agent.
+// Waiting for a free sandbox does not count, because that queue advances by itself.
 func (members Members) Waits() bool {
 	return slices.ContainsFunc(members, func(m *Member) bool {
 		blocked := m.Wait != nil && m.Wait.Code != SandboxesBusy
