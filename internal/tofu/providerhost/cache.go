@@ -21,8 +21,8 @@ const (
 	cacheSize = 256 << 20
 )
 
-// A Cache is a directory of schemas and package checksums. An entry starts with a digest
-// of its key and content, so a damaged or misplaced one counts as absent.
+// A Cache is a directory of provider schemas and package checksums. Each entry starts with a digest of its key
+// and content, so a damaged or misplaced entry counts as absent.
 type Cache string
 
 func cacheKey(kind string, parts ...string) string {
@@ -44,11 +44,12 @@ func (c Cache) readEntry(key string) []byte {
 	if c == "" || err != nil || len(data) < sha256.Size || !bytes.Equal(data[:sha256.Size], entryDigest(key, data[sha256.Size:])) {
 		return nil
 	}
-	_ = os.Chtimes(c.entryPath(key), time.Time{}, time.Now()) // the time of last use
+	_ = os.Chtimes(c.entryPath(key), time.Time{}, time.Now()) // the modification time records the entry's last use
 	return data[sha256.Size:]
 }
 
-// writeEntry ignores errors: without the entry, the work is done again.
+// writeEntry stores an entry and prunes the cache. It ignores errors, because a missing entry only means that
+// the work is done again.
 func (c Cache) writeEntry(key string, content []byte) {
 	if c == "" {
 		return
@@ -57,7 +58,7 @@ func (c Cache) writeEntry(key string, content []byte) {
 	_, _ = c.Prune(CacheAge)
 }
 
-// ForgetSchemas removes the schemas that a host has served.
+// ForgetSchemas removes from the cache the schemas that a host's report lists as served.
 func (c Cache) ForgetSchemas(r Report) {
 	for _, key := range r.Schemas {
 		_ = os.Remove(c.entryPath(key))
@@ -72,8 +73,8 @@ type Pruned struct {
 	KeptBytes    int64 `json:"kept_bytes"`
 }
 
-// Prune removes the entries that were not used within age, and the least recently used
-// ones beyond the size limit. It is safe while hosts run.
+// Prune removes the entries that were not used within age, and the least recently used entries beyond the size
+// limit. It is safe to call while provider hosts are running.
 func (c Cache) Prune(age time.Duration) (p Pruned, err error) {
 	entries, err := os.ReadDir(string(c))
 	var files []fs.FileInfo

@@ -10,18 +10,19 @@ import (
 	"google.golang.org/grpc/stats"
 )
 
-// A connection is one provider instance of the tool, and so at most one configuration.
+// A connection is one of the tool's connections to a provider. The tool opens one for each provider instance,
+// so a connection has at most one provider configuration.
 type connection struct {
 	mu         sync.Mutex
 	own        *process
-	validation *[]byte // the last request to validate its configuration
+	validation *[]byte // the last request to validate the provider's configuration
 
-	// These let a destroy plan end its process early; see [proxy.suspendTwin].
-	configuration *[]byte // the request, once it has been answered
-	active        int     // calls
-	used          bool    // it has had a call since its configuration
+	// The following fields let a destroy plan end the connection's provider process early; see [proxy.suspendTwin].
+	configuration *[]byte // the request that configured the provider, once it has been answered
+	active        int     // the number of calls in progress
+	used          bool    // the connection has had a call since it was configured
 	suspended     bool
-	pinned        bool // its process must last
+	pinned        bool // the provider process must not be suspended
 }
 
 func (c *connection) ownProcess() *process {
@@ -40,8 +41,9 @@ func (c *connection) acquireProcess(ctx context.Context, from *pool) error {
 	return c.startProcess(ctx, from)
 }
 
-// startProcess has the process validate the configuration first, as it would without the host,
-// because another may have done so. The caller holds c.mu.
+// startProcess gives the connection a provider process. The process first repeats the connection's last
+// validation of its configuration, because another process may have answered that call, and a provider without
+// the host would have seen it. The caller holds c.mu.
 func (c *connection) startProcess(ctx context.Context, from *pool) error {
 	c.own = from.takeProcess()
 	if err := c.own.waitReady(ctx); err != nil {
@@ -54,14 +56,15 @@ func (c *connection) startProcess(ctx context.Context, from *pool) error {
 	return err
 }
 
-// beginCall counts a call until endCall. If the connection was suspended, it first gets a
-// new process with the same configuration.
+// beginCall counts a call as active until endCall. If the connection was suspended, beginCall first gives it a
+// new provider process with the same configuration.
 func (c *connection) beginCall(ctx context.Context, method string, from *pool, known methods) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.active++
 	c.used = c.configuration != nil
-	c.pinned = c.pinned || strings.HasSuffix(method, "/OpenEphemeralResource") // which may live in the process
+	// An ephemeral resource may exist only in the provider's process.
+	c.pinned = c.pinned || strings.HasSuffix(method, "/OpenEphemeralResource")
 	if !c.suspended || method == known.stop {
 		return nil
 	}
@@ -85,9 +88,10 @@ func (c *connection) setConfiguration(request []byte) {
 	c.configuration = &request
 }
 
-// suspendProcess takes the process from an idle connection with that configuration, or returns nil.
+// suspendProcess takes the provider process away from the connection and returns it, if the connection is idle
+// and has the given configuration. Otherwise it returns nil.
 func (c *connection) suspendProcess(configuration []byte) (ended *process) {
-	if !c.mu.TryLock() { // it is starting a process
+	if !c.mu.TryLock() { // the connection is busy starting a process
 		return nil
 	}
 	defer c.mu.Unlock()
@@ -98,7 +102,8 @@ func (c *connection) suspendProcess(configuration []byte) (ended *process) {
 	return ended
 }
 
-// validateIn has a process answer the tool's request to validate a configuration, and remembers the request.
+// validateIn forwards the tool's request to validate a provider configuration to the process target. It
+// remembers the request for startProcess.
 func (c *connection) validateIn(target *process, stream grpc.ServerStream) error {
 	var request []byte
 	if err := stream.RecvMsg(&request); err != nil {
@@ -115,7 +120,7 @@ func (c *connection) validateIn(target *process, stream grpc.ServerStream) error
 	return stream.SendMsg(&response)
 }
 
-// A peekedStream repeats the request that was already read from it.
+// A peekedStream is a stream whose first request was already read. RecvMsg returns that request again.
 type peekedStream struct {
 	grpc.ServerStream
 	request  []byte
@@ -132,8 +137,8 @@ func (s *peekedStream) RecvMsg(message any) error {
 
 type connectionKey struct{}
 
-// A connectionTagger puts a [connection] into the context of its calls, and ends its
-// process with it.
+// A connectionTagger puts a [connection] into the context of that connection's calls, and stops the
+// connection's provider process when the connection closes.
 type connectionTagger struct{}
 
 func (connectionTagger) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
@@ -144,7 +149,7 @@ func (connectionTagger) HandleConn(ctx context.Context, event stats.ConnStats) {
 	if _, ended := event.(*stats.ConnEnd); !ended {
 		return
 	}
-	go func() { // the server waits for this handler when it stops
+	go func() { // do not block, because the gRPC server waits for this handler when it stops
 		if own := ctx.Value(connectionKey{}).(*connection).ownProcess(); own != nil && !own.kept.Load() {
 			own.stop()
 		}

@@ -9,8 +9,8 @@ import (
 // crashMax bounds a stack trace, in bytes.
 const crashMax = 16 << 10
 
-// A crashLog keeps a provider's standard error from the start of a Go panic. The tool
-// cannot do that itself, because it did not start the provider.
+// A crashLog keeps a provider's standard error from the start of a Go panic. The tool cannot capture that
+// output itself, because it did not start the provider.
 type crashLog struct {
 	name string
 
@@ -19,7 +19,8 @@ type crashLog struct {
 	trace   []byte
 }
 
-// Write expects each line to start a new write, as the plugin library does it.
+// Write records the provider's output once a panic has begun. It expects each line to start a new write, as
+// the go-plugin library ensures.
 func (c *crashLog) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -31,7 +32,7 @@ func (c *crashLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String returns the trace under the headings that the tools use, or "".
+// String returns the provider's stack trace under the headings that the tools use for a crash, or "" if there was no crash.
 func (c *crashLog) String() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// RecordDownload stores the checksums that the tool locked after it downloaded and verified a package.
-// before is the lock that it started with. source identifies the tool and its installation methods.
+// RecordDownload stores the checksums that the tool wrote to the lock file after it downloaded and verified a package.
+// before is the lock file's entry from before the download. source identifies the tool and its installation methods.
 func (c Cache) RecordDownload(source string, before Lock, after []string) {
 	c.writeEntry(downloadKey(source, before), []byte(strings.Join(after, "\n")))
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // notForProviders matches variables of the shell, version managers, the tool and Assize that differ between
-// the stacks and commands of one run.
+// the stacks and commands of one run. They are left out of a schema's cache key.
 var notForProviders = lazy.Regexp(`^(TF_VAR_.*|(ASSIZE|TFENV|TOFUENV|TENV|ASDF|_*MISE)_.*|TF_(DATA_DIR|WORKSPACE|REATTACH_PROVIDERS|ENCRYPTION)|PWD|OLDPWD|SHLVL|_)$`)
 
 // transient matches credentials, and variables that identify a CI job or a terminal session.
@@ -24,9 +24,9 @@ func schemaKey(pkg Package, environ []string) string {
 	return cacheKey("schema", append([]string{pkg.Address, pkg.Hash}, significantVariables(environ)...)...)
 }
 
-// significantVariables returns the sorted names and values that a schema may depend on. A
-// variable can make a required argument optional or enable a feature, so every one counts
-// by default. For a transient one, it only counts whether it is set, unless it is a Boolean.
+// significantVariables returns the sorted names and values of the environment variables that a provider's schema may
+// depend on. A variable can make a required argument optional or enable a feature, so every variable counts by
+// default. For a credential or a job's identifier, only its presence counts, unless its value is a Boolean.
 func significantVariables(environ []string) (parts []string) {
 	values := map[string]string{}
 	for _, entry := range environ {
@@ -44,8 +44,8 @@ func significantVariables(environ []string) (parts []string) {
 	return parts
 }
 
-// setByRunner matches the variables that every sandbox or remote run gets, whatever its
-// stack, and that differ between its phases.
+// setByRunner matches the environment variables that every sandbox or remote run gets, whatever its stack, and
+// that differ between the phases of a run.
 var setByRunner = lazy.Regexp(`^((HOME|PATH|TMPDIR|USER|SSL_CERT_(FILE|DIR)|(?i:(https?|no)_proxy)|CHECKPOINT_DISABLE|GIT_TERMINAL_PROMPT|TFE_(RUN_ID|PARALLELISM))=|` +
 	`(GIT_SSL_CAINFO|(CURL|REQUESTS)_CA_BUNDLE|CLOUDSDK_CORE_CUSTOM_CA_CERTS_FILE|NODE_EXTRA_CA_CERTS)=|` +
 	`TF_(CLI_CONFIG_FILE|INPUT|IN_AUTOMATION|FORCE_LOCAL_BACKEND|CLOUD_HOSTNAME)=|TF_TOKEN_|TFC_)`)
@@ -54,7 +54,8 @@ var setByRunner = lazy.Regexp(`^((HOME|PATH|TMPDIR|USER|SSL_CERT_(FILE|DIR)|(?i:
 var awsOffline = []string{"AWS_ACCESS_KEY_ID=placeholder", "AWS_SECRET_ACCESS_KEY=placeholder", "AWS_EC2_METADATA_DISABLED=true",
 	"AWS_ENDPOINT_URL=http://127.0.0.1:9", "AWS_ENDPOINT_URL_STS=http://127.0.0.1:9"}
 
-// cloudVariables are the usual credentials and regions of runs, with values for [Extract].
+// cloudVariables are the variables that usually hold a run's cloud credentials and regions, with placeholder
+// values for [Extract].
 var cloudVariables = slices.Concat(awsOffline, []string{
 	"AWS_SESSION_TOKEN=placeholder", "AWS_REGION=us-east-1", "AWS_DEFAULT_REGION=us-east-1", "AWS_PROFILE=placeholder",
 	"AWS_ROLE_ARN=placeholder", "AWS_ROLE_SESSION_NAME=placeholder", "AWS_WEB_IDENTITY_TOKEN_FILE=/dev/null",
@@ -71,15 +72,15 @@ func isCloudVariable(entry string) bool {
 	return slices.ContainsFunc(cloudVariables, func(known string) bool { return strings.HasPrefix(known, name+"=") })
 }
 
-// describeEnvironment returns a digest of the significant variables besides the runner's
-// and the cloud variables, and whether there are any of the latter.
+// describeEnvironment returns a digest of the variables that a schema may depend on, apart from the runner's
+// variables and the cloud variables. cloud reports whether environ has any cloud variable.
 func describeEnvironment(environ []string) (digest string, cloud bool) {
 	others := slices.DeleteFunc(slices.Clone(environ), func(entry string) bool { return isCloudVariable(entry) || setByRunner().MatchString(entry) })
 	return cacheKey("environment", significantVariables(others)...), slices.ContainsFunc(environ, isCloudVariable)
 }
 
-// extractionEnvironments returns environ without and with the cloud variables. The aws
-// provider requires no argument, so it can be kept offline in both.
+// extractionEnvironments returns environ without and with the cloud variables. The aws provider has no
+// required argument that a variable could make optional, so it gets the variables that keep it offline in both environments.
 func extractionEnvironments(executable string, environ []string) (without, with []string) {
 	without = slices.DeleteFunc(append([]string{}, environ...), isCloudVariable)
 	with = slices.Concat(without, cloudVariables)

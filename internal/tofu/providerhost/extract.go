@@ -20,13 +20,13 @@ import (
 // sharedMax bounds a shared schema after decompression, in bytes.
 const sharedMax = 256 << 20
 
-// A SharedSchema is a schema that was extracted without user code, for other runs to
-// read (docs/concepts/provider-host.md#shared-schemas).
+// A SharedSchema is a provider's schema that was extracted without running user code, so that other runs can
+// use it (docs/concepts/provider-host.md#shared-schemas).
 type SharedSchema struct {
 	schema      schema
-	executable  string // its file name
+	executable  string // the file name of the provider's executable
 	environment string // from [describeEnvironment]
-	anyCloud    bool   // the cloud variables do not change it
+	anyCloud    bool   // the schema is the same with and without the cloud variables
 }
 
 // Extract runs the provider in dir and returns its encoded [SharedSchema]. It asks twice,
@@ -129,7 +129,7 @@ func ReadSharedSchema(r io.Reader, address string) (*SharedSchema, error) {
 	return s, nil
 }
 
-// holdsIn reports whether the provider would give the same schema in environ.
+// holdsIn reports whether the provider would return the same schema if it ran in the environment environ.
 func (s *SharedSchema) holdsIn(environ []string) bool {
 	environment, cloud := describeEnvironment(environ)
 	return environment == s.environment && (s.anyCloud || !cloud)
@@ -144,8 +144,8 @@ func (c Cache) Served(pkg Package, environ []string) *SharedSchema {
 	return &SharedSchema{schema: s}
 }
 
-// Adopt caches a package's shared schema, if load returns one that holds in environ.
-// Otherwise a host asks the provider itself.
+// Adopt caches a package's shared schema, if load returns a schema that is valid for the environment environ.
+// Otherwise a host later asks the provider for its schema.
 func (c Cache) Adopt(pkg Package, environ []string, load func() *SharedSchema) {
 	key := schemaKey(pkg, environ)
 	if _, err := os.Stat(c.entryPath(key)); err == nil {

@@ -2,8 +2,8 @@
 // command (docs/concepts/provider-host.md). It serves schema calls from a cache, reduced to the types
 // in use, and forwards every other call to a real provider.
 //
-// Each command gets a host process of its own, which lasts as long as the tool does. An
-// apply therefore keeps its providers when Assize is killed.
+// Each command gets a host process of its own, which lasts as long as the tool does. An apply therefore keeps
+// its providers when Assize is killed.
 package providerhost
 
 import (
@@ -20,42 +20,44 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// Argument starts this program as a host; main must then call [Main].
+// Argument is the command-line argument that starts this program as a provider host. main must then call [Main].
 const Argument = "-assize-provider-host"
 
 // A Request describes the providers that a host serves.
 type Request struct {
-	Packages  []Package // verified
+	Packages  []Package // the providers to serve, already verified against the lock file
 	Cache     Cache
-	Types     *TypeSources    // nil serves complete schemas
+	Types     *TypeSources    // where to find the types in use; if nil, complete schemas are served
 	Prestart  bool            // start the providers while the tool starts
 	TwoPasses bool            // the command is a destroy plan, which refreshes in a pass of its own
-	Wrapped   bool            // the command may change the environment before it starts the tool
-	Minimal   *MinimalRefresh // nil forwards every read
+	Wrapped   bool            // a wrapper may change the environment before it starts the tool
+	Minimal   *MinimalRefresh // postpones reads; if nil, every read is forwarded to the provider
 }
 
-// A greeting is the host's first reply.
+// A greeting is the host process's first reply to Assize. It says where the providers listen, or why they could not start.
 type greeting struct {
 	Endpoints map[string]providerrpc.Endpoint
 	Error     string
 }
 
-// A Report is the host's last reply.
+// A Report is the host process's last reply to Assize. It describes what happened during the command.
 type Report struct {
 	Output string // stack traces and other messages for the tool's standard error
 	Failed bool   // a provider could not be started, or the host itself ended early
 
-	Refusal   string   // why it could not serve a wrapped tool
-	Schemas   []string // the cache entries that it served
-	Postponed int      // reads
+	Refusal   string   // why the host could not serve a tool behind a wrapper
+	Schemas   []string // the cache keys of the schemas that the host served
+	Postponed int      // the number of reads that a minimal refresh postponed
 }
 
 // A Host is a running host process.
 type Host struct {
 	Endpoints map[string]providerrpc.Endpoint // by provider address
 
-	cmd     *exec.Cmd
-	control *os.File // carries the request, the tool's PID and the keys to confirm, and closes when this process ends
+	cmd *exec.Cmd
+	// control is the pipe to the host. It carries the request, the tool's PID and the keys for Confirm, and closes
+	// when this process ends.
+	control *os.File
 	replies *json.Decoder
 }
 
@@ -90,15 +92,16 @@ func Start(ctx context.Context, request Request, dir string, env []string) (*Hos
 	return h, nil
 }
 
-// PID returns the host's process ID, which is also that of its providers' group.
+// PID returns the host's process ID, which is also the ID of its providers' process group.
 func (h *Host) PID() int { return h.cmd.Process.Pid }
 
-// Follow makes the host last until the process has ended, even if this one ends first.
+// Follow keeps the host running until the tool's process pid has ended, even if Assize ends first.
 func (h *Host) Follow(pid int) {
-	_ = json.NewEncoder(h.control).Encode(pid) // Close reports a host that has gone
+	_ = json.NewEncoder(h.control).Encode(pid) // if the host has gone, Close reports that
 }
 
-// Confirm makes the postponed reads, except those with one of the keys. The tool must have ended.
+// Confirm makes the reads that a minimal refresh has postponed, except for the objects whose keys are in
+// unneeded. The tool must have ended.
 func (h *Host) Confirm(ctx context.Context, unneeded []string) (c Confirmation, err error) {
 	defer context.AfterFunc(ctx, func() { h.control.Close() })()
 	if err = json.NewEncoder(h.control).Encode(unneeded); err == nil {
@@ -123,7 +126,7 @@ func (h *Host) Close(kill bool) (r Report) {
 		killGroup(h.cmd.Process.Pid)
 	}
 	_ = h.cmd.Wait()
-	for _, e := range h.Endpoints { // left by a host that was killed
+	for _, e := range h.Endpoints { // a host that was killed leaves its sockets behind
 		_, _ = os.Remove(e.Socket), os.Remove(filepath.Dir(e.Socket))
 	}
 	return r

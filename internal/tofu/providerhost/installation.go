@@ -14,9 +14,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// Installable reports whether a CLI configuration file has an installation method that can
-// offer a locked provider. It asks no registry or network mirror. Relative paths start at dir.
-// In doubt it is false, and the tool must decide.
+// Installable reports whether a CLI configuration file has an installation method that can offer a locked provider. It asks no
+// registry or network mirror. Relative paths start at dir. If in doubt, it reports false, and the tool must decide.
 func Installable(config []byte, dir string, lock Lock) bool {
 	if !bytes.Contains(config, []byte("provider_installation")) {
 		return true

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// LinkFiles replaces a link to a package with a directory of links to its files. Terraform
-// refuses to install over the first, which a bare init does when the lock file is missing.
+// LinkFiles replaces a link to a package with a directory of links to the package's files. Without a lock file,
+// terraform init installs the provider again, and Terraform refuses to install over a link to a directory.
 func LinkFiles(link string) error {
 	target, err := os.Readlink(link)
 	if err != nil {
 		return err
 	}
-	// Build it outside the pattern of packages, so that nothing finds a part of it.
+	// Build the directory under a name that does not look like a package, so that nothing finds it while it is incomplete.
 	staged, err := os.MkdirTemp(filepath.Dir(link), ".link")
 	if err != nil {
 		return err
@@ -39,8 +39,8 @@ func LinkFiles(link string) error {
 	return os.Rename(dir, link)
 }
 
-// LinkTarget returns the package that an installed one links to, as a whole or file by file.
-// It returns "" for a package with files of its own.
+// LinkTarget returns the package that an installed package links to, either as a whole or file by file. It
+// returns "" if the installed package has files of its own.
 func LinkTarget(installed string) string {
 	if target, err := os.Readlink(installed); err == nil {
 		return target

@@ -42,9 +42,8 @@ func (l Lock) Path() string {
 // Type returns the last part of the address, such as aws.
 func (l Lock) Type() string { return l.Address[strings.LastIndexByte(l.Address, '/')+1:] }
 
-// Satisfies reports whether the output of the tool's providers command lists the provider,
-// and the locked version meets every constraint there. A prerelease never does, because
-// the tools have rules of their own for it.
+// Satisfies reports whether the output of the tool's providers command lists the provider, and the locked version meets
+// every constraint in that output. It is false for a prerelease, because the tools have their own rules for prereleases.
 func (l Lock) Satisfies(requirements string) bool {
 	locked, err := version.NewSemver(l.Version)
 	if err != nil || locked.Prerelease()+locked.Metadata() != "" {

@@ -18,13 +18,14 @@ import (
 const (
 	// shutdownGrace bounds the wait for providers to exit.
 	shutdownGrace = 5 * time.Second
-	// followTick is how often a tool that has outlived Assize is checked.
+	// followTick is how often the host checks whether the tool is still running, once Assize has gone.
 	followTick = 50 * time.Millisecond
 )
 
 // Main runs the host process and returns its exit code.
 func Main() int {
-	// Only the tool decides when providers stop. Ignored signals would be inherited.
+	// Only the tool decides when providers stop, so catch and drop these signals. If they were ignored instead,
+	// the providers would inherit that.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	requests, replies := json.NewDecoder(controlFile()), json.NewEncoder(os.Stdout)
 	var request Request
@@ -46,7 +47,7 @@ func Main() int {
 		shared.tool = &wrappedTool{}
 	}
 	proxies, g := startProxies(ctx, shared)
-	_ = replies.Encode(g) // if Assize has gone, ctx ends
+	_ = replies.Encode(g) // if Assize has gone, this write fails and ctx ends
 	for unneeded := range confirmations {
 		_ = replies.Encode(shared.reads.confirm(ctx, unneeded))
 	}
@@ -64,12 +65,12 @@ func Main() int {
 type service struct {
 	Request
 	usedTypes func() map[string]bool
-	reads     *postponedReads // nil without Minimal
-	tool      *wrappedTool    // nil without Wrapped
+	reads     *postponedReads // nil unless the request asks for a minimal refresh
+	tool      *wrappedTool    // nil unless the tool runs behind a wrapper
 }
 
-// startWatchdog starts a process that kills the host's group, and so its providers, if the host dies
-// before it calls dismiss. Without a shell, that is left to [Host.Close].
+// startWatchdog starts a shell that kills the host's process group, and so its providers, if the host dies
+// before it calls dismiss. If no shell can start, killing the providers is left to [Host.Close].
 func startWatchdog() (dismiss func()) {
 	cmd := exec.Command("/bin/sh", "-c", `trap "" INT TERM HUP; read -r dismissed || kill -s KILL -- "-$0"`, strconv.Itoa(os.Getpid()))
 	cmd.Env = []string{}
@@ -89,7 +90,7 @@ func waitForTool(requests *json.Decoder, confirmations chan<- []string) {
 	if requests.Decode(&pid) != nil {
 		return
 	}
-	started := startTime(pid) // tells the tool from a later process with its PID
+	started := startTime(pid) // the start time tells the tool apart from a later process with the same PID
 	for keys := []string(nil); requests.Decode(&keys) == nil; keys = nil {
 		confirmations <- keys
 	}
@@ -141,7 +142,7 @@ func closeProxies(proxies []*proxy) (r Report) {
 	}()
 	select {
 	case <-stopped:
-	case <-time.After(shutdownGrace): // a provider's child holds its output open
+	case <-time.After(shutdownGrace): // stop waiting, since a provider's child may hold the provider's output open
 	}
 	for _, p := range processes {
 		r.Output += p.crash.String()

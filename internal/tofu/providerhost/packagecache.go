@@ -18,33 +18,33 @@ import (
 const (
 	// PackageCacheSize is the default bound of a [PackageCache], in bytes.
 	PackageCacheSize = 20 << 30
-	// recentUse is how long the size limit spares a package, which nothing holds between
-	// two commands of a stack.
+	// recentUse is how long after its last use a package is exempt from the size limit. Nothing holds a package
+	// between two commands of a stack, so it could otherwise be pruned in that gap.
 	recentUse = time.Hour
 )
 
-// A PackageCache is a directory of unpacked providers. The modification time of a
-// package's directory is its last use.
+// A PackageCache is a directory of unpacked providers. The modification time of a package's directory is the
+// time of its last use.
 type PackageCache struct {
 	Dir     string
 	Pattern string // matches the packages in Dir
 	Size    int64
 }
 
-// MarkUsed records a package's use, and reports whether it exists.
+// MarkUsed records that a package has just been used, and reports whether the package exists.
 func MarkUsed(dir string) bool { return os.Chtimes(dir, time.Time{}, time.Now()) == nil }
 
 // Hold keeps [PackageCache.Prune] from removing a package, until release is called or
 // the process ends. It needs only read access.
 func Hold(dir string) (release func()) {
-	if runtime.GOOS == "windows" { // where init could not replace an open directory
+	if runtime.GOOS == "windows" { // on Windows, init could not replace a directory that is open
 		return func() {}
 	}
 	f, err := os.Open(dir)
 	if err != nil {
 		return func() {}
 	}
-	_ = filelock.TryLock(f, filelock.Shared) // without it, the time of last use still counts
+	_ = filelock.TryLock(f, filelock.Shared) // if locking fails, the time of last use still protects the package
 	return func() { _ = f.Close() }
 }
 
@@ -58,29 +58,31 @@ func IsHeld(dir string) bool {
 	return errors.Is(filelock.TryLock(f, filelock.Exclusive), filelock.ErrLocked)
 }
 
-// buildSuffix names the file beside a package that has the checksums it was installed with.
+// buildSuffix is the suffix of the file, beside a package, that lists the checksums with which the package was installed.
 const buildSuffix = ".checksums"
 
 // RecordBuild stores the checksums of the lock file with which a package entered the cache.
 func RecordBuild(dir string, checksums []string) {
-	_ = os.WriteFile(dir+buildSuffix, []byte(strings.Join(checksums, "\n")), 0o600) // without it, the package is not repaired
+	// Without this file, a damaged package is just not repaired.
+	_ = os.WriteFile(dir+buildSuffix, []byte(strings.Join(checksums, "\n")), 0o600)
 }
 
-// IsBuild reports whether checksum is one that [RecordBuild] stored for a package.
+// IsBuild reports whether checksum is among the checksums that [RecordBuild] stored for a package.
 func IsBuild(dir, checksum string) bool {
 	text, _ := os.ReadFile(dir + buildSuffix)
 	return slices.Contains(strings.Fields(string(text)), checksum)
 }
 
-// LacksArchiveChecksums reports whether downloading a package gave checksums of archives, and
-// lock has none. Another download would add them.
+// LacksArchiveChecksums reports whether the download of a cached package gave zh: checksums of its archives,
+// while lock has no such checksum. Another download would add them to the lock file.
 func LacksArchiveChecksums(dir string, lock Lock) bool {
 	text, _ := os.ReadFile(dir + buildSuffix)
 	isOfArchive := func(checksum string) bool { return strings.HasPrefix(checksum, "zh:") }
 	return slices.ContainsFunc(strings.Fields(string(text)), isOfArchive) && !slices.ContainsFunc(lock.Hashes, isOfArchive)
 }
 
-// RemovePackage renames a package first, so that nothing finds a part of it.
+// RemovePackage removes a package from the cache. It renames the directory first, so that nothing finds a
+// partly removed package.
 func RemovePackage(dir string) error {
 	removed := strings.TrimSuffix(dir, "~") + "~"
 	if removed != dir {
@@ -93,8 +95,8 @@ func RemovePackage(dir string) error {
 	return os.RemoveAll(removed)
 }
 
-// Prune removes the packages that were not used within age, and the least recently used
-// ones beyond the size limit. It keeps those that are in use, and links to a mirror.
+// Prune removes the packages that were not used within age, and the least recently used packages beyond the
+// size limit. It keeps packages that are in use, and links to a mirror.
 func (c PackageCache) Prune(age time.Duration) (p Pruned, err error) {
 	type entry struct {
 		dir  string
@@ -125,19 +127,20 @@ func (c PackageCache) Prune(age time.Duration) (p Pruned, err error) {
 	return p, err
 }
 
-// usersDir has a link to each directory that links to the cache's packages.
+// usersDir is the cache's subdirectory with a link to each stack's providers directory that links to the cache's packages.
 const usersDir = ".assize-users"
 
-// AddUser records a directory that has links to packages, in the cache's own layout.
+// AddUser records a stack's providers directory, which has the cache's layout and links to its packages. Prune
+// then removes that directory's dangling links.
 func (c PackageCache) AddUser(dir string) {
 	record := filepath.Join(c.Dir, usersDir, fmt.Sprintf("%x", sha256.Sum256([]byte(dir))))
 	if os.MkdirAll(filepath.Dir(record), 0o700) == nil {
-		_ = os.Symlink(dir, record) // it usually exists
+		_ = os.Symlink(dir, record) // usually fails because the link already exists
 	}
 }
 
-// packagesOfRunningTools returns the packages linked from the stacks in which a bare tool is running.
-// Unlike Assize, it does not hold them.
+// packagesOfRunningTools returns the packages that are linked from the stacks in which a tofu or terraform
+// process is running. A tool that Assize did not start calls no [Hold] to protect its packages.
 func (c PackageCache) packagesOfRunningTools() map[string]bool {
 	packages := map[string]bool{}
 	for _, dir := range runningDataDirs() {
@@ -158,7 +161,8 @@ func (c PackageCache) isLinkedFrom(user, name string) bool {
 	return target == filepath.Join(c.Dir, name) || target == filepath.Join(resolved, name)
 }
 
-// removeDanglingLinks lets the bare tool install a pruned package: its init fails on such a link.
+// removeDanglingLinks removes the stacks' links to pruned packages. Without Assize, the tool's init would fail
+// on such a link instead of installing the package again.
 func (c PackageCache) removeDanglingLinks() {
 	records, _ := os.ReadDir(filepath.Join(c.Dir, usersDir))
 	for _, record := range records {
@@ -168,7 +172,8 @@ func (c PackageCache) removeDanglingLinks() {
 		}
 		names, _ := fs.Glob(os.DirFS(user), c.Pattern)
 		for _, name := range names {
-			// Other links may dangle for a moment, while an init moves its packages into the cache.
+			// Remove only links to this cache's entries. Other links may dangle for a moment, while an init moves its
+			// packages into the cache.
 			if c.isLinkedFrom(user, name) && isMissing(filepath.Join(c.Dir, name)) {
 				_ = os.RemoveAll(filepath.Join(user, name))
 			}

@@ -19,12 +19,12 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// A pool holds the processes of one provider. At most one of them is unconfigured: it handles the
-// calls that precede a configuration, until a configuration takes it.
+// A pool holds the processes of one provider. At most one of them is unconfigured. That process handles the
+// calls that precede a provider configuration, until a connection takes it to configure it.
 type pool struct {
 	ctx         context.Context
 	pkg         Package
-	environ     []string // nil is this process's
+	environ     []string // the providers' environment; nil for this process's environment
 	needsSchema bool     // a new process needs a schema request before any other
 
 	mu           sync.Mutex
@@ -32,7 +32,7 @@ type pool struct {
 	all          []*process
 }
 
-// borrowProcess returns the unconfigured process for one call, which must end with calls.Done.
+// borrowProcess returns the pool's unconfigured process for one call. The caller must call the process's calls.Done afterwards.
 func (p *pool) borrowProcess() *process {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,12 +84,12 @@ func (p *pool) startProcess() *process {
 	return started
 }
 
-// A process is a real provider.
+// A process is a running provider plugin, to which the host forwards calls.
 type process struct {
-	calls  sync.WaitGroup // of connections that have borrowed it
+	calls  sync.WaitGroup // counts the calls of connections that have borrowed the process
 	crash  crashLog
 	failed atomic.Bool
-	kept   atomic.Bool // it outlasts its connection, for postponed reads
+	kept   atomic.Bool // the process outlasts its connection, to make postponed reads
 	exit   sync.Once
 
 	validated atomic.Pointer[exchange] // the last validation of a configuration
@@ -107,7 +107,7 @@ func (p *process) connectProvider(ctx context.Context, pkg Package, environ []st
 	if now, err := stampOf(pkg.Dir); err != nil || now.digest != pkg.Stamp {
 		return fmt.Errorf("%s changed after it was verified", pkg.Dir)
 	}
-	// Only a provider that is still starting is killed with ctx. Others get to exit.
+	// Cancelling ctx kills the provider only while it is starting. A provider that has started is later asked to exit.
 	starting, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, kill)()
 	cmd := exec.CommandContext(starting, pkg.Executable)
@@ -143,7 +143,7 @@ func handshakeConfig() plugin.HandshakeConfig {
 	return plugin.HandshakeConfig{MagicCookieKey: "TF_PLUGIN_MAGIC_COOKIE", MagicCookieValue: "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2"}
 }
 
-// waitReady returns when the process accepts calls, or cannot.
+// waitReady waits until the provider process accepts calls, or has failed to start.
 func (p *process) waitReady(ctx context.Context) error {
 	select {
 	case <-p.ready:
@@ -158,11 +158,11 @@ func (p *process) invokeMethod(ctx context.Context, method string, request []byt
 	return response, err
 }
 
-// An exchange is an answered call.
+// An exchange is a request to a provider together with its response.
 type exchange struct{ request, response []byte }
 
-// validateConfiguration does not repeat the process's last validation. With each one, a provider
-// of the plugin SDK also checks the schemas of all its resource types.
+// validateConfiguration has the provider validate a configuration, and reuses the last response if the request is the same.
+// Validation is slow, because a provider built with the plugin SDK also checks the schemas of all its resource types each time.
 func (p *process) validateConfiguration(ctx context.Context, request []byte) ([]byte, error) {
 	if last := p.validated.Load(); last != nil && bytes.Equal(last.request, request) {
 		return last.response, nil
@@ -174,7 +174,7 @@ func (p *process) validateConfiguration(ctx context.Context, request []byte) ([]
 	return response, err
 }
 
-// stop asks the provider to exit, and kills it if it does not. Every call waits for that.
+// stop asks the provider to exit, and kills it if it does not. Every call of stop waits until the provider has ended.
 func (p *process) stop() { p.exit.Do(p.terminate) }
 
 func (p *process) terminate() {
@@ -182,12 +182,14 @@ func (p *process) terminate() {
 	if p.client != nil {
 		p.client.Kill()
 	}
-	if info, err := os.Lstat(p.socket); err == nil && info.Mode()&os.ModeSocket != 0 { // left by a crash
+	if info, err := os.Lstat(p.socket); err == nil && info.Mode()&os.ModeSocket != 0 {
+		// A provider that crashed leaves its socket behind.
 		_ = os.Remove(p.socket)
 	}
 }
 
-// An encodedPlugin has no typed client or server: calls use the connection directly.
+// An encodedPlugin is a go-plugin plugin without a typed client or server. The host sends encoded messages
+// directly on the gRPC connection.
 type encodedPlugin struct{ plugin.NetRPCUnsupportedPlugin }
 
 func (encodedPlugin) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error { return nil }

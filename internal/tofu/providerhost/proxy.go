@@ -41,10 +41,10 @@ type proxy struct {
 	prepare   func() error // sets the next three fields, once
 	schema    schema
 	schemaKey atomic.Pointer[string]
-	first     *process // started before it is needed; may be nil
+	first     *process // a process that is started before it is needed; may be nil
 
 	mu         sync.Mutex
-	configured []*connection // oldest first; only with TwoPasses
+	configured []*connection // the configured connections, oldest first; recorded only with TwoPasses
 }
 
 func (p *proxy) start(ctx context.Context) (err error) {
@@ -100,8 +100,8 @@ func (p *proxy) handleCall(method string, stream grpc.ServerStream) error {
 		return unavailableError(err)
 	}
 	c, known := stream.Context().Value(connectionKey{}).(*connection), methodsOf(p.schema.protocol)
-	// Loading the schemas is how the tool learns, before it changes anything, that a provider
-	// cannot start.
+	// Wait for the provider even though its schema is cached. Loading the schemas is how the tool learns, before
+	// it changes anything, that a provider cannot start.
 	if method == known.schema && p.first != nil {
 		if err := p.first.waitReady(stream.Context()); err != nil {
 			return unavailableError(err)
@@ -154,9 +154,9 @@ func (p *proxy) handleCall(method string, stream grpc.ServerStream) error {
 	return forwardCall(method, stream, target.conn)
 }
 
-// suspendTwin ends the process of an idle connection with the same configuration as c. A destroy
-// plan configures every provider twice and never closes the first connection, which would
-// double its memory. If the twin is an alias that is still in use, its next call restarts it.
+// suspendTwin ends the provider process of an idle connection with the same configuration as c. A destroy plan
+// configures every provider twice and never closes the first connection, which would double the providers'
+// memory. If the idle connection is an alias that is still in use, its next call restarts the process.
 func (p *proxy) suspendTwin(c *connection, configuration []byte) {
 	p.mu.Lock()
 	earlier := p.configured
@@ -177,8 +177,8 @@ const brokerMethod = "/plugin.GRPCBroker/StartStream"
 func (s schema) serveLocally(method string, stream grpc.ServerStream) (handled bool, err error) {
 	switch known := methodsOf(s.protocol); {
 	case method == brokerMethod:
-		// After 30 minutes without an open call, the tool would replace its connection,
-		// and so lose its configured provider.
+		// Keep this stream open. After 30 minutes without an open call, the tool would replace its connection, and so
+		// lose its configured provider.
 		<-stream.Context().Done()
 		return true, nil
 	case method == known.schema:
@@ -212,7 +212,7 @@ func forwardCall(method string, tool grpc.ServerStream, conn *grpc.ClientConn) e
 		return err
 	}
 	go func() {
-		// Any other failure also ends the responses, with the call's status.
+		// If copying the requests fails, the stream of responses fails too, and reports the call's status.
 		if copyMessages(provider, tool) == nil {
 			_ = provider.CloseSend()
 		}

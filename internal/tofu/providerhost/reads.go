@@ -19,31 +19,32 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/refresh"
 )
 
-// This file answers a plan's reads from the stored state, and afterwards makes those that the plan depends on.
+// This file implements a minimal refresh. It answers a plan's reads from the stored state, and afterwards
+// makes the real reads of the objects that the plan depends on.
 
 // MinimalRefresh makes a host postpone reads until [Host.Confirm].
 type MinimalRefresh struct {
-	Read        []string // keys of the objects to read all the same; see [refresh.Key]
+	Read        []string // keys of the objects whose reads are not postponed; see [refresh.Key]
 	Parallelism int
 }
 
-// A Confirmation is the result of the reads that a plan depends on.
+// A Confirmation is the result of reading, after a minimal refresh's plan, the objects that the plan depends on.
 type Confirmation struct {
-	Read    []string // their keys
+	Read    []string // the keys of the objects that the plan depends on
 	Changed bool     // an object differs from its stored state, or cannot be read
-	Unread  int      // the other objects
+	Unread  int      // the number of objects that were not read
 }
 
 // Field numbers of ReadResource and UpgradeResourceState, in protocols 5 and 6.
 const (
-	typeNameField = 1 // of both requests
-	stateField    = 1 // of both responses
+	typeNameField = 1 // in the requests of both calls
+	stateField    = 1 // in the responses of both calls
 
 	storedVersionField = 2
 
 	currentStateField    = 2
 	currentIdentityField = 6
-	privateField         = 3 // of the request and the response
+	privateField         = 3 // in both the request and the response of ReadResource
 	readDiagnosticsField = 2
 	deferredField        = 4
 	newIdentityField     = 5
@@ -55,14 +56,15 @@ type postponedRead struct {
 	provider    *process
 }
 
-// postponedReads is shared by the proxies of a host.
+// postponedReads holds the reads that a minimal refresh has postponed. All proxies of a host share it.
 type postponedReads struct {
 	parallelism int
 	required    map[string]bool
 	identities  atomic.Bool // the tool stores resource identities
 
-	// Only these can be postponed. The state of an import or of an older schema is incomplete until it is read.
-	stored sync.Map // keys
+	// stored has the keys of the objects that the state holds in their current schema. Only their reads can be
+	// postponed, because an imported object, or an object in an older schema, is incomplete until it is read.
+	stored sync.Map // the keys are from [refresh.Key]
 
 	mu    sync.Mutex
 	reads []postponedRead
@@ -92,7 +94,8 @@ func (r *postponedReads) list() []postponedRead {
 	return slices.Clip(r.reads)
 }
 
-// forwardUpgrade notes the objects that the state holds in their current schema.
+// forwardUpgrade forwards an UpgradeResourceState call, and notes the object if the state already holds it in
+// the current schema.
 func (r *postponedReads) forwardUpgrade(method string, stream grpc.ServerStream, provider *process, s schema) error {
 	var request []byte
 	if err := stream.RecvMsg(&request); err != nil {
@@ -110,7 +113,8 @@ func (r *postponedReads) forwardUpgrade(method string, stream grpc.ServerStream,
 	return stream.SendMsg(&response)
 }
 
-// postponeRead reports an object as unchanged, unless it has to be read.
+// postponeRead answers a ReadResource call with the object's stored state, and records the read for later. It
+// forwards the call to the provider if the object has to be read now.
 func (r *postponedReads) postponeRead(method string, stream grpc.ServerStream, provider *process) error {
 	var request []byte
 	if err := stream.RecvMsg(&request); err != nil {
@@ -136,8 +140,8 @@ func (r *postponedReads) postponeRead(method string, stream grpc.ServerStream, p
 	return stream.SendMsg(&response)
 }
 
-// confirm makes every postponed read that is not known to be unneeded. It stops at the first difference,
-// because the next plan reads them all.
+// confirm makes every postponed read that is not known to be unneeded. It stops at the first object that has
+// changed, because the next plan then reads all the needed objects anyway.
 func (r *postponedReads) confirm(ctx context.Context, unneeded []string) (c Confirmation) {
 	skipped := setOf(unneeded)
 	reading, ctx := errgroup.WithContext(ctx)

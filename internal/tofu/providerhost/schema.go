@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// Field numbers in the responses, which are the same in protocols 5 and 6.
+// Field numbers in the responses to the schema calls, which are the same in protocols 5 and 6.
 const (
 	resourcesField    = 2
 	dataSourcesField  = 3
@@ -22,18 +22,18 @@ const (
 	listsField        = 9
 	actionsField      = 11
 
-	schemaOptionalField = 2 // of the capabilities
+	schemaOptionalField = 2 // a field within the capabilities
 
 	identitiesField          = 1
 	identityDiagnosticsField = 2
 )
 
-// A schema holds a provider's responses to the two schema calls.
+// A schema holds a provider's responses to the two schema calls: the schemas of its types, and of its resource identities.
 type schema struct {
 	protocol      int
 	types         []byte
 	identities    []byte
-	hasIdentities bool // the provider implements that call
+	hasIdentities bool // the provider implements GetResourceIdentitySchemas
 }
 
 func fetchSchema(ctx context.Context, from *pool) (s schema, err error) {
@@ -54,7 +54,8 @@ func fetchSchema(ctx context.Context, from *pool) (s schema, err error) {
 	return s, err
 }
 
-// hasDiagnostics reports errors or warnings, which may not recur and so are not cached.
+// hasDiagnostics reports whether the responses contain errors or warnings. Such a schema is not cached,
+// because the diagnostics may not recur.
 func (s schema) hasDiagnostics() bool {
 	_, inTypes := providerrpc.Lookup(s.types, diagnosticsField)
 	_, inIdentities := providerrpc.Lookup(s.identities, identityDiagnosticsField)
@@ -68,7 +69,7 @@ func (s schema) isOptional() bool {
 	return slices.Equal(value, []byte{1})
 }
 
-// versionOf returns the encoded schema version of a resource type, which is empty for 0.
+// versionOf returns the encoded schema version of a resource type. The result is empty for version 0.
 func (s schema) versionOf(name string) []byte {
 	const keyField, valueField, versionField = 1, 2, 1
 	fields, _ := providerrpc.Fields(s.types)
@@ -80,8 +81,8 @@ func (s schema) versionOf(name string) []byte {
 	return nil
 }
 
-// reduceTypes drops the types whose names are not among the words. Functions and fields that
-// are unknown here stay.
+// reduceTypes returns the schema without the resource and data source types whose names are not among the
+// words. It keeps provider functions, and any field that this package does not know.
 func (s schema) reduceTypes(words map[string]bool) (_ schema, err error) {
 	if s.types, err = keepTypes(s.types, words, resourcesField, dataSourcesField, ephemeralsField, listsField, actionsField); err == nil {
 		s.identities, err = keepTypes(s.identities, words, identitiesField)

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// A SchemaServer handles schema calls in this process, and has no provider behind it. That is enough
-// to show a plan.
+// A SchemaServer answers the tool's schema calls from this process, without running any provider. Schemas are
+// all that the tool needs to show a plan.
 type SchemaServer struct {
 	Endpoints map[string]providerrpc.Endpoint // by provider address
 	servers   []*providerrpc.Server

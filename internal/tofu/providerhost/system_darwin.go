@@ -11,7 +11,7 @@ import (
 )
 
 func ownProgram() string {
-	program, _ := os.Executable() // without it, the host does not start
+	program, _ := os.Executable() // if this fails, the host does not start
 	return program
 }
 
@@ -38,7 +38,7 @@ func peerEnviron(fd int) ([]string, error) {
 	return parseProcessArguments(data)
 }
 
-// runningDataDirs returns nothing, because there is no /proc to read.
+// runningDataDirs returns no directories on macOS, which has no /proc in which to find running tools.
 func runningDataDirs() []string { return nil }
 
 // fileIdentity returns the file's device and inode, and its change time, which no user can set.

@@ -12,11 +12,12 @@ import (
 	"time"
 )
 
-// ownProgram survives an upgrade, and gives the process a name that "killall assize" spares.
+// ownProgram returns the path that starts this program as a host. The path still works after an upgrade has
+// replaced the binary, and gives the process a name that "killall assize" does not match.
 func ownProgram() string { return "/proc/self/exe" }
 
-// peerEnviron returns the environment of the process at the other end of a socket, if that process
-// sees the same files and network as this one.
+// peerEnviron returns the environment of the process at the other end of a socket. It fails unless that
+// process sees the same files and network as the host, and has the same user, groups and umask.
 func peerEnviron(fd int) ([]string, error) {
 	peer, err := syscall.GetsockoptUcred(fd, syscall.SOL_SOCKET, syscall.SO_PEERCRED)
 	if err != nil {
@@ -36,11 +37,11 @@ func peerEnviron(fd int) ([]string, error) {
 	return strings.Split(string(environ), "\x00"), err
 }
 
-// startTime returns when a process started, or "" if it has ended. A container's init
-// may never reap it, so a zombie counts as ended.
+// startTime returns when a process started, or "" if it has ended. A zombie counts as ended, because a
+// container's init may never reap it.
 func startTime(pid int) string {
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) // from the third, the state
+	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) // these start at the third field, which is the process's state
 	if len(fields) < 20 || string(fields[0]) == "Z" {
 		return ""
 	}
@@ -63,7 +64,7 @@ func runningDataDirs() (dirs []string) {
 			}
 		}
 		cwd, err := os.Readlink(filepath.Join(process, "cwd"))
-		if err != nil { // it has ended, or is another user's
+		if err != nil { // the process has ended, or belongs to another user
 			continue
 		}
 		if !filepath.IsAbs(dir) {

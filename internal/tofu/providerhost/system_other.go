@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Supported reports whether this system can run a host. The functions for a host are never used here.
+// Supported reports whether this system can run a provider host. This system cannot, so the functions below
+// that serve a host are never called.
 const Supported = false
 
 func hostAttributes() *syscall.SysProcAttr { return nil }
@@ -19,8 +20,8 @@ func killGroup(int)                        {}
 func controlFile() *os.File                { return nil }
 func startTime(int) string                 { return "" }
 
-// runningDataDirs returns nothing, because there is no /proc to read.
+// runningDataDirs returns no directories on this system, which has no /proc in which to find running tools.
 func runningDataDirs() []string { return nil }
 
-// fileIdentity leaves only the size and the modification time to tell that a file has changed.
+// fileIdentity returns no identity on this system, so only a file's size and modification time show that it has changed.
 func fileIdentity(info fs.FileInfo) (string, time.Time) { return "", info.ModTime() }

@@ -13,18 +13,19 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// sourceMax bounds a file that is searched for types. A larger one gets complete schemas.
+// sourceMax limits the size of a file that is searched for resource types. If a file is larger, the host
+// serves complete schemas.
 const sourceMax = 256 << 20
 
-// TypeSources say where the resource types of a command are named. Every word in them
-// counts as a type, which needs no parser and can only keep too many.
+// TypeSources say where the resource types that a command uses are named. Every word in those sources counts
+// as a type name. That needs no parser, and at worst keeps too many schemas.
 type TypeSources struct {
 	Modules []string // directories of configuration
 	State   []string // the types in the state
 	Plan    string   // a saved plan, which contains its configuration and states
 }
 
-// readWords returns nil if a source cannot be read, such as an encrypted plan.
+// readWords returns every word in the sources. It returns nil if a source cannot be read, such as an encrypted plan.
 func (t *TypeSources) readWords() map[string]bool {
 	if t == nil {
 		return nil
@@ -77,11 +78,12 @@ func readPlan(file string, use func(name string, text []byte) error) error {
 		return err
 	}
 	defer archive.Close()
-	if _, err := fs.Stat(archive, "tfconfig/modules.json"); err != nil { // an unknown format
+	if _, err := fs.Stat(archive, "tfconfig/modules.json"); err != nil { // without this entry, the plan file has an unknown format
 		return err
 	}
 	for _, f := range archive.File {
-		if f.Name == "tfplan" || f.FileInfo().IsDir() { // changes have only types of the other files
+		if f.Name == "tfplan" || f.FileInfo().IsDir() {
+			// Skip the planned changes, whose types all appear in the configuration or the states.
 			continue
 		}
 		if err := readSource(archive, f.Name, use); err != nil {
@@ -113,7 +115,7 @@ func addWords(words map[string]bool, text []byte) {
 		return []byte{byte(code)}
 	})
 	for word := range bytes.FieldsFuncSeq(text, isSeparator) {
-		if !words[string(word)] { // a lookup does not allocate
+		if !words[string(word)] { // look up first, because unlike an assignment, a lookup does not allocate the string
 			words[string(word)] = true
 		}
 	}
@@ -123,7 +125,7 @@ func isSeparator(r rune) bool {
 	return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '_' || r == '-')
 }
 
-// isWord reports whether a search for words could find the name.
+// isWord reports whether a type's name is a single word, so that a search of the sources for words could find it.
 func isWord(name []byte) bool {
 	return len(name) > 0 && !slices.ContainsFunc(name, func(b byte) bool { return isSeparator(rune(b)) })
 }

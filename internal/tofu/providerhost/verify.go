@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
-// settleTime is how old a change must be for a later one to get another timestamp, even
-// on a file system that counts in seconds.
+// settleTime is how old a file's last change must be before its checksum is cached. A later change then gets a
+// different timestamp, even on a file system that counts in seconds.
 const settleTime = time.Second
 
 // A Package is an installed provider that matches its lock file.
@@ -27,7 +27,7 @@ type Package struct {
 	Dir        string // without symbolic links
 	Executable string
 	Hash       string // as in the lock file
-	Stamp      string // changes with any file of the package
+	Stamp      string // changes whenever any file of the package changes
 }
 
 // A stamp describes the files of a package without reading them.
@@ -100,8 +100,8 @@ func (c Cache) Record(dir, hash string) {
 	}
 }
 
-// FileDigest returns the digest of a file, and calls compute only if the file has changed since
-// its digest was cached. A change during compute outdates the entry, because info precedes it.
+// FileDigest returns the digest of a file, and calls compute only if the file has changed since its digest was
+// cached. The caller reads info before compute runs, so a change during compute makes the new entry outdated.
 func (c Cache) FileDigest(info fs.FileInfo, compute func() (string, error)) (string, error) {
 	identity, changed := fileIdentity(info)
 	key := cacheKey("file", identity, fmt.Sprint(info.Size(), info.ModTime().UnixNano(), changed.UnixNano()))
@@ -129,7 +129,8 @@ func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, 
 	if pkg.Executable, err = findExecutable(pkg.Dir, lock.Type()); err != nil {
 		return pkg, err
 	}
-	// The tool would fail before it changes anything, whereas the host starts providers late.
+	// Check now that the file can be run. The tool alone would fail before it changes anything, but the host may
+	// start a provider later.
 	_, err = exec.LookPath(pkg.Executable)
 	return pkg, err
 }
@@ -153,7 +154,7 @@ func (c Cache) hashPackage(ctx context.Context, dir string, before stamp) (strin
 	return hash, nil
 }
 
-// lockEntry only avoids duplicate work, so it gives up on any error.
+// lockEntry locks the cache while a package is hashed. The lock only avoids duplicate work, so lockEntry gives up on any error.
 func (c Cache) lockEntry(ctx context.Context) (unlock func()) {
 	for ctx.Err() == nil {
 		f, err := filelock.Acquire(string(c))
@@ -179,8 +180,8 @@ func findExecutable(dir, providerType string) (string, error) {
 	return "", errors.Join(errors.New("the package has no executable"), err)
 }
 
-// LacksExecuteBit reports whether a package has a provider's file, but none that can be run.
-// The checksum does not cover that.
+// LacksExecuteBit reports whether a package has provider executables, but none with execute permission. A
+// package's checksum does not cover permissions.
 func LacksExecuteBit(dir string) bool {
 	files, _ := fs.Glob(os.DirFS(dir), executablePrefix+"*")
 	return len(files) > 0 && !slices.ContainsFunc(files, func(name string) bool {

@@ -16,18 +16,20 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// A wrappedTool is a tool behind a shim or a script, which may give it other credentials. Its providers start
-// only when it connects, with the environment of the process at the other end of the socket.
+// A wrappedTool is a tool behind a shim or a script, which may give the tool other credentials. The host starts its
+// providers only when the tool connects, with the environment of the process at the other end of the socket.
 type wrappedTool struct {
 	mu      sync.Mutex
 	environ []string
-	err     error // ends all service, so that the command is repeated without the host
+	err     error // once set, the host refuses every call, so that the command is repeated without the host
 }
 
-// selectingVariables are those from which Assize concluded that hosting these packages is safe.
+// selectingVariables are the environment variables on which Assize based its decision to host the providers. A
+// wrapper must not change them.
 var selectingVariables = []string{"TF_DATA_DIR", "TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG", "HOME", "XDG_CONFIG_HOME", "TF_LOG", "TF_LOG_PROVIDER", "TF_TEMP_LOG_PATH"}
 
-// inspectPeer is called for each connection, before its first call.
+// inspectPeer reads and checks the environment of the tool's process. It is called for each connection, before
+// the connection's first call.
 func (w *wrappedTool) inspectPeer(conn *net.UnixConn) {
 	environ, err := readPeerEnviron(conn)
 	for _, name := range selectingVariables {
@@ -35,7 +37,8 @@ func (w *wrappedTool) inspectPeer(conn *net.UnixConn) {
 			err = fmt.Errorf("the tool's wrapper changes %s; give Assize the same value", name)
 		}
 	}
-	// A tool that a provider's program runs must not use this host.
+	// Drop TF_REATTACH_PROVIDERS. If a provider runs a program that starts another tofu or terraform, that tool
+	// must not use this host.
 	environ = slices.DeleteFunc(environ, func(entry string) bool { return entry == "" || strings.HasPrefix(entry, providerrpc.Variable+"=") })
 
 	w.mu.Lock()
@@ -46,14 +49,16 @@ func (w *wrappedTool) inspectPeer(conn *net.UnixConn) {
 	w.environ, w.err = environ, cmp.Or(w.err, err)
 }
 
-// withoutShellState sorts an environment, and drops what a shell changes between a child and an exec.
+// withoutShellState sorts an environment, and drops the variables that differ depending on whether a shell
+// starts the tool as a child or with exec.
 func withoutShellState(environ []string) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(environ)), func(entry string) bool {
 		return strings.HasPrefix(entry, "_=") || strings.HasPrefix(entry, "SHLVL=")
 	})
 }
 
-// currentEnviron returns nil for a nil tool, whose environment is this process's.
+// currentEnviron returns the wrapped tool's environment. For a nil w it returns nil, because an unwrapped tool
+// has this process's environment.
 func (w *wrappedTool) currentEnviron() ([]string, error) {
 	if w == nil {
 		return nil, nil
@@ -82,8 +87,8 @@ func lookupVariable(environ []string, name string) string {
 	return ""
 }
 
-// protocolOf returns the protocol of a package, which the tool must be told before it starts.
-// The handshake calls no method of the provider.
+// protocolOf returns the protocol version of a provider package, which the tool must be told before it starts.
+// It learns the version from the plugin handshake, which calls no method of the provider.
 func (c Cache) protocolOf(ctx context.Context, pkg Package) (int, error) {
 	key := cacheKey("protocol", pkg.Address, pkg.Hash)
 	if protocol, err := strconv.Atoi(string(c.readEntry(key))); err == nil {
@@ -117,7 +122,7 @@ func parseProcessArguments(data []byte) ([]string, error) {
 		return nil, errElsewhere
 	}
 	environ := words[count:][:slices.Index(words[count:], "")]
-	if lookupVariable(environ, providerrpc.Variable) == "" { // macOS hides that of a restricted program
+	if lookupVariable(environ, providerrpc.Variable) == "" { // macOS hides the environment of a restricted program
 		return nil, invalid
 	}
 	return environ, nil
