@@ -72,7 +72,7 @@ func copyDigest(dst io.Writer, src io.Reader, limit int64) (string, error) {
 	return fmt.Sprintf("sha256:%x", hash.Sum(nil)), err
 }
 
-// createTemp also removes the temporary files of killed processes.
+// createTemp creates a temporary file in the store. It also removes old temporary files, which killed processes have left.
 func (s *Store) createTemp() (*os.File, error) {
 	dir := filepath.Join(s.opts.Dir, "tmp")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -106,8 +106,8 @@ func (s *Store) addBinary(name string, src io.Reader) (Pin, error) {
 	if err != nil {
 		return Pin{}, err
 	}
-	// A concurrent fork may still hold the file open for writing, which makes exec fail
-	// with ETXTBSY. It then holds the lock too.
+	// A concurrently forked child may still hold the file open for writing, which would make exec fail with
+	// ETXTBSY. Such a child also holds the exclusive lock, so wait for that lock.
 	stored, err := os.Open(tmp.Name())
 	if err != nil {
 		return Pin{}, err
@@ -131,7 +131,7 @@ func (s *Store) addBinary(name string, src io.Reader) (Pin, error) {
 		return Pin{}, err
 	}
 	s.files.Store(path, knownFile{info, pin})
-	_, _ = Cache(s.opts.Dir).Prune(providerhost.CacheAge) // the next installation tries again
+	_, _ = Cache(s.opts.Dir).Prune(providerhost.CacheAge) // if pruning fails, the next installation tries again
 	return pin, nil
 }
 
@@ -171,7 +171,8 @@ func (s *Store) addFile(ctx context.Context, name, path string) (Pin, error) {
 	if err != nil {
 		return Pin{}, err
 	}
-	// Running the copy ties the version to the digest, and exposes most shims.
+	// Ask the stored copy for its version. That ties the version to the digest, and most version managers' shims
+	// fail when run this way.
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "./"+name, "version", "-json")
@@ -179,7 +180,7 @@ func (s *Store) addFile(ctx context.Context, name, path string) (Pin, error) {
 	cmd.Env = []string{"CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + os.DevNull, "HOME=/nonexistent"}
 	out, err := cmd.Output()
 	var reported struct {
-		Version string `json:"terraform_version"` // both tools
+		Version string `json:"terraform_version"` // OpenTofu uses the same key
 	}
 	if err == nil {
 		err = json.Unmarshal(out, &reported)

@@ -10,10 +10,10 @@ import (
 // cacheSize bounds the installed binaries, in bytes. It holds about 40 releases.
 const cacheSize = 4 << 30
 
-// Cache returns the binaries that a [Store] keeps in dir. A pruned one is installed again on its next use.
+// Cache returns the cache of binaries that a [Store] keeps in dir. A pruned binary is installed again on its next use.
 func Cache(dir string) providerhost.PackageCache {
 	return providerhost.PackageCache{Dir: dir, Pattern: strings.Repeat("[0-9a-f]", 64) + "*", Size: cacheSize}
 }
 
-// markUsed defers the pruning of a binary.
+// markUsed records that a binary has just been used, which postpones its pruning.
 func (s *Store) markUsed(pin Pin) { providerhost.MarkUsed(filepath.Dir(s.binaryPath(pin))) }

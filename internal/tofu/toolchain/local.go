@@ -19,8 +19,8 @@ import (
 // Local finds the tool for a command on the user's machine. Unlike a [Store], it runs
 // programs where they are, so wrappers and version managers' shims work.
 type Local struct {
-	Env     []string // of the tool
-	Dir     string   // of the stack, where a shim looks for version files
+	Env     []string // the tool's environment
+	Dir     string   // the stack's directory, where a shim looks for version files
 	Digests *tofu.Digests
 	Notify  func(string) // told about downloads and warnings; may be nil
 }
@@ -29,14 +29,14 @@ func (l Local) getenv(name string) string { return tofu.Tool{Env: l.Env}.Getenv(
 
 func binVariable(tool string) string { return "ASSIZE_" + strings.ToUpper(tool) + "_BIN" }
 
-// Find returns the program for a choice: the one that ASSIZE_TOFU_BIN or
-// ASSIZE_TERRAFORM_BIN names, else one on PATH, in the cache or from a release.
+// Find returns the program for a choice of tool. It takes the program that ASSIZE_TOFU_BIN or
+// ASSIZE_TERRAFORM_BIN names, or else looks on PATH, then in the cache, and then downloads a release.
 func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, error) {
 	choice, tools, err := l.installedTools(choice)
 	if err != nil {
 		return tofu.Tool{}, err
 	}
-	// Most stacks accept any version, which saves starting the tool.
+	// Most stacks accept any version, so the tool need not be started to ask for its version.
 	if len(tools) > 0 && len(choice.Candidates[0].Requirements) == 0 && (len(tools) == 1 || choice.StateVersion == "") {
 		return tools[0], nil
 	}
@@ -52,7 +52,7 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	if i := choice.Pick(programs); i >= 0 {
 		return l.preferRelease(ctx, choice, tools[i], programs[i]), nil
 	}
-	// Without evidence, the installed tool decides which one is downloaded.
+	// If nothing in the stack names a tool, download the tool of which some version is installed.
 	candidate := choice.Candidates[0]
 	missing := problem.New(api.NotFound, "no %s was found on the PATH", cmp.Or(choice.Tool(), "tofu or terraform"))
 	if i := slices.IndexFunc(tools, func(t tofu.Tool) bool { return t.Name == candidate.Tool }); i >= 0 && failures[i] != nil {
@@ -64,8 +64,8 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	return l.fromReleases(ctx, choice, missing)
 }
 
-// preferRelease returns a release that meets the required_version which an installed OpenTofu
-// would ignore, or else the installed one.
+// preferRelease handles a required_version that the installed OpenTofu would ignore. It returns a release that
+// meets the constraint if one is available, and otherwise the installed tool.
 func (l Local) preferRelease(ctx context.Context, choice selection.Choice, installed tofu.Tool, p selection.Program) tofu.Tool {
 	preferred, ok := choice.Preferred(p)
 	if !ok {
@@ -82,8 +82,8 @@ func (l Local) preferRelease(ctx context.Context, choice selection.Choice, insta
 	return installed
 }
 
-// installedTools looks up the candidates' programs, and drops the candidates that have
-// none unless that leaves no candidate.
+// installedTools looks up the installed program of each candidate tool. It drops the candidates without a
+// program, unless that would leave no candidate.
 func (l Local) installedTools(choice selection.Choice) (selection.Choice, []tofu.Tool, error) {
 	var tools []tofu.Tool
 	var candidates []selection.Candidate
@@ -95,7 +95,7 @@ func (l Local) installedTools(choice selection.Choice) (selection.Choice, []tofu
 		} else if err != nil {
 			continue
 		}
-		if named { // the variable overrides version files, and the tool checks required_version
+		if named { // an ASSIZE_*_BIN variable overrides version files, and the tool itself checks required_version
 			candidate.Requirements = slices.DeleteFunc(slices.Clone(candidate.Requirements), func(r selection.Requirement) bool { return r.Kind != selection.FromSetting })
 		}
 		tool.Env, tool.Digests = l.Env, l.Digests
@@ -110,8 +110,8 @@ func (l Local) installedTools(choice selection.Choice) (selection.Choice, []tofu
 	return choice, tools, nil
 }
 
-// fromReleases returns the first candidate from the cache, or downloads it if the user
-// allows that. Otherwise it returns missing, with the next step.
+// fromReleases returns a cached release of the first candidate, or downloads one if the user allows downloads.
+// Otherwise it returns the error missing, with a hint.
 func (l Local) fromReleases(ctx context.Context, choice selection.Choice, missing *problem.Error) (tofu.Tool, error) {
 	candidate := choice.Candidates[0]
 	wanted := strings.TrimSuffix(candidate.Tool+" "+candidate.Wanted(), " latest")

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
-// A record names the binary of a downloaded release, which avoids later downloads.
+// A record is a file that names the stored binary of a downloaded release, so that the release is not downloaded again.
 type record struct {
 	Pin
 	Signed bool `json:"signed,omitempty"`
@@ -24,7 +24,8 @@ func (s *Store) recordPath(name, release string) string {
 	return filepath.Join(s.opts.Dir, name+"_"+release+recordSuffix)
 }
 
-// readRecord ignores an unsigned download once signatures are required.
+// readRecord returns the pin of a downloaded release. If signatures are required, it ignores a release that
+// was downloaded without one.
 func (s *Store) readRecord(name, release string) (Pin, bool) {
 	var r record
 	data, err := os.ReadFile(s.recordPath(name, release))

@@ -99,8 +99,8 @@ type index struct {
 	fetched  time.Time
 }
 
-// listVersions reads an index in OpenTofu's or HashiCorp's format. During an outage
-// it returns the last one read.
+// listVersions returns a tool's released versions, from an index in OpenTofu's or HashiCorp's format. If the
+// index is unavailable, it returns the versions that it read last.
 func (s *Store) listVersions(ctx context.Context, name string) ([]string, error) {
 	value, _ := s.indexes.Load(name)
 	last, cached := value.(index)
@@ -150,7 +150,7 @@ func (s *Store) installRelease(ctx context.Context, name, release string) (Pin, 
 	if s.opts.Downloading != nil {
 		s.opts.Downloading(selection.Product(name) + " " + release)
 	}
-	var raw bytes.Buffer // the signature covers the bytes as they are
+	var raw bytes.Buffer // keep the raw bytes, because the signature covers them before any conversion
 	if _, err := fetchFile(ctx, &raw, s.releaseURL(name, release, "SHA256SUMS"), maxChecksums); err != nil {
 		return Pin{}, err
 	}

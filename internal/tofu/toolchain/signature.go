@@ -26,7 +26,7 @@ import (
 //go:embed hashicorp.asc
 var hashicorpKey string
 
-// OfficialKeys is the mirror key that requires the vendors' own signatures.
+// OfficialKeys is the value of the keyring setting that requires the vendors' own signatures on a mirror.
 const OfficialKeys = "official"
 
 const (
@@ -84,15 +84,16 @@ func (s *Store) trustedKeys(name string) (openpgp.EntityList, error) {
 	return parseKeys(text)
 }
 
-// needsSignature is false only for a mirror without a key, which may hold no signatures.
+// needsSignature reports whether releases must be signed. It is false only for a mirror without a keyring,
+// because such a mirror may hold no signatures.
 func (s *Store) needsSignature() bool { return s.opts.Mirror == "" || s.opts.Keyring != "" }
 
-// verifyChecksums checks the signature of a release's SHA256SUMS. It reports false if
-// the mirror has none and needs none.
+// verifyChecksums checks the signature of a release's SHA256SUMS. signed is false, without an error, if the
+// mirror has no signature and none is required.
 func (s *Store) verifyChecksums(ctx context.Context, name, release string, sums []byte) (signed bool, err error) {
 	suffix := "SHA256SUMS.sig"
 	if name == selection.Tofu {
-		suffix = "SHA256SUMS.gpgsig" // its .sig is for cosign
+		suffix = "SHA256SUMS.gpgsig" // OpenTofu's .sig file is for cosign
 	}
 	var signature bytes.Buffer
 	_, err = fetchFile(ctx, &signature, s.releaseURL(name, release, suffix), maxSignature)

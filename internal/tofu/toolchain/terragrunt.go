@@ -18,7 +18,8 @@ import (
 
 const terragruntName = "terragrunt"
 
-// InstalledTerragrunt returns the program that ASSIZE_TERRAGRUNT_BIN names, else the one on PATH, else "".
+// InstalledTerragrunt returns the path of the program that ASSIZE_TERRAGRUNT_BIN names, or else of terragrunt
+// on PATH. It returns "" if that program is not found.
 func InstalledTerragrunt(getenv func(string) string) string {
 	path, err := exec.LookPath(cmp.Or(getenv(binVariable(terragruntName)), terragruntName))
 	if err == nil {
@@ -30,8 +31,8 @@ func InstalledTerragrunt(getenv func(string) string) string {
 	return path
 }
 
-// FindTerragrunt returns the installed Terragrunt if it has the exact version, which may be ""
-// for any from 1.0. Otherwise it takes that release from the cache or the mirror.
+// FindTerragrunt returns the installed Terragrunt if it has exactly the given version. An empty version
+// accepts any release from 1.0. Otherwise FindTerragrunt takes the given release from the cache or the mirror.
 func (l Local) FindTerragrunt(ctx context.Context, version string) (tofu.Tool, error) {
 	variable := binVariable(terragruntName)
 	program := tofu.Tool{Name: terragruntName, Path: InstalledTerragrunt(l.getenv), Env: l.Env, Digests: l.Digests}
@@ -56,7 +57,8 @@ func (l Local) FindTerragrunt(ctx context.Context, version string) (tofu.Tool, e
 	if err != nil {
 		return program, err
 	}
-	// The official releases have another layout, and no signature by a key that Assize trusts.
+	// Terragrunt is downloaded only from a mirror. Its official releases have another layout, and no signature by
+	// a key that Assize trusts.
 	if version == "" || !download || store.opts.Mirror == "" || store.opts.Dir == "" {
 		return program, missing.WithHint("install Terragrunt %s where the unit runs, or set %s to that program", cmp.Or(version, "1.0 or later"), variable)
 	}
@@ -74,8 +76,8 @@ var (
 	condaRecord     = lazy.Regexp(`^terragrunt-(\d+\.\d+\.\d+)-`)
 )
 
-// terragruntVersion returns a program's version, or "". The build of conda-forge reports none,
-// so its package record counts.
+// terragruntVersion returns the version of a Terragrunt program, or "". The build from conda-forge reports no
+// version, so conda's package record is read instead.
 func (l Local) terragruntVersion(ctx context.Context, program tofu.Tool) string {
 	var out bytes.Buffer
 	session := tofu.NewSession(tofu.Config{Dir: l.Dir, Console: tofu.Console{Out: &out, Err: &out}})
@@ -85,7 +87,7 @@ func (l Local) terragruntVersion(ctx context.Context, program tofu.Tool) string 
 	if match := reportedVersion().FindSubmatch(out.Bytes()); match != nil {
 		return string(match[1])
 	}
-	file, _ := filepath.EvalSymlinks(program.Path) // it has just run
+	file, _ := filepath.EvalSymlinks(program.Path) // the program has just run, so its path resolves
 	records, _ := fs.Glob(os.DirFS(filepath.Join(filepath.Dir(file), "..", "conda-meta")), "terragrunt-*.json")
 	for _, name := range records {
 		if match := condaRecord().FindStringSubmatch(name); match != nil {

@@ -24,8 +24,8 @@ var ErrUnavailable = errors.New("release download failed")
 type Pin struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	Digest  string `json:"digest"`            // sha256: of the binary
-	Archive string `json:"archive,omitempty"` // sha256: of the release's zip; empty for a tool from PATH
+	Digest  string `json:"digest"`            // the binary's digest, as sha256:HEX
+	Archive string `json:"archive,omitempty"` // the digest of the release's zip; empty for a tool from PATH
 }
 
 // Options configures a Store.
@@ -34,8 +34,8 @@ type Options struct {
 	Mirror string // base URL that replaces the official release hosts
 	Path   string // directories to search; empty means $PATH
 
-	// Keyring makes signatures mandatory on the mirror, and is trusted there beside the
-	// vendors' keys. See [ReadKeyring].
+	// Keyring makes signatures mandatory on the mirror. Its keys are trusted for the mirror's releases, in
+	// addition to the vendors' keys. See [ReadKeyring].
 	Keyring string
 
 	Downloading func(release string) // may be nil
@@ -79,7 +79,8 @@ func (s *Store) Resolve(ctx context.Context, name, version string) (Pin, error) 
 	return s.ResolveChoice(ctx, choice)
 }
 
-// ResolveRun pins and installs the tool of a run. An older server sends no choice.
+// ResolveRun pins and installs the tool of a remote run. choice is nil if the server is too old to send one;
+// the name and version in tool then decide.
 func (s *Store) ResolveRun(ctx context.Context, tool Pin, choice *selection.Choice) (Pin, error) {
 	if choice == nil {
 		return s.Resolve(ctx, tool.Name, tool.Version)
@@ -102,7 +103,8 @@ func (s *Store) ResolveChoice(ctx context.Context, choice selection.Choice) (Pin
 		pin, err := s.fromPath(ctx, candidate.Tool)
 		switch {
 		case errors.Is(err, errNotFound):
-		case err != nil && len(pins) == 0 && len(candidate.Requirements) == 0: // the newest release would be a guess
+		case err != nil && len(pins) == 0 && len(candidate.Requirements) == 0:
+			// Without a version requirement, falling back to the newest release would be a guess.
 			return Pin{}, err
 		case err != nil:
 			found = append(found, err.Error())

@@ -15,7 +15,7 @@ import (
 
 const (
 	archiveBudget = 32 << 20 // bytes kept of the stack's own files, and again of all others
-	smallFile     = 512      // a link's target may have any name
+	smallFile     = 512      // files up to this size are kept whatever their name, because a link may lead to them
 	linksMax      = 40
 )
 

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	modulesMax = 1000 // local modules that are read
-	listMax    = 200  // distinct requirements, and qualified providers
+	modulesMax = 1000 // the most local modules that are read
+	listMax    = 200  // the most distinct requirements, and the most qualified providers, that are kept
 )
 
 var qualifiedSource = lazy.Regexp(`"(registry\.(?:terraform\.io|opentofu\.org)/[\w-]{1,64}/[\w-]{1,64})"`)
@@ -183,7 +183,7 @@ func (r *reader) tofuFile() Claim {
 	return Claim{}
 }
 
-// encryptionBlock returns a file of the stack that Terraform would reject for its encryption block.
+// encryptionBlock returns a claim for OpenTofu if a file of the stack has an encryption block, which Terraform would reject.
 func (r *reader) encryptionBlock() Claim {
 	for _, name := range r.moduleFiles(r.dir, Terraform) {
 		if r.readConfiguration(name).encrypts {
@@ -195,8 +195,8 @@ func (r *reader) encryptionBlock() Claim {
 
 var versionNumber = lazy.Regexp(`\d+(\.\d+){0,2}`)
 
-// predatesTofu returns a required_version that no release of OpenTofu meets. It is weaker
-// than other evidence, because OpenTofu 1.12 lets a team that has moved keep it.
+// predatesTofu returns a claim for Terraform if no release of OpenTofu meets a required_version. The claim is weaker
+// than other evidence, because OpenTofu 1.12 ignores that constraint, so a team that has migrated may have kept it.
 func (r *reader) predatesTofu() Claim {
 	for _, required := range r.requiredVersions(Tofu) {
 		later := slices.ContainsFunc(versionNumber().FindAllString(required.Text, -1), func(v string) bool { return satisfiesConstraint(v, "> "+firstTofuRelease) })
@@ -207,7 +207,8 @@ func (r *reader) predatesTofu() Claim {
 	return Claim{}
 }
 
-// OutsideModule returns the source of a module that the stack in dir calls from outside files, or "".
+// OutsideModule returns the source of a module that the stack in dir calls from outside the tree of files, or
+// "" if there is none.
 func OutsideModule(files Files, dir, tool string) string {
 	r := newReader(files, dir)
 	for _, name := range r.moduleFiles(r.dir, tool) {

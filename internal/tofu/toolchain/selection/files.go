@@ -19,7 +19,7 @@ const fileMax = 1 << 20
 
 var errTooLarge = fmt.Errorf("it exceeds the limit of %d MiB", fileMax>>20)
 
-// Files is a checkout or an uploaded configuration. Links are followed.
+// Files gives access to the files of a checkout or an uploaded configuration. Symbolic links are followed.
 type Files interface {
 	// Names lists a directory in order. It is empty if the directory cannot be read.
 	Names(dir string) []string
@@ -95,7 +95,8 @@ func (r *reader) readText(name string) (string, error) {
 	return string(data), nil
 }
 
-// displayName keeps a file name on one line of a message.
+// displayName returns a file name for use in a message. It quotes and shortens a name that is long or
+// unprintable, so that the name stays on one line.
 func displayName(name string) string {
 	if len(name) > 200 || strings.ContainsFunc(name, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return fmt.Sprintf("%.200q", name)

@@ -33,41 +33,41 @@ type Claim struct {
 	Source string `json:"source,omitempty"`
 }
 
-// OverridesMarker precedes an overridden version file in a run's log. The tool relays nothing but that
-// log to a checkout, so these words are a protocol between releases and must not change.
+// OverridesMarker precedes the name of an overridden version file in a run's log. A checkout that started a remote
+// run receives only that log, and looks for these words. They are a protocol between releases, and must not change.
 const OverridesMarker = "which overrides "
 
 // Input is everything that can select a stack's tool. All fields are optional.
 type Input struct {
 	Files Files
-	Dir   string // of the stack in Files, slash-separated
+	Dir   string // the stack's directory in Files, slash-separated
 
-	Tool    Claim // a setting, which overrides all evidence
-	Version Claim // a setting, which overrides version files
+	Tool    Claim // the tool that a setting names, which overrides all other evidence
+	Version Claim // the version that a setting names, which overrides version files
 
 	DefaultVersion Claim // applies if no setting or version file restricts the version
 
 	CLI      string // the tool that started a remote run
 	State    State
-	Fallback Claim // the tool if there is no evidence
+	Fallback Claim // the tool to use if nothing else indicates one
 
-	// SetTool tells the user how to set the tool, with %s for its name. The default
+	// SetTool is the hint that tells the user how to set the tool, with %s for the tool's name. The default hint
 	// names .assize.yaml.
 	SetTool string
 }
 
 // A Choice lists the tools that may run a stack.
 type Choice struct {
-	Candidates []Candidate `json:"candidates"`       // both tools if nothing names one
-	Reason     string      `json:"reason,omitempty"` // why there is only one
+	Candidates []Candidate `json:"candidates"`       // both tools, if nothing selects either
+	Reason     string      `json:"reason,omitempty"` // why there is only one candidate
 	Explicit   bool        `json:"explicit,omitempty"`
 	SetTool    string      `json:"set_tool,omitempty"`
-	Refusal    string      `json:"refusal,omitempty"`    // the error of [Select], on its way to an executor
+	Refusal    string      `json:"refusal,omitempty"`    // the error of [Select], which the server sends to an executor
 	Overridden string      `json:"overridden,omitempty"` // a version file that differs from the setting
 
-	StateVersion string `json:"state_version,omitempty"` // of the tool that wrote the state
-	// Qualified lists the provider addresses that the stack spells out with their
-	// registry. Either tool records these unchanged, so they identify neither.
+	StateVersion string `json:"state_version,omitempty"` // the version of the tool that wrote the state
+	// Qualified lists the provider addresses that the stack spells out with their registry. Both tools record such
+	// addresses unchanged, so the addresses do not show which tool wrote a state or a lock file.
 	Qualified []string `json:"qualified,omitempty"`
 }
 
@@ -180,7 +180,8 @@ func (r *reader) overriddenFile(c Candidate) string {
 	}
 	setting := c.Requirements[0].Text
 	file, err := r.versionFileRequirement(c.Tool, c.Requirements[1:])
-	if err != nil || file.Text == "" || file.Text == setting || file.matchesVersion(setting) { // a setting is also the way around an invalid file
+	// Ignore an invalid version file, because a setting is the user's way around such a file.
+	if err != nil || file.Text == "" || file.Text == setting || file.matchesVersion(setting) {
 		return ""
 	}
 	return file.Source

@@ -57,8 +57,8 @@ func (c Choice) stateTool(s State) Claim {
 	return Claim{}
 }
 
-// CheckState refuses to run a tool on the other tool's state, unless a setting asks for
-// that. It is for a state in a backend, which cannot be read before a tool is selected.
+// CheckState refuses to run a tool on a state that the other tool wrote, unless a setting selects the tool.
+// The check is for a state in a backend, which cannot be read until a tool has been selected.
 func (c Choice) CheckState(tool string, s State) error {
 	writer := c.stateTool(s).Value
 	if c.Explicit || len(c.Candidates) == 0 || writer == "" || writer == tool {
@@ -68,8 +68,8 @@ func (c Choice) CheckState(tool string, s State) error {
 		WithHint("%s; to migrate, name %s instead", c.HowToSet(writer), tool)
 }
 
-// StateWarning returns a warning if tool is only a guess for an existing state in a backend,
-// or "". The tools print such a state with their own version, so its writer is unknown.
+// StateWarning returns a warning if tool is only a guess for an existing state in a backend, or "". The
+// state's version does not show its writer, because the tools print a pulled state with their own version.
 func (c Choice) StateWarning(tool string, s State) string {
 	if len(c.Candidates) < 2 || c.stateTool(s).Value != "" {
 		return ""

@@ -31,8 +31,8 @@ const (
 	FromSetting       Kind = "setting"
 	FromVersionFile   Kind = "file"
 	FromConfiguration Kind = "configuration"
-	// FromTerraformFile is a required_version in a .tf file, as OpenTofu sees it. Since
-	// 1.12 it takes that for a Terraform version and ignores it.
+	// FromTerraformFile is a required_version in a .tf file, when the tool is OpenTofu. Since 1.12, OpenTofu takes
+	// such a constraint for a Terraform version and ignores it.
 	FromTerraformFile Kind = "terraform-file"
 )
 
@@ -45,7 +45,7 @@ type Requirement struct {
 
 func (r Requirement) matchesVersion(v string) bool {
 	if pattern, ok := strings.CutPrefix(r.Text, patternPrefix); ok {
-		matched, _ := regexp.MatchString(pattern, v) // validated when it was read
+		matched, _ := regexp.MatchString(pattern, v) // the pattern was validated when it was read
 		return matched
 	}
 	if r.Kind == FromConfiguration || r.Kind == FromTerraformFile {
@@ -80,7 +80,7 @@ func parseSetting(setting Claim) (Requirement, error) {
 	if text == "" || text == "latest" {
 		return Requirement{}, nil
 	}
-	if partialVersion().MatchString(text) { // a series, as in a version file
+	if partialVersion().MatchString(text) { // a partial version such as 1.9 stands for its whole series, as in a version file
 		text = "~> " + strings.TrimPrefix(text, "v") + ".0"
 	}
 	text, ok := normalizeConstraint(text)
@@ -113,7 +113,8 @@ func (c Candidate) Allows(v string) bool {
 	return !unmet
 }
 
-// prefersVersion reports whether a version also meets the requirements that it would ignore.
+// prefersVersion reports whether a version meets every requirement, including a required_version that OpenTofu
+// of that version would ignore.
 func (c Candidate) prefersVersion(v string) bool {
 	return !slices.ContainsFunc(c.Requirements, func(r Requirement) bool { return !r.matchesVersion(v) })
 }
@@ -162,8 +163,7 @@ func (c Candidate) Newest(releases []string) string {
 // A Program is an installed tool.
 type Program struct{ Tool, Version string }
 
-// Narrow keeps only the tool whose installed version wrote the state, if nothing else
-// names a tool.
+// Narrow keeps only the tool whose installed version equals the version in the state, if nothing else selects a tool.
 func (c Choice) Narrow(installed []Program) Choice {
 	wrote := slices.DeleteFunc(slices.Clone(c.Candidates), func(candidate Candidate) bool {
 		return !slices.Contains(installed, Program{candidate.Tool, c.StateVersion})
@@ -174,8 +174,8 @@ func (c Choice) Narrow(installed []Program) Choice {
 	return c
 }
 
-// Pick returns the index of the first installed program that can run the stack, or -1.
-// One that meets every requirement wins over one that ignores some.
+// Pick returns the index of the first installed program that can run the stack, or -1. A program that meets
+// every requirement wins over a program that would ignore some of them.
 func (c Choice) Pick(installed []Program) int {
 	for _, accept := range []func(Candidate, string) bool{Candidate.prefersVersion, Candidate.Allows} {
 		for _, candidate := range c.Candidates {
@@ -188,8 +188,8 @@ func (c Choice) Pick(installed []Program) int {
 	return -1
 }
 
-// Preferred returns the requirements that a program would ignore, as binding ones. It
-// reports false if the program meets them, or if a setting or version file chose it.
+// Preferred returns a candidate for which all requirements are binding, including those that the program p would
+// ignore. It reports false if p meets all requirements, or if a setting or version file chose the version.
 func (c Choice) Preferred(p Program) (Candidate, bool) {
 	for _, candidate := range c.Candidates {
 		if candidate.Tool != p.Tool || candidate.prefersVersion(p.Version) {

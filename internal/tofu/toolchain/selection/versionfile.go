@@ -21,7 +21,7 @@ import (
 // A VersionFile is a file of a version manager.
 type VersionFile struct {
 	Name string // relative to the directory that it applies to
-	Tool string // "" if it lists versions by tool
+	Tool string // the tool whose version it names; "" if it lists versions by tool
 
 	parse func(text, tool string) (string, error)
 }
@@ -75,7 +75,7 @@ func parseSingleVersion(text, _ string) (string, error) {
 	return "", nil
 }
 
-// parseTfswitch reads a version, which is Terraform's unless product says otherwise.
+// parseTfswitch reads the version in a .tfswitch.toml. The version is for Terraform, unless the key product names another tool.
 func parseTfswitch(text, tool string) (string, error) {
 	var config struct{ Version, Product string }
 	if text != "" && toml.Unmarshal([]byte(text), &config) != nil {
@@ -100,7 +100,8 @@ func parseToolVersions(text, tool string) (string, error) {
 	return "", nil
 }
 
-// parseMise reads an entry of [tools]: a version, a table with one, or a list of either.
+// parseMise reads a tool's entry in the [tools] table of a mise file. The entry is a version, a table with a
+// version, or a list of either.
 func parseMise(text, tool string) (string, error) {
 	if !strings.Contains(text, tool) {
 		return "", nil
@@ -110,7 +111,7 @@ func parseMise(text, tool string) (string, error) {
 		return "", errors.New("invalid TOML") // the parser's message can quote secrets in [env]
 	}
 	for _, name := range slices.Sorted(maps.Keys(config.Tools)) {
-		// A name can start with a backend, as in aqua:hashicorp/terraform.
+		// A tool's name can start with a mise backend, as in aqua:hashicorp/terraform.
 		if short := name[strings.LastIndexAny(name, ":/")+1:]; short != pluginName(tool) && short != tool {
 			continue
 		}
@@ -146,8 +147,8 @@ func (r *reader) ancestorDirs() []string {
 	return dirs
 }
 
-// versionFileTool returns the tool of the nearest directory with a version file. A
-// directory that has versions for both tools names neither.
+// versionFileTool returns the tool that the version files of the nearest directory name. If that directory has
+// versions for both tools, it returns no tool.
 func (r *reader) versionFileTool() (Claim, error) {
 	for _, dir := range r.ancestorDirs() {
 		var found []Claim
@@ -184,7 +185,8 @@ func (r *reader) versionFileRequirement(tool string, required []Requirement) (Re
 
 var partialVersion = lazy.Regexp(`^v?\d+(\.\d+)?$`)
 
-// expandKeyword returns the text of a version file's requirement, or "" for any version.
+// expandKeyword turns the text of a version file, which may be a keyword such as min-required, into a
+// requirement's text. It returns "" if any version will do.
 func expandKeyword(v Claim, required Candidate) (string, error) {
 	switch text := v.Value; {
 	case text == "latest", text == "latest-stable", text == "latest-allowed":
