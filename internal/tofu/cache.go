@@ -31,13 +31,13 @@ func (s Session) versionJSON(ctx context.Context) ([]byte, error) {
 	}
 	out, err := s.captureOutput(ctx, "version", "-json")
 	if err == nil && file != "" {
-		_ = os.WriteFile(file, out, 0o600) // a partial file is not valid JSON
+		_ = os.WriteFile(file, out, 0o600) // ignore the error: a partly written file is not valid JSON, so it is never used
 	}
 	return out, err
 }
 
-// versionCache returns the cache file for the tool's version, or "". A wrapper or a
-// version manager's shim has none, because the same bytes can start any version.
+// versionCache returns the cache file for the tool's version, or "". A wrapper or a version manager's shim
+// gets no cache file, because the same program can start any version of the tool.
 func (t Tool) versionCache() string {
 	if !t.isOriginal() {
 		return ""

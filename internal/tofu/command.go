@@ -12,9 +12,8 @@ import (
 // A release is the major and minor number of a version.
 type release struct{ major, minor int }
 
-// variablesSince holds the first release of each tool in which a command accepts -var
-// and -var-file. Earlier releases reject the options, or evaluate no variables in that command. A
-// command that is not listed for a tool never gets them.
+// variablesSince holds the first release of each tool in which a command accepts -var and -var-file. Earlier releases reject
+// the options, or evaluate no variables in that command. A command that is not listed for a tool never gets these options.
 var variablesSince = map[string]map[string]release{
 	"tofu": {
 		"plan": {}, "import": {}, "apply": {1, 11},
@@ -33,8 +32,8 @@ var variablesSince = map[string]map[string]release{
 	},
 }
 
-// TakesVariables reports whether the session's tool accepts variables for a command.
-// For apply, that is with a saved plan.
+// TakesVariables reports whether the session's tool accepts -var and -var-file for a command. For apply, the
+// answer is about applying a saved plan.
 func (s Session) TakesVariables(ctx context.Context, command string) (bool, error) {
 	since, ok := variablesSince[s.tool.Name][command]
 	if !ok || since == (release{}) {
@@ -45,12 +44,12 @@ func (s Session) TakesVariables(ctx context.Context, command string) (bool, erro
 		return false, err
 	}
 	var have release
-	_, _ = fmt.Sscanf(version, "%d.%d", &have.major, &have.minor) // an unknown form counts as old
+	_, _ = fmt.Sscanf(version, "%d.%d", &have.major, &have.minor) // a version that cannot be parsed counts as old
 	return have.major > since.major || have.major == since.major && have.minor >= since.minor, nil
 }
 
-// EnvironmentOptions returns the options that TF_CLI_ARGS and its forms add to a command.
-// The plan and the apply of a destroy also get the options of the tool's destroy command.
+// EnvironmentOptions returns the options that TF_CLI_ARGS and TF_CLI_ARGS_command add to a command. The plan
+// and the apply of a destroy also get the options of the tool's destroy command.
 func (s Session) EnvironmentOptions(command string) (Options, error) {
 	if s.destroying && (command == "plan" || command == "apply") {
 		return s.tool.EnvironmentOptions(command, "destroy")
@@ -62,7 +61,8 @@ func (s Session) EnvironmentOptions(command string) (Options, error) {
 // then TF_CLI_ARGS, then the session's options.
 func (s Session) Effective(command string) (Options, error) {
 	var fromEnvironment Options
-	if slices.Contains(strings.Split("init,"+writers, ","), command) { // the other commands print only for Assize
+	// Other commands ignore TF_CLI_ARGS, because only Assize reads their output.
+	if slices.Contains(strings.Split("init,"+writers, ","), command) {
 		var err error
 		if fromEnvironment, err = s.EnvironmentOptions(command); err != nil {
 			return nil, err
@@ -71,7 +71,8 @@ func (s Session) Effective(command string) (Options, error) {
 	return slices.Concat(s.defaults, fromEnvironment, s.options).Without(s.withheld...).Compact(), nil
 }
 
-// commandArguments returns a command's words, the options and variables that it accepts, and then own.
+// commandArguments returns the arguments for a command: its name, the session's options and variables that the
+// command accepts, and then the caller's arguments in own.
 func (s Session) commandArguments(ctx context.Context, command string, own ...string) ([]string, error) {
 	effective, err := s.Effective(command)
 	if err != nil {
@@ -84,7 +85,8 @@ func (s Session) commandArguments(ctx context.Context, command string, own ...st
 		options = append(options, "-no-color")
 	}
 	variables := s.variables
-	if command != "plan" && command != "apply" { // as in TF_CLI_ARGS_init=-var-file=backend.tfvars
+	if command != "plan" && command != "apply" {
+		// Also pass the variables from the environment's options, such as TF_CLI_ARGS_init=-var-file=backend.tfvars.
 		variables = slices.Concat(effective.Of(Variables).Except(s.options).Except(variables), variables)
 	}
 	if len(variables) > 0 {
@@ -97,7 +99,7 @@ func (s Session) commandArguments(ctx context.Context, command string, own ...st
 	return slices.Concat(strings.Fields(command), options, own), nil
 }
 
-// runQuery runs a command whose output is for Assize alone.
+// runQuery runs a command and returns its output, which is parsed by Assize and not shown to the user.
 func (s Session) runQuery(ctx context.Context, command string, own ...string) ([]byte, error) {
 	args, err := s.commandArguments(ctx, command, own...)
 	if err != nil {

@@ -13,14 +13,15 @@ import (
 type Config struct {
 	Console
 	Tool    Tool
-	Version *VersionCache // shared by the sessions of one program; nil gives the session its own
+	Version *VersionCache // shared by the sessions of one program; if nil, the session gets a cache of its own
 	Dir     string
 
 	// Defaults and Options go to every command that accepts them; see [Session.Effective].
 	Defaults, Options Options
 	// Withheld names options that no command gets.
 	Withheld []string
-	// Destroying says that the plan and the apply stand for the tool's destroy command.
+	// Destroying says that the session's plan and apply replace the tool's destroy command, so they get that
+	// command's options too.
 	Destroying bool
 	// Variables go to every command that evaluates variables.
 	Variables Options
@@ -30,7 +31,8 @@ type Config struct {
 	// Plugins is a directory of providers that stacks share (see [Tool.PluginCache]).
 	// If it is "", the tool decides where to keep providers.
 	Plugins string
-	// Host lets commands use the provider host; nil runs them without it.
+	// Host lets commands use the provider host, a proxy that speeds up providers. If Host is nil, the tool starts
+	// its providers itself.
 	Host *Hosting
 	// Secrets are redacted from tool output that passes through this process; it may be nil.
 	Secrets *redact.Set
@@ -51,14 +53,13 @@ type Console struct {
 	// Grace is the time between the second interrupt, which tells the tool to exit at once,
 	// and killing the tool. The default is ten seconds.
 	Grace time.Duration
-	// Kill is set where no user can send a second interrupt. Closing it kills an interrupted command.
-	// A command that holds no lock and writes no state is killed earlier, after Grace.
+	// Kill is set where no user can send a second interrupt, as in a sandbox. Closing the channel kills an
+	// interrupted command. A command that holds no lock and writes no state is killed earlier, after Grace.
 	Kill <-chan struct{}
 }
 
-// A Session runs one tool in one directory, with one environment. It cannot be changed: the methods
-// whose names start with With return another session. A session and those derived from it run one
-// command at a time.
+// A Session runs one tool in one directory, with one environment. A Session is immutable: the methods whose names
+// start with With return a new session. A session and the sessions derived from it run one command at a time.
 type Session struct {
 	// [Config] and [Console] describe these fields.
 	tool       Tool
@@ -86,7 +87,8 @@ type Session struct {
 	relay *Relay // see [Session.WithRelay]
 }
 
-// NewSession returns the session that c describes. Later changes to the slices of c do not reach it.
+// NewSession returns the session that c describes. It copies the slices of c, so later changes to them do not
+// affect the session.
 func NewSession(c Config) Session {
 	if c.Version == nil {
 		c.Version = NewVersionCache("")
@@ -155,8 +157,8 @@ func (s Session) Recorder() *diagnostic.Recorder { return s.recorder }
 // Stopwatch returns the timer of commands. It may be nil.
 func (s Session) Stopwatch() *diagnostic.Stopwatch { return s.stopwatch }
 
-// WithTool returns a session that runs tool, with the environment of tool.
-// It keeps the version, so tool must be the same release.
+// WithTool returns a session that runs tool, with the environment of tool. The new session keeps the cached
+// version, so tool must be the same release as the session's current tool.
 func (s Session) WithTool(tool Tool) Session {
 	s.tool = tool
 	return s.WithEnviron(tool.Env)
@@ -180,7 +182,8 @@ func (s Session) WithDir(dir string) Session {
 	return s
 }
 
-// WithVariables returns a session whose commands get these -var and -var-file options instead.
+// WithVariables returns a session whose commands get these -var and -var-file options instead of the current
+// session's variables.
 func (s Session) WithVariables(variables Options) Session {
 	s.variables = slices.Clone(variables)
 	return s
@@ -241,7 +244,7 @@ func (s Session) WithSpool(dir string) Session {
 	return s
 }
 
-// WithRelay returns a session whose apply goes on being logged if this process is killed. relay may be nil.
+// WithRelay returns a session whose apply is still logged, by the relay, if this process is killed. relay may be nil.
 func (s Session) WithRelay(relay *Relay) Session {
 	s.relay = relay
 	return s

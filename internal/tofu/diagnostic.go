@@ -9,7 +9,7 @@ import (
 // A Diagnostic is one error in the tool's human-readable output.
 type Diagnostic struct {
 	Summary string
-	Detail  string // on one line
+	Detail  string // the error's detail, joined into one line
 }
 
 // Errors returns the errors in the tool's output, with or without colours.

@@ -12,14 +12,15 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
-// storedDigestSize is the size from which reading a program costs more than a cache entry.
+// storedDigestSize is the file size from which a program's digest is cached on disk. Hashing a smaller file is
+// cheaper than a cache entry.
 const storedDigestSize = 1 << 20
 
 // Digests caches program digests for commands that need them for many stacks, since a tool is about
 // 100 MB. A modified or replaced program has a new identity or timestamp and is read again.
 type Digests struct {
-	Persistent bool   // also share them with later commands, through the user's cache
-	Stamp      string // from [Tool.Stamp] in a trusted process, which has read that program; may be empty
+	Persistent bool   // also share the digests with later commands, through the user's cache directory
+	Stamp      string // a result of [Tool.Stamp] from a trusted process, which saves hashing that program; may be empty
 
 	mu    sync.Mutex
 	known map[version]string
@@ -29,7 +30,7 @@ type Digests struct {
 type version struct {
 	device, inode uint64
 	size          int64
-	changed       int64 // of its content or attributes; cannot be set by users
+	changed       int64 // the time of the last change to the file's content or attributes, which users cannot set
 }
 
 func (d *Digests) digestOf(f *os.File) (string, error) {
@@ -44,7 +45,7 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 	if digest, ok := strings.CutSuffix(d.Stamp, " "+FileVersion(info)); ok {
 		return digest, nil
 	}
-	d.mu.Lock() // so that the first stacks of a wave do not all read it
+	d.mu.Lock() // hold the lock while hashing, so that stacks that start together read the program only once
 	defer d.mu.Unlock()
 	if known := d.known[v]; known != "" {
 		return known, nil
@@ -65,7 +66,7 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 
 // Stamp returns the program's digest together with the version of its file, or "" if it cannot be read.
 func (t Tool) Stamp() string {
-	info, err := os.Stat(t.Path) // first, so that a change during the read outdates the stamp
+	info, err := os.Stat(t.Path) // before hashing, so that a change during the read makes the stamp outdated
 	if err != nil {
 		return ""
 	}
@@ -82,8 +83,8 @@ func digestOf(r io.Reader) (string, error) {
 	return "sha256:" + hex.EncodeToString(h.Sum(nil)), err
 }
 
-// FileVersion returns a text that changes with a file's content even if its modification time
-// is restored, on the systems that record that.
+// FileVersion returns a text that changes with a file's content, even if the modification time is restored. It
+// needs the file's change time, which only Linux supplies; on other systems the text is constant.
 func FileVersion(info os.FileInfo) string {
 	v, _ := versionOf(info)
 	return fmt.Sprint(v)

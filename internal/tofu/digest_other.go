@@ -4,5 +4,5 @@ package tofu
 
 import "io/fs"
 
-// versionOf always fails here: there is no tamper-proof timestamp, so every file is read.
+// versionOf always fails on systems other than Linux. Without a tamper-proof timestamp, every program is hashed again.
 func versionOf(fs.FileInfo) (version, bool) { return version{}, false }

@@ -15,15 +15,16 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
-// The tools download a cached provider again unless the lock file has its h1 checksum. This file
-// repeats the outcome of an earlier download instead, which the same tool verified against the
-// same checksums (docs/concepts/provider-host.md#verification).
+// The tools download a cached provider again unless the lock file has the provider's h1 checksum. This file
+// avoids that download. It adds to the lock file the checksums from an earlier download, which the same tool
+// verified against the same locked checksums (docs/concepts/provider-host.md#verification).
 
-// downloadSource identifies all that decides, besides the lock file, which checksums a download adds.
+// downloadSource returns the tool's name, version and CLI configuration. Together with the lock file, they
+// decide which checksums a download adds to that file.
 func (s Session) downloadSource(ctx context.Context) string {
 	quiet := s.WithoutDiagnostics()
 	quiet.stopwatch = nil
-	version, _ := quiet.Version(ctx) // init reports a broken tool
+	version, _ := quiet.Version(ctx) // if the tool is broken, init reports that
 	return fmt.Sprintln(s.tool.Name, version, s.tool.configText())
 }
 
@@ -35,12 +36,14 @@ func (t Tool) configText() (text string) {
 	return text
 }
 
-// mayRepeatDownloads reports whether an init would download in the usual way, and lock the result.
+// mayRepeatDownloads reports whether an init would download providers in the usual way and write their
+// checksums to the lock file. Only such an init may reuse the outcome of an earlier download.
 func (s Session) mayRepeatDownloads(args []string) bool {
 	return !slices.Contains(args, "-lockfile=readonly") && !s.usesPluginDir(args) && !s.tool.trustsCache()
 }
 
-// recallChecksums returns the checksums that downloading a cached package would lock, or nil.
+// recallChecksums returns the checksums that a new download of a cached package would write to the lock file,
+// or nil if they are unknown.
 func (f *initCache) recallChecksums(ctx context.Context, lock providerhost.Lock) []string {
 	cached := filepath.Join(f.cache, lock.Path())
 	if f.source == nil || isLink(cached) || !pathExists(cached) {
@@ -53,7 +56,8 @@ func (f *initCache) recallChecksums(ctx context.Context, lock providerhost.Lock)
 	return checksums
 }
 
-// recordDownloads stores the outcome for each package that init has unpacked into the private cache.
+// recordDownloads stores the locked checksums of each package that init has downloaded into its private cache,
+// for later inits to reuse.
 func (f *initCache) recordDownloads(locks []providerhost.Lock) {
 	for _, after := range locks {
 		if dir := filepath.Join(f.path, after.Path()); f.source == nil || isLink(dir) || !pathExists(dir) {
@@ -69,7 +73,8 @@ func (f *initCache) recordDownloads(locks []providerhost.Lock) {
 	}
 }
 
-// completeLocks adds the checksums of cached packages to a lock file from another platform.
+// completeLocks adds the checksums of cached packages to a lock file that lacks them, such as a file written
+// on another platform.
 func (s Session) completeLocks(ctx context.Context, f *initCache) error {
 	text := f.lockFile
 	for _, lock := range providerhost.ParseLocks(text) {
@@ -90,13 +95,14 @@ func (s Session) writeLockFile(text []byte) error {
 	return atomicfile.Write(filepath.Join(s.dir, lockFileName), 0o644, text)
 }
 
-// initWithCache runs init. Without a lock file, it lets the tool choose among the packages that were
-// downloaded without one, and then adds the checksums that only a download gives.
+// initWithCache runs init. If the stack has no lock file, the tool may choose among the cached packages that were also
+// downloaded without a lock file. initWithCache then adds the checksums that only a real download would have written.
 func (s Session) initWithCache(ctx context.Context, c call, f *initCache) error {
 	offered := s.offerDownloads(ctx, f)
 	if len(offered) == 0 {
 		_, err := s.run(ctx, c)
-		if err != nil && f != nil && f.completed { // the bare tool would have left it alone
+		if err != nil && f != nil && f.completed {
+			// Restore the lock file, because a failed init without Assize would not have changed it.
 			_ = s.writeLockFile(f.lockFile)
 		}
 		return err
@@ -113,7 +119,7 @@ func (s Session) initWithCache(ctx context.Context, c call, f *initCache) error 
 	}
 	if !bytes.Equal(text, written) {
 		if err = cmp.Or(err, s.writeLockFile(text)); err == nil {
-			_, err = s.run(ctx, c) // the first one's output warns of the checksums that were missing
+			_, err = s.run(ctx, c) // run init again, because the first run's output warns of the missing checksums
 			return err
 		}
 	}
@@ -122,7 +128,8 @@ func (s Session) initWithCache(ctx context.Context, c call, f *initCache) error 
 	return err
 }
 
-// offerDownloads links those packages into the private cache, and returns their checksums by path.
+// offerDownloads prepares an init without a lock file. It links the cached packages that were downloaded
+// without a lock file into the init's private cache, and returns their checksums by package path.
 func (s Session) offerDownloads(ctx context.Context, f *initCache) map[string][]string {
 	if f == nil || f.lockFile != nil || s.hasLocalMirror() {
 		return nil
@@ -139,8 +146,8 @@ func (s Session) offerDownloads(ctx context.Context, f *initCache) map[string][]
 	return offered
 }
 
-// hasLocalMirror reports whether providers may come from a directory. A version can be rebuilt there,
-// and without a lock file nothing would tell the builds apart.
+// hasLocalMirror reports whether providers may come from a local directory. A version in such a directory can
+// be rebuilt, and without a lock file nothing would tell the builds apart.
 func (s Session) hasLocalMirror() bool {
 	home := s.tool.Getenv("HOME")
 	data := cmp.Or(s.tool.Getenv("XDG_DATA_HOME"), filepath.Join(home, ".local/share"))

@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// ShowState returns the current state as JSON, with secrets in clear text. It is not displayed.
+// ShowState returns the current state as JSON, with secrets in clear text. The JSON is not shown to the user.
 func (s Session) ShowState(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "show", "-json")
 }
@@ -15,7 +15,7 @@ func (s Session) MoveState(ctx context.Context, from, to string) error {
 	return s.editState(ctx, "state mv", "--", from, to)
 }
 
-// ForgetState removes addresses from the state in one write. The objects stay.
+// ForgetState removes addresses from the state in one write. The real objects are not destroyed.
 func (s Session) ForgetState(ctx context.Context, addresses ...string) error {
 	return s.editState(ctx, "state rm", append([]string{"--"}, addresses...)...)
 }
@@ -25,19 +25,19 @@ func (s Session) PushState(ctx context.Context, file string) error {
 	return s.editState(ctx, "state push", "-lock=false", "-ignore-remote-version", "--", file)
 }
 
-// ReplaceState is [Session.PushState] under the tool's own lock. The tool refuses another lineage, and a serial that is taken.
+// ReplaceState is [Session.PushState], but lets the tool lock the state. The tool refuses a state of another
+// lineage, or with a serial that is already used.
 func (s Session) ReplaceState(ctx context.Context, file string) error {
 	return s.editState(ctx, "state push", "-ignore-remote-version", "--", file)
 }
 
-// Import adopts an object under an address.
+// Import imports the existing object with the given ID into the state, at address.
 func (s Session) Import(ctx context.Context, address, id string) error {
 	return s.editState(ctx, "import", "-input=false", "--", address, id)
 }
 
-// editState runs a command that writes the state, under its lock. The double dash stops user-supplied
-// names from being parsed as flags. The tool does not mask its arguments, so the session's secrets
-// are redacted from all its output.
+// editState runs a command that writes the state. Callers put a double dash before user-supplied names, so that the names are
+// not parsed as flags. The tool does not mask its arguments, so the session's secrets are redacted from all its output.
 func (s Session) editState(ctx context.Context, command string, own ...string) error {
 	args, err := s.commandArguments(ctx, command, own...)
 	if err != nil {
@@ -49,7 +49,8 @@ func (s Session) editState(ctx context.Context, command string, own ...string) e
 	return err
 }
 
-// ReleaseObjects is [Session.ForgetState] without output. A local backend's backup goes to a file of the caller's.
+// ReleaseObjects is [Session.ForgetState] without output. With a local backend, the tool writes its backup of
+// the state to the file backup.
 func (s Session) ReleaseObjects(ctx context.Context, backup string, addresses []string) error {
 	return s.WithOut(io.Discard).editState(ctx, "state rm", append([]string{"-backup=" + backup, "--"}, addresses...)...)
 }

@@ -22,9 +22,8 @@ func variableName(name string) string {
 	return name
 }
 
-// StripSecrets returns environ without Assize's own secrets, and their values.
-// DATABASE_URL is a common name, so it counts only beside the artifact settings that
-// an Assize server requires with it.
+// StripSecrets returns environ without Assize's own secrets, and the values of those secrets. DATABASE_URL is a
+// common name, so it counts as a secret only if environ also has the ASSIZE_ARTIFACT settings of an Assize server.
 func StripSecrets(environ []string) (kept, secrets []string) {
 	server := slices.ContainsFunc(environ, func(entry string) bool { return strings.HasPrefix(entry, "ASSIZE_ARTIFACT") })
 	kept = []string{}
@@ -38,14 +37,14 @@ func StripSecrets(environ []string) (kept, secrets []string) {
 	return kept, secrets
 }
 
-// OnPath returns a PATH entry under which scripts find this program by the tool's name.
-// It may create the directory bin, for a link.
+// OnPath returns a PATH=... entry with which scripts find this program under the tool's name. It may create
+// the directory bin, to hold a link to the program.
 func (t Tool) OnPath(bin string) (string, error) {
 	dir := filepath.Dir(t.Path)
 	if found, _ := lookPath("", t.Name); found == t.Path || t.Path == "" {
 		return "PATH=" + t.Getenv("PATH"), nil
 	}
-	if runtime.GOOS != "windows" { // where links need a privilege
+	if runtime.GOOS != "windows" { // on Windows, creating a link needs a privilege
 		dir = bin
 		if err := errors.Join(os.MkdirAll(bin, 0o700), os.Symlink(t.Path, filepath.Join(bin, t.Name))); err != nil {
 			return "", err

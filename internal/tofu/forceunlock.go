@@ -6,8 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// ForceUnlock releases the backend's lock that has the given ID, and passes the tool's
-// output on like that of a plan.
+// ForceUnlock releases the backend's state lock that has the given ID. The tool's output is shown and recorded as for a plan.
 func (s Session) ForceUnlock(ctx context.Context, id string) error {
 	args, err := s.commandArguments(ctx, "force-unlock", "-force", "--", id)
 	if err != nil {

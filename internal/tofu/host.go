@@ -20,18 +20,19 @@ import (
 
 // This file runs commands with the provider host (docs/concepts/provider-host.md).
 
-// unhostedMarker is a file in the data directory. It says that the last plan succeeded only
-// without the host, which its show and apply then do not use either.
+// unhostedMarker names a file in the data directory. The file records that the last plan succeeded only
+// without the provider host, so the show and the apply of that plan do not use the host either.
 const unhostedMarker = "assize-unhosted"
 
-// ErrHostBypassed is the reason not to use the host for a plan that had to be repeated.
+// ErrHostBypassed is the reason not to use the provider host for a plan that succeeded only when it was
+// repeated without the host.
 var ErrHostBypassed = errors.New("the plan succeeded only without it")
 
-// HostBypassed reports whether the last plan succeeded only without the host.
+// HostBypassed reports whether the last plan succeeded only without the provider host.
 func (s Session) HostBypassed() bool { return pathExists(filepath.Join(s.DataDir(), unhostedMarker)) }
 
-// hostSymptom matches the errors that a missing or outdated schema or a lost provider can cause.
-// Only their summaries count: a detail can quote any program's output.
+// hostSymptom matches the errors that the provider host can cause, through a missing or outdated schema or a
+// lost provider. It matches only the errors' summaries, because a detail can quote any program's output.
 var hostSymptom = lazy.Regexp(`(?im)^panic:|^[│ ]*Error: .*(?:schema|plugin|instantiate provider|Provider produced|Missing required|Invalid provider configuration|Incorrect attribute value type|` +
 	`(Invalid|Unknown|Unsupported) (resource type|data source|ephemeral|action|list resource|provider function)|Function not found|` +
 	`Unsupported (argument|attribute|block type)|(Insufficient|Too many) \S+ blocks)`)
@@ -62,8 +63,8 @@ func planOperand(c call) string {
 	return ""
 }
 
-// withoutProviders keeps the tool from hashing verified packages in a command that
-// starts no provider. They are reattached to a socket that cannot exist.
+// withoutProviders keeps the tool from hashing the provider packages in a command that starts no provider. It
+// tells the tool that those providers are already running, on a socket that cannot exist.
 func (s Session) withoutProviders(c call, packages []providerhost.Package) call {
 	endpoints := map[string]providerrpc.Endpoint{}
 	for _, pkg := range packages {
@@ -98,7 +99,7 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 			c.started(pid)
 		}
 	}
-	// The errors of an attempt that is repeated would mislead.
+	// Hold back the errors, because they would mislead the user if the command is repeated without the provider host.
 	var errs buffer
 	if !c.survives {
 		hosted.err = &errs
@@ -118,7 +119,8 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 	stopped := ctx.Err() != nil || errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled)
 	switch output := ansi.Strip(errs.held.String()); {
 	case err == nil || stopped:
-	case report.Refusal != "" && (len(report.Schemas) == 0 || !c.survives): // without a schema, not even an apply has done anything
+	case report.Refusal != "" && (len(report.Schemas) == 0 || !c.survives):
+		// An apply is repeated only if the host served no schema, because it cannot have changed anything by then.
 		if !c.quick {
 			printNote(c, "not using the provider host: %s", report.Refusal)
 		}
@@ -146,7 +148,8 @@ func (s Session) reportSchemas(c call, packages []providerhost.Package) {
 
 var errorSummary = lazy.Regexp(`(?m)^[│ ]*Error: (.{1,200})`)
 
-// quoteFirstError keeps a failure visible if the repeated command succeeds.
+// quoteFirstError returns the summary of the first error in output, in parentheses, or "". A note quotes it,
+// so that the failure stays visible even if the repeated command succeeds.
 func quoteFirstError(output string) string {
 	if m := errorSummary().FindStringSubmatch(output); m != nil {
 		return " (" + m[1] + ")"
@@ -171,7 +174,7 @@ func printNote(c call, format string, args ...any) {
 	fmt.Fprintf(c.err, "assize: note: %s\n", text)
 }
 
-// startHost returns no host and no error if there is nothing to host.
+// startHost starts the provider host for a command. It returns no host and no error if no provider needs hosting.
 func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []providerhost.Package, error) {
 	packages, err := s.hostedPackages(ctx, s.providersDir())
 	if len(packages) == 0 {
@@ -181,7 +184,8 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 		return nil, nil, ErrHostBypassed
 	}
 	if c.args[0] == "plan" && !s.host.stateRead {
-		_, _ = s.WithoutDiagnostics().Snapshot(ctx) // without the state's types, the schemas stay complete
+		// Learn the state's resource types; if that fails, the host serves complete schemas.
+		_, _ = s.WithoutDiagnostics().Snapshot(ctx)
 	}
 	request := providerhost.Request{Packages: packages, Cache: s.host.hostCache(), Prestart: c.args[0] == "plan" || c.args[0] == "apply"}
 	request.TwoPasses = c.args[0] == "plan" && slices.Contains(c.args, "-destroy")
@@ -191,13 +195,13 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 	}
 
 	located, _ := s.locateModules()
-	modules := slices.Compact(slices.Sorted(maps.Values(located))) // nil if they are unknown
+	modules := slices.Compact(slices.Sorted(maps.Values(located))) // nil if the modules are unknown
 	if plan := planOperand(c); plan != "" {
 		request.Types = &providerhost.TypeSources{Plan: plan, State: s.host.stateTypes}
 	} else if s.host.stateRead && modules != nil {
 		request.Types = &providerhost.TypeSources{Modules: modules, State: s.host.stateTypes}
 	}
-	// A provisioner inherits the tool's environment. If it ran a tool, that would use this host too.
+	// A provisioner inherits the tool's environment. If it ran another tofu or terraform, that process would use this host too.
 	if c.survives && (modules == nil || (&providerhost.TypeSources{Modules: modules}).Mentions("local-exec")) {
 		return nil, nil, errors.New("the configuration has a local-exec provisioner")
 	}
@@ -220,9 +224,9 @@ func (s Session) locateModules() (map[string]string, error) {
 	dirs := map[string]string{}
 	for _, m := range modules {
 		if !filepath.IsAbs(m.Dir) {
-			m.Dir = root + string(filepath.Separator) + m.Dir // Join would resolve .. across a link
+			m.Dir = root + string(filepath.Separator) + m.Dir // filepath.Join would resolve .. wrongly across a symbolic link
 		}
-		if pathExists(m.Dir) { // the list keeps modules that were removed
+		if pathExists(m.Dir) { // modules.json still lists modules that were removed
 			dirs[m.Key] = m.Dir
 		}
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
-// initWithHost spares init from hashing the hosted packages, if the lock file already has
-// all that the configuration needs. Anything else is left to an ordinary init, so only the
-// tool ever selects versions and writes the lock file (docs/concepts/provider-host.md#verification).
+// initWithHost runs init without letting the tool hash the hosted packages, if the lock file already has all
+// providers that the configuration needs. In any other case it runs an ordinary init, so that only the tool
+// ever selects versions and writes the lock file (docs/concepts/provider-host.md#verification).
 func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 	reselects := slices.ContainsFunc(c.args, func(arg string) bool {
 		return arg == "-upgrade" || arg == "-backend=false"
@@ -28,7 +28,7 @@ func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 	if reselects || downloads || s.usesPluginDir(c.args) {
 		return s.executeCall(ctx, c)
 	}
-	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.plugins) // the plan gives the reason
+	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.plugins) // the plan later reports why the host is not used
 	if len(packages) == 0 || slices.ContainsFunc(s.providerLocks(), s.isUnavailable) {
 		return s.executeCall(ctx, c)
 	}
@@ -44,7 +44,8 @@ func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 		return s.executeCall(ctx, c)
 	}
 
-	// From 1.16, Terraform warns of the variable that only this attempt has.
+	// From 1.16, Terraform warns of TF_REATTACH_PROVIDERS, which only this attempt sets. Hide that warning, and
+	// repeat init in the ordinary way if there are other warnings to show.
 	switch text := output.held.String(); {
 	case !strings.Contains(text, "Unmanaged providers are in effect"):
 		_, _ = io.WriteString(c.out, text)
@@ -63,7 +64,7 @@ func (s Session) usesPluginDir(args []string) bool {
 // isUnavailable reports whether the CLI configuration may offer no way to install a provider.
 func (s Session) isUnavailable(lock providerhost.Lock) bool {
 	return slices.ContainsFunc(s.tool.allConfigFiles(), func(file string) bool {
-		config, _ := os.ReadFile(file) // the tool reports an unreadable one
+		config, _ := os.ReadFile(file) // the tool reports an unreadable configuration file
 		return !providerhost.Installable(config, s.dir, lock)
 	})
 }
@@ -90,7 +91,7 @@ func (s Session) installHosted(ctx context.Context, packages []providerhost.Pack
 		if !slices.ContainsFunc(packages, func(pkg providerhost.Package) bool { return pkg.Address == lock.Address }) {
 			return false
 		}
-		_ = os.Remove(link) // a link into a cache that has moved
+		_ = os.Remove(link) // remove any dangling link into a cache that has moved
 		if os.MkdirAll(filepath.Dir(link), 0o755) != nil || os.Symlink(filepath.Join(s.plugins, lock.Path()), link) != nil {
 			return false
 		}

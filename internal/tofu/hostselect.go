@@ -14,38 +14,38 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// hostedSize is the size from which hosting a package saves more than the host costs.
+// hostedSize is the size of a provider package from which the provider host saves more time than it costs.
 const hostedSize = 100 << 20
 
 // Hosting lets the commands of one stack use the provider host.
 type Hosting struct {
-	// Cache replaces the user's. A remote run has one of its own.
+	// Cache, if set, replaces the provider host's cache in the user's cache directory. A remote run has its own cache.
 	Cache providerhost.Cache
-	// Shared returns a package's schema from the server, or nil. It may itself be nil.
+	// Shared returns the server's copy of a package's schema, or nil if the server has none. Shared may be nil.
 	Shared func(providerhost.Package) *providerhost.SharedSchema
-	// Planned receives the schemas with which a plan was made. It may be nil.
+	// Planned receives the provider schemas with which a plan was made. Planned may be nil.
 	Planned func(providerhost.Package, *providerhost.SharedSchema)
-	// Refusal is a reason not to use the host, which is reported where it would gain.
+	// Refusal, if set, is a reason not to use the provider host. It is reported only for commands that the host would speed up.
 	Refusal error
 
 	mode       string // auto, on or off
-	reattached bool   // the user runs providers of their own
+	reattached bool   // the user has set TF_REATTACH_PROVIDERS to run providers of their own
 
 	stateRead  bool
-	stateTypes []string // as last pulled
+	stateTypes []string // the resource types in the state, when it was last pulled
 
-	required    bool // by a minimal refresh, even for small providers
+	required    bool // a minimal refresh needs the host, even for small providers
 	unrefreshed int
 	shown       shownPlan
 }
 
-// NewHosting returns the hosting for a value of the provider_host setting, and the tool's
-// environment before Assize reattaches any provider to it.
+// NewHosting returns the Hosting for mode, a value of the provider_host setting. tool must have the
+// environment from before Assize adds any provider to TF_REATTACH_PROVIDERS.
 func NewHosting(mode string, tool Tool) *Hosting {
 	return &Hosting{mode: mode, reattached: tool.Getenv(providerrpc.Variable) != ""}
 }
 
-// HostCache returns the provider host's cache, or "" if there is no usable one.
+// HostCache returns the provider host's cache, or "" if the user has no usable cache directory.
 func HostCache() providerhost.Cache { return providerhost.Cache(CacheDir("provider-host")) }
 
 func (h *Hosting) hostCache() providerhost.Cache {
@@ -67,8 +67,9 @@ func findPackage(lock providerhost.Lock, roots ...string) string {
 	return ""
 }
 
-// chooseProviders returns the installed providers and their directories, if hosting any of them gains.
-// It is all or none: one that the tool starts would pass the host's address on to its programs.
+// chooseProviders returns the installed providers and their directories, if hosting any of them saves time. It
+// returns all providers or none, because a provider that the tool started itself would pass the host's address
+// on to the programs that it runs.
 func (h *Hosting) chooseProviders(all []providerhost.Lock, roots []string) (locks []providerhost.Lock, dirs []string) {
 	gains := h.mode == "on" || h.required
 	for _, lock := range all {
@@ -83,8 +84,8 @@ func (h *Hosting) chooseProviders(all []providerhost.Lock, roots []string) (lock
 	return locks, dirs
 }
 
-// hostedPackages returns the verified packages to host. An error says why none is hosted although some
-// would benefit.
+// hostedPackages returns the verified packages for the provider host to serve. An error says why no package is
+// hosted, although hosting would save time.
 func (s Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
 	if s.host.mode == "off" || runtime.GOOS != "linux" && s.host.mode != "on" {
 		return nil, nil
@@ -106,7 +107,7 @@ func (s Session) hostedPackages(ctx context.Context, roots ...string) (packages 
 	return packages, nil
 }
 
-// CheckHost returns the reason why the host is off, or could change the result.
+// CheckHost returns an error if the provider host is turned off or unavailable, or if using it could change a command's result.
 func (s Session) CheckHost() error {
 	const turnOn = "set provider_host in assize.yaml, or ASSIZE_PROVIDER_HOST, to "
 	switch {
@@ -139,7 +140,7 @@ func (s Session) CheckHost() error {
 	return nil
 }
 
-// DescribeHost says when this directory's commands use the host, or returns why they do not.
+// DescribeHost says when this directory's commands use the provider host. If they never do, the error gives the reason.
 func (s Session) DescribeHost(ctx context.Context) (string, error) {
 	if err := s.CheckHost(); err != nil {
 		return "", err
@@ -158,10 +159,11 @@ func (s Session) DescribeHost(ctx context.Context) (string, error) {
 	return fmt.Sprintf("serves minimal refreshes, and stacks with a provider of %d MiB or more", hostedSize>>20), nil
 }
 
-// allConfigFiles adds the fragments in the tools' directories to [Tool.ConfigFiles].
+// allConfigFiles returns [Tool.ConfigFiles] and the further *.tfrc files in the tools' configuration directories.
 func (t Tool) allConfigFiles() []string {
 	files, home := t.ConfigFiles(), t.Getenv("HOME")
-	if t.Getenv("TF_CLI_CONFIG_FILE")+t.Getenv("TERRAFORM_CONFIG") != "" { // the tools then read no other
+	if t.Getenv("TF_CLI_CONFIG_FILE")+t.Getenv("TERRAFORM_CONFIG") != "" {
+		// With either variable, the tools read no other configuration file.
 		return files
 	}
 	for _, dir := range []string{filepath.Join(home, ".terraform.d"), filepath.Join(home, ".config", "opentofu"), filepath.Join(t.Getenv("XDG_CONFIG_HOME"), "opentofu")} {

@@ -15,9 +15,9 @@ import (
 // lockTick is the retry interval for a held lock.
 const lockTick = 20 * time.Millisecond
 
-// Lock acquires the lock at path, excluding other processes and other callers in this one. path is
-// a directory, or a file that Lock creates. If ctx ends first, the error wraps [ErrInterrupted].
-// The lock is released when the process exits for any reason.
+// Lock acquires the lock at path, excluding other processes and other callers in this process. path is a
+// directory, or a file that Lock creates. If ctx ends first, the error wraps [ErrInterrupted]. The lock is
+// released when the process exits for any reason.
 func Lock(ctx context.Context, path string) (unlock func(), err error) {
 	return LockAs(ctx, path, filelock.Exclusive)
 }

@@ -15,15 +15,17 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/refresh"
 )
 
-// MinimalRefresh is the option of [Session.Plan] that reads only the objects on which the plan's changes
-// depend (docs/reference/large-stacks.md). It never reaches the tool: Terraform's own option of that
-// name does not read the objects that feed a change.
+// MinimalRefresh is the option of [Session.Plan] that refreshes only the objects on which the plan's changes
+// depend (docs/reference/large-stacks.md). The option is never passed to the tool, because Terraform's own
+// option of that name does not refresh the objects that a change refers to.
 const MinimalRefresh = "-minimal-refresh"
 
-// minimalPassesMax bounds the plans before a full refresh. Each can reveal further changes.
+// minimalPassesMax limits how many plans a minimal refresh tries before it falls back to a full refresh. Each
+// plan can reveal further outside changes.
 const minimalPassesMax = 4
 
-// A minimalPass is one plan against the stored state, in which the host has postponed reads.
+// A minimalPass is one plan of a minimal refresh. The provider host answers the plan's reads from the stored
+// state, and postpones the real reads until the plan is complete.
 type minimalPass struct {
 	request providerhost.MinimalRefresh
 	file    string
@@ -34,9 +36,9 @@ type minimalPass struct {
 	err       error // why the plan is not confirmed
 }
 
-// A shownPlan spares the tool from rendering a plan twice.
+// A shownPlan caches the JSON of a plan file, so that the tool need not render the plan twice.
 type shownPlan struct {
-	digest   string // of the plan file
+	digest   string // the digest of the plan file that was rendered
 	document []byte
 }
 
@@ -48,7 +50,7 @@ func (s Session) Unrefreshed() int {
 	return s.host.unrefreshed
 }
 
-// refreshLine is printed for every object, read or not.
+// refreshLine matches the line that the tool prints for every object, even if a minimal refresh did not read the object.
 var refreshLine = lazy.Regexp(`(?m)^\S.*: Refreshing state\.\.\..*\n`)
 
 // runPlan runs a plan that writes file.
@@ -75,7 +77,8 @@ func (s Session) runPlan(ctx context.Context, c call, file string) (int, error) 
 // A fullRefreshError says why a minimal refresh has produced no plan.
 type fullRefreshError struct{ error }
 
-// planMinimally plans until the objects that the plan depends on were read in it, or equal their stored states.
+// planMinimally repeats the plan until every object that the plan depends on was either read during the plan,
+// or found afterwards to equal its stored state.
 func (s Session) planMinimally(ctx context.Context, c call, file string) (int, error) {
 	if err := s.CheckHost(); err != nil {
 		return 0, fullRefreshError{fmt.Errorf("a minimal refresh needs the provider host: %w", err)}
@@ -119,7 +122,8 @@ func (s Session) planMinimally(ctx context.Context, c call, file string) (int, e
 	return 0, fullRefreshError{fmt.Errorf("each of %d plans found more outside changes", minimalPassesMax)}
 }
 
-// confirmPlan has the host read the objects that the finished plan depends on.
+// confirmPlan has the provider host read the objects that the finished plan depends on, to confirm that their
+// stored states are current.
 func (s Session) confirmPlan(ctx context.Context, host *providerhost.Host, pass *minimalPass) error {
 	sources, err := s.readSources()
 	if err != nil {
@@ -157,7 +161,7 @@ func (s Session) readSources() (tfconfig.Sources, error) {
 	return sources, nil
 }
 
-// planDigest returns "" for an unreadable file.
+// planDigest returns the digest of a plan file, or "" if the file cannot be opened.
 func planDigest(file string) string {
 	f, err := os.Open(file)
 	if err != nil {
@@ -168,7 +172,7 @@ func planDigest(file string) string {
 	return digest
 }
 
-// ShowAhead is [Session.Show], and keeps the result for the next one.
+// ShowAhead is [Session.Show], and caches the result for the next call of Show on the same plan file.
 func (s Session) ShowAhead(ctx context.Context, file string) ([]byte, error) {
 	document, err := s.Show(ctx, file)
 	if s.host != nil {

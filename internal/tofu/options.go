@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Options are command-line options of the tools, each as -name or -name=value. If an
-// option that takes one value is repeated, the last counts (docs/reference/tool-options.md).
+// Options are command-line options of the tools, each as -name or -name=value. If an option that takes one
+// value is repeated, the last value counts (docs/reference/tool-options.md).
 type Options []string
 
 // A Kind is a group of options that Assize treats alike.
@@ -42,7 +42,7 @@ const (
 type option struct {
 	kind     Kind
 	value    valueType
-	commands string // that get it, separated by commas; variables and scope are passed explicitly
+	commands string // the commands that get the option, separated by commas; variables and scope options are passed separately
 }
 
 const (
@@ -107,8 +107,8 @@ var alternatives = map[string]string{
 
 const argsVariable = "TF_CLI_ARGS"
 
-// EnvironmentOptions returns the options of each TF_CLI_ARGS_command and then of TF_CLI_ARGS,
-// which is the tools' order.
+// EnvironmentOptions returns the options in TF_CLI_ARGS_command for each command, and then the options in
+// TF_CLI_ARGS. The tools use the same order.
 func (t Tool) EnvironmentOptions(commands ...string) (all Options, err error) {
 	var names []string
 	for _, command := range commands {
@@ -128,7 +128,7 @@ func (t Tool) EnvironmentOptions(commands ...string) (all Options, err error) {
 	return all, nil
 }
 
-// ParseOptions reads words as the tools read their flags. Errors name source, and
+// ParseOptions parses words as the tools parse their flags. Errors name source, the origin of the words, and
 // never quote a value, which may be a secret.
 func ParseOptions(source string, words []string) (all Options, err error) {
 	for len(words) > 0 {
@@ -140,7 +140,7 @@ func ParseOptions(source string, words []string) (all Options, err error) {
 		name = "-" + strings.TrimLeft(name, "-")
 		known, ok := knownOptions[name]
 		if name == "-backend" && (value == "true" || !hasValue) {
-			continue // the default
+			continue // -backend=true is the default, so it needs no option
 		}
 		if !ok {
 			return nil, unsupportedOption(source, name)
@@ -167,7 +167,7 @@ func unsupportedOption(source, name string) error {
 	return problem.New(api.Invalid, "%s has the option %.40s, which Assize cannot pass to the tool", source, name).WithHint("%s", hint)
 }
 
-// formatValue returns an option in its one spelling, or the reason why its value is invalid.
+// formatValue returns an option in its canonical spelling, or the reason why its value is invalid.
 func (o option) formatValue(name, value string) (canonical, wrong string) {
 	switch o.value {
 	case boolean:
@@ -175,7 +175,7 @@ func (o option) formatValue(name, value string) (canonical, wrong string) {
 		if err != nil {
 			return "", "must be true or false"
 		}
-		if on && name != "-lock" { // the tools find display options only without a value
+		if on && name != "-lock" { // the tools recognise display options such as -no-color only without a value
 			return name, ""
 		}
 		value = strconv.FormatBool(on)
@@ -256,7 +256,7 @@ func (o Options) Enabled(name string, fallback bool) bool {
 	return fallback
 }
 
-// Compact removes the options that a later one overrides.
+// Compact removes each option that a later option of the same name overrides.
 func (o Options) Compact() (kept Options) {
 	for i, option := range o {
 		name := optionName(option)

@@ -20,8 +20,8 @@ func mainPackage(path string) string {
 	if info, err := buildinfo.ReadFile(path); err == nil {
 		return info.Path
 	}
-	// patchelf, which conda-forge runs on its packages, can put an empty segment first.
-	// debug/buildinfo then looks for every address in that one, although the section is intact.
+	// patchelf, which conda-forge runs on its packages, can put an empty segment first. debug/buildinfo then looks for every
+	// address in that segment and fails, although the section .go.buildinfo is intact. So read the section directly.
 	file, err := elf.Open(path)
 	if err != nil {
 		return ""
@@ -39,8 +39,8 @@ func mainPackage(path string) string {
 	return info.Path
 }
 
-// moduleInfo returns the text in a .go.buildinfo section of Go 1.18 or later, or "". After a
-// header come two strings with their lengths: the Go version, and the text between two markers.
+// moduleInfo returns the module information in a .go.buildinfo section of Go 1.18 or later, or "". The section has a
+// header and two strings with length prefixes: the Go version, and the module information between two markers.
 func moduleInfo(section []byte) string {
 	const magic, headerSize, inlineFlag, markerSize = "\xff Go buildinf:", 32, 2, 16
 	if len(section) < headerSize || !bytes.HasPrefix(section, []byte(magic)) || section[len(magic)+1]&inlineFlag == 0 {

@@ -53,11 +53,12 @@ func (w *plainWriter) convert(n int) error {
 	return err
 }
 
-// convertToPlain makes a call's streams remove colours and frames. Call flush once they have ended.
+// convertToPlain makes a call's streams remove colours and the frames around diagnostics. Call flush once the
+// command has ended.
 func convertToPlain(c *call) (flush func()) {
 	out := &plainWriter{to: ignoreWriteErrors(c.out)}
 	errs := &plainWriter{to: ignoreWriteErrors(c.err)}
-	if SameStream(c.out, c.err) { // two writers would change the order
+	if SameStream(c.out, c.err) { // separate writers would reorder the lines of the two streams
 		errs = out
 	}
 	c.out, c.err = out, errs

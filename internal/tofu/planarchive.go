@@ -17,21 +17,24 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// The entries of a plan file, which is a private format of the tools. They ignore Assize's own.
+// The entries of a plan file, which is a zip archive in a private format of the tools. The tools ignore the
+// entries that Assize adds.
 const (
 	planEntry  = "tfplan"
 	stateEntry = "tfstate"
-	// previousStateEntry is the state before the plan has read anything again.
+	// previousStateEntry holds the state as it was before the plan refreshed any object.
 	previousStateEntry = "tfstate-prev"
-	// schemasEntry has only the types that the plan used. Without it, OpenTofu asks the providers.
+	// schemasEntry holds the schemas of only the types that the plan used. If the entry is missing, OpenTofu asks
+	// the providers.
 	schemasEntry = "tfschemas"
 
 	noteEntry = "assize-note"
-	// plannedStateEntry is the tool's own stateEntry, if Assize has edited that.
+	// plannedStateEntry holds the original stateEntry that the tool wrote, if Assize has edited the state in the plan.
 	plannedStateEntry = "assize-planned-state"
 )
 
-// findUnknownFormat describes a part of a plan file that no test covers, or returns "".
+// findUnknownFormat describes the first part of a plan file whose format Assize has not been tested with. It
+// returns "" if there is none.
 func findUnknownFormat(entries map[string][]byte) string {
 	known := []string{planEntry, stateEntry, schemasEntry, previousStateEntry, lockFileName}
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
@@ -72,7 +75,7 @@ func writeArchive(file string, entries map[string][]byte) error {
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
-		entry, _ := archive.Create(name) // a buffer does not fail
+		entry, _ := archive.Create(name) // writing to a buffer cannot fail
 		_, _ = entry.Write(entries[name])
 	}
 	if err := archive.Close(); err != nil {
@@ -81,7 +84,7 @@ func writeArchive(file string, entries map[string][]byte) error {
 	return os.WriteFile(file, out.Bytes(), 0o600)
 }
 
-// ReadNote returns the note of a plan that was staged, or nil.
+// ReadNote returns the note that [Session.Unstage] has added to a plan file, or nil.
 func ReadNote(file string) ([]byte, error) { return readOwnEntry(file, noteEntry) }
 
 // ReadPreviousState returns the state that a plan started from, or nil if the file does not show it.
@@ -89,7 +92,7 @@ func ReadPreviousState(file string) ([]byte, error) { return readOwnEntry(file, 
 
 func readOwnEntry(file, name string) ([]byte, error) {
 	archive, err := zip.OpenReader(file)
-	if errors.Is(err, zip.ErrFormat) { // encrypted, or a reference to a remote run
+	if errors.Is(err, zip.ErrFormat) { // the plan is encrypted, or is a reference to a remote run
 		return nil, nil
 	} else if err != nil {
 		return nil, err
@@ -102,8 +105,8 @@ func readOwnEntry(file, name string) ([]byte, error) {
 	return data, err
 }
 
-// showPlan renders a plan with the state that the tool planned against. The records that a move has
-// put back can be of an older schema, which show refuses.
+// showPlan renders a plan file with the state that the tool planned against, even if Assize has edited that state.
+// The objects that a move has put back into the state can have an older schema, which the show command refuses.
 func (s Session) showPlan(ctx context.Context, file string, flags ...string) ([]byte, error) {
 	if planned, _ := readOwnEntry(file, plannedStateEntry); planned != nil { // the tool reports an unreadable file
 		entries, err := readArchive(file)

@@ -12,18 +12,18 @@ import (
 
 // The fields of an encoded plan that hold its backend.
 const (
-	backendField = 13 // of the plan
+	backendField = 13 // the backend, in the plan
 
-	typeField, configField, workspaceField = 1, 2, 3 // of the backend
+	typeField, configField, workspaceField = 1, 2, 3 // the fields within the backend
 
-	msgpackField = 1 // of its configuration
+	msgpackField = 1 // the encoded value, in the backend's configuration
 )
 
-// UseCurrentLogin gives a plan file the settings of the initialised backend, which must have the plan's
-// address. The tools would use the login that the plan was made with. A file that is encrypted or
-// has an unknown format keeps that login.
+// UseCurrentLogin gives a plan file the settings of the initialised backend, whose address must be the same as
+// the plan's. Otherwise the tools would apply the plan with the backend credentials that it was made with. A
+// plan file that is encrypted or has an unknown format keeps those credentials.
 func (s Session) UseCurrentLogin(file string) error {
-	_, backend, _ := s.readBackendRecord() // a state store has no such record
+	_, backend, _ := s.readBackendRecord() // a stack with a state_store block has no backend record
 	if backend == nil || backend["type"] == "local" || s.usesCloud() {
 		return nil
 	}
@@ -50,9 +50,10 @@ func (s Session) UseCurrentLogin(file string) error {
 	return writeArchive(file, entries)
 }
 
-// replaceBackend returns an encoded plan with a recorded backend, in the plan's workspace.
+// replaceBackend returns the encoded plan with its backend replaced by backend, a record from the data
+// directory. The plan keeps its workspace.
 func replaceBackend(planned []byte, backend map[string]any) (replaced []byte, _ error) {
-	config, err := msgpack.Marshal(backend["config"]) // numbers become strings, which the tools accept for them
+	config, err := msgpack.Marshal(backend["config"]) // numbers become strings, which the tools convert back
 	if err != nil {
 		return nil, err
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
-// This file keeps the provider cache from changing a result. Entries are named by version,
-// but one may be damaged, or be another build than the stack's.
+// This file keeps the provider cache from changing a command's result. The cache's entries are named by
+// version, but an entry may be damaged, or may be a different build from the one in the stack's lock file.
 
 // checksumOf returns the h1 checksum of a package that can be run, or "".
 func checksumOf(ctx context.Context, dir string) string {
@@ -25,18 +25,19 @@ func checksumOf(ctx context.Context, dir string) string {
 	return pkg.Hash
 }
 
-// usablePackages returns the locked packages that the cache has with a locked checksum. It
-// removes the stack's links to the others, so that init installs them again.
+// usablePackages returns the locked packages whose cached copy has a checksum in the lock file. It removes the
+// stack's links to cached copies with other checksums, so that init installs those packages again.
 func (s Session) usablePackages(ctx context.Context, cache string) (usable []string) {
-	unchecked := s.plugins != DownloadCache().Dir && s.tool.trustsCache() // the setting is about the user's cache
+	// The setting that skips checksums applies only to the user's own cache.
+	unchecked := s.plugins != DownloadCache().Dir && s.tool.trustsCache()
 	for _, lock := range s.providerLocks() {
 		cached, installed := filepath.Join(cache, lock.Path()), filepath.Join(s.providersDir(), lock.Path())
 		target := providerhost.LinkTarget(installed)
 		if !isLink(installed) && target == cached && !sameFiles(installed, target) {
 			_ = os.RemoveAll(installed) // the cache's package was removed or replaced
 		}
-		// OpenTofu takes a cached package without asking any installation method. The user has
-		// not chosen Assize's own cache, so it must not get around their CLI configuration.
+		// OpenTofu takes a cached package without asking any installation method. The user has not chosen Assize's own
+		// cache, so that cache must not supply a provider that the user's CLI configuration rules out.
 		if !pathExists(cached) || s.plugins == DownloadCache().Dir && s.isUnavailable(lock) || s.extendsLock(lock) {
 			continue
 		}
@@ -49,7 +50,8 @@ func (s Session) usablePackages(ctx context.Context, cache string) (usable []str
 	return usable
 }
 
-// extendsLock reports whether the bare tool would now download a package, and add to its checksums.
+// extendsLock reports whether the tool, if run without Assize, would now download a package and add checksums
+// to its lock file entry.
 func (s Session) extendsLock(lock providerhost.Lock) bool {
 	return findPackage(lock, s.providersDir()) == "" && providerhost.LacksArchiveChecksums(filepath.Join(s.plugins, lock.Path()), lock)
 }
@@ -66,7 +68,7 @@ func (t Tool) trustsCache() bool {
 	})
 }
 
-// samePackage reports whether a package that init installed equals the cached one.
+// samePackage reports whether a package that init installed equals the package in the cache.
 func samePackage(ctx context.Context, installed, cached string) bool {
 	a, errA := os.Stat(installed)
 	b, errB := os.Stat(cached)
@@ -96,7 +98,7 @@ func leadsInto(path, dir string) bool {
 	return isLink(path) && errTarget == nil && errDir == nil && strings.HasPrefix(target, dir+string(filepath.Separator))
 }
 
-// movePackage gives a stack a package of its own.
+// movePackage moves a package from an init's private cache into a stack's data directory, so that no other stack shares it.
 func movePackage(from, to string) error {
 	if isLink(from) {
 		target, err := filepath.EvalSymlinks(from)
@@ -108,5 +110,5 @@ func movePackage(from, to string) error {
 	if os.Rename(from, to) == nil {
 		return nil
 	}
-	return os.CopyFS(to, os.DirFS(from)) // on another file system
+	return os.CopyFS(to, os.DirFS(from)) // a rename fails across file systems
 }

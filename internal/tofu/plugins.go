@@ -24,18 +24,18 @@ import (
 // This file shares providers between stacks. The tools' plugin cache is documented as unsafe for
 // concurrent inits: they write to it in place, over providers that another stack may be running.
 //
-// So the tool never sees the cache. Each init gets a private directory with links to the
-// cached providers in its lock file. Providers that the tool adds are moved into the cache once
-// complete, by a single rename that never overwrites (docs/reference/configuration.md#provider-cache).
+// So the tool never sees the shared cache. Each init gets a private directory with links to the cached
+// providers in its lock file. Providers that the tool adds are moved into the cache once complete, by a single
+// rename that never overwrites (docs/reference/configuration.md#provider-cache).
 
 // cacheVariable is the tools' environment variable for the plugin cache.
 const cacheVariable = "TF_PLUGIN_CACHE_DIR"
 
 const initCachePrefix = ".assize-shelf-"
 
-// PluginCache returns the shared provider directory: the one in TF_PLUGIN_CACHE_DIR or the tool's
-// CLI configuration, or else a per-user default. It returns "" if none is usable or if only the
-// tool can interpret the user's setting.
+// PluginCache returns the directory of providers that stacks share. That is the directory in
+// TF_PLUGIN_CACHE_DIR or the tool's CLI configuration, or else a default for the user. PluginCache returns ""
+// if no directory is usable, or if only the tool can interpret the user's setting.
 func (t Tool) PluginCache() string {
 	if dir := t.Getenv(cacheVariable); dir != "" {
 		return absoluteDir(dir)
@@ -53,8 +53,8 @@ func (t Tool) PluginCache() string {
 	return CacheDir("plugins")
 }
 
-// DownloadCache returns Assize's own provider cache, which need not exist. A cache that
-// the user names is never pruned.
+// DownloadCache returns Assize's own provider cache, whose directory need not exist yet. Only this cache is
+// pruned, never a cache that the user has configured.
 func DownloadCache() providerhost.PackageCache {
 	cache := providerhost.PackageCache{Pattern: "*/*/*/*/*_*", Size: providerhost.PackageCacheSize}
 	if caches, err := os.UserCacheDir(); err == nil {
@@ -76,7 +76,7 @@ func (s Session) holdPackages() (release func()) {
 			continue
 		}
 		dir := filepath.Join(s.plugins, p)
-		if info, err := os.Lstat(dir); err == nil && info.IsDir() { // a link leads into a mirror
+		if info, err := os.Lstat(dir); err == nil && info.IsDir() { // skip symbolic links, which lead into a mirror
 			providerhost.MarkUsed(dir)
 			if user, err := filepath.Abs(s.providersDir()); err == nil {
 				DownloadCache().AddUser(user)
@@ -90,15 +90,16 @@ func (s Session) holdPackages() (release func()) {
 	}
 }
 
-// linkFiles leaves the directory ready for a bare Terraform that knows nothing of Assize's own
-// cache. A cache that the user names, or a mirror, gets the same links from the bare tool.
+// linkFiles replaces the stack's links into Assize's own provider cache with directories of links, so that a
+// later terraform init without Assize can install over them. Links into the user's cache or a mirror stay,
+// because Terraform itself creates the same links.
 func (s Session) linkFiles() {
 	if s.tool.Name != "terraform" || s.plugins != DownloadCache().Dir {
 		return
 	}
 	for _, installed := range packagesIn(s.providersDir()) {
 		if leadsInto(installed, s.plugins) {
-			_ = providerhost.LinkFiles(installed) // a link serves Assize as well
+			_ = providerhost.LinkFiles(installed) // if this fails, the original link still works for Assize
 		}
 	}
 }
@@ -135,19 +136,19 @@ func absoluteDir(dir string) string {
 	return dir
 }
 
-// An initCache is one init's private view of the cache.
+// An initCache is the private plugin cache of one init, with links into the shared provider cache.
 type initCache struct {
 	cache, path string
-	providers   string   // where the tool links to it
-	bounded     bool     // the cache is Assize's own
-	stack       string   // its directory
-	private     []string // packages that must not be shared, or that differ from the cache's
+	providers   string   // the stack's providers directory, whose links the tool points into this cache
+	bounded     bool     // the shared cache is Assize's own, which has a size limit
+	stack       string   // the stack's directory
+	private     []string // packages that must not be shared, or that differ from the shared cache's copy
 	lock        *os.File
-	unlock      func() // of the cache, which is held while something is fetched
+	unlock      func() // releases the shared cache's lock, which is held while providers are downloaded
 
 	source    func() string // see [Session.downloadSource]; nil if downloads are neither recorded nor repeated
-	lockFile  []byte        // before init; nil if there is none
-	completed bool          // checksums were added to it
+	lockFile  []byte        // the stack's lock file before init; nil if there is none
+	completed bool          // Assize has added checksums to the lock file
 }
 
 // newInitCache creates the private cache for one init. It returns nil if there is no writable cache,
@@ -168,7 +169,7 @@ func (s Session) newInitCache(ctx context.Context, args []string) (*initCache, e
 	}
 
 	packages := s.lockedPackages()
-	// Wait for any init that is fetching the same packages. Without a lock file, they are unknown.
+	// Wait for any init that is downloading the same packages. Without a lock file, the packages are unknown, so nothing waits.
 	if !f.hasPackages(packages) {
 		stop := s.stopwatch.Start(diagnostic.Download)
 		unlock, err := Lock(ctx, filepath.Join(f.cache, ".assize-lock"))
@@ -197,8 +198,8 @@ func (f *initCache) hasPackages(packages []string) bool {
 	return !slices.ContainsFunc(packages, func(p string) bool { return !pathExists(filepath.Join(f.cache, p)) })
 }
 
-// createDirectory creates and locks the private cache's directory, retrying if a concurrent sweep
-// takes it first.
+// createDirectory creates and locks the private cache's directory. It retries if another process takes the new
+// directory for an abandoned one before it is locked.
 func (f *initCache) createDirectory() (err error) {
 	for {
 		if f.path, err = os.MkdirTemp(f.cache, initCachePrefix); err != nil {
@@ -214,7 +215,8 @@ func (f *initCache) createDirectory() (err error) {
 	}
 }
 
-// linkPackage copies where it cannot link, as the tools do. On Windows, links need a privilege.
+// linkPackage links to a package, or copies the package if it cannot create a link, as the tools do. On
+// Windows, links need a privilege.
 func linkPackage(from, to string) error {
 	if os.Symlink(from, to) == nil {
 		return nil
@@ -222,7 +224,7 @@ func linkPackage(from, to string) error {
 	return os.CopyFS(to, os.DirFS(from))
 }
 
-// linkPackages links packages of the cache.
+// linkPackages creates the private cache, with links to the given packages of the shared cache.
 func (f *initCache) linkPackages(packages []string) error {
 	if err := f.createDirectory(); err != nil {
 		return err
@@ -236,8 +238,8 @@ func (f *initCache) linkPackages(packages []string) error {
 	return nil
 }
 
-// storePackages moves the packages that a successful init fetched into the cache. Without the lock,
-// removing a dangling link could instead remove the one that another init just added.
+// storePackages moves the packages that a successful init downloaded into the shared cache. It locks the
+// cache, because removing a dangling link could otherwise remove the link that another init has just added.
 func (f *initCache) storePackages(ctx context.Context, locks []providerhost.Lock) error {
 	unlock, err := Lock(ctx, f.cache)
 	if err != nil {
@@ -265,20 +267,20 @@ func (f *initCache) storePackages(ctx context.Context, locks []providerhost.Lock
 		}
 	}
 	if f.bounded && added {
-		_, _ = DownloadCache().Prune(providerhost.CacheAge) // the next download tries again
+		_, _ = DownloadCache().Prune(providerhost.CacheAge) // if pruning fails, the next download tries again
 	}
 	return nil
 }
 
-// makeRoom reports whether a package in the private cache can become the cache's entry at to. In
-// Assize's own cache, a download repairs a damaged entry of the same build. Another build never
-// replaces it, because other stacks link to it.
+// makeRoom reports whether a package in the private cache can become the shared cache's entry at the path to,
+// and clears that path. In Assize's own cache, a download replaces a damaged entry of the same build. A
+// different build never replaces an entry, because other stacks link to the entry.
 func (f *initCache) makeRoom(ctx context.Context, path, to string) bool {
 	switch {
-	case leadsInto(path, f.stack): // vendored, and gone with this checkout
+	case leadsInto(path, f.stack): // the package is vendored in the stack, and would disappear with this checkout
 		return false
 	case !pathExists(to):
-		_ = os.Remove(to) // a link into a mirror that has moved
+		_ = os.Remove(to) // remove any dangling link into a mirror that has moved
 		return os.MkdirAll(filepath.Dir(to), 0o700) == nil
 	}
 	if !f.bounded || isLink(path) || providerhost.IsHeld(to) {
@@ -288,7 +290,7 @@ func (f *initCache) makeRoom(ctx context.Context, path, to string) bool {
 	return isSameBuild && providerhost.RemovePackage(to) == nil
 }
 
-// close repoints the stack's links to the shared cache before the private one is removed.
+// close points the stack's provider links at the shared cache, and then removes the private cache.
 func (f *initCache) close() {
 	for _, link := range packagesIn(f.providers) {
 		target, err := os.Readlink(link)
@@ -298,7 +300,7 @@ func (f *initCache) close() {
 		}
 		_ = os.Remove(link)
 		if slices.Contains(f.private, rel) {
-			_ = movePackage(target, link) // on failure, the tool reports that it is missing
+			_ = movePackage(target, link) // on failure, the tool reports the missing provider
 		} else if to := filepath.Join(f.cache, rel); pathExists(to) {
 			_ = os.Symlink(to, link)
 		}
@@ -328,7 +330,7 @@ func packagesIn(dir string) []string {
 	paths, _ := filepath.Glob(filepath.Join(dir, "*", "*", "*", "*", "*_*"))
 	return slices.DeleteFunc(paths, func(path string) bool {
 		info, err := os.Lstat(path)
-		return err != nil || info.Mode().IsRegular() // OpenTofu locks with files
+		return err != nil || info.Mode().IsRegular() // skip the lock files that OpenTofu keeps beside packages
 	})
 }
 
@@ -340,8 +342,8 @@ func (s Session) lockedPackages() (packages []string) {
 	return packages
 }
 
-// checkDataDir refuses a wrapper that has installed the providers elsewhere. Assize would not
-// see the backend, workspace and modules that the tool uses.
+// checkDataDir refuses a wrapper of the tool that has installed the providers in another data directory.
+// Assize would not see the backend, workspace and modules that the tool uses.
 func (s Session) checkDataDir(f *initCache) error {
 	if s.tool.isOriginal() || pathExists(f.providers) || len(packagesIn(f.path)) == 0 || len(s.providerLocks()) == 0 {
 		return nil

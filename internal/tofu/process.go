@@ -38,18 +38,18 @@ var ErrKilled = errors.New("killed")
 type call struct {
 	args       []string
 	out, err   io.Writer
-	ok         []int         // exit codes besides 0 that are no failure
-	survives   bool          // outlives this process
-	typesInUse bool          // it prints schemas, and needs only those of the configuration and the state
-	quick      bool          // can be killed without losing anything
+	ok         []int         // exit codes besides 0 that count as success
+	survives   bool          // the command keeps running if this process dies
+	typesInUse bool          // the command prints schemas, and needs only the types in the configuration and the state
+	quick      bool          // the command can be killed without losing anything
 	started    func(pid int) // may be nil
-	minimal    *minimalPass  // nil unless it is a plan with a minimal refresh
+	minimal    *minimalPass  // nil unless the command is a plan with a minimal refresh
 
-	signalsGroup bool // an interrupt also reaches the programs that it has started
-	hostPID      int  // of the provider host, which leads the group of its providers; or 0
+	signalsGroup bool // an interrupt also reaches the programs that the command has started
+	hostPID      int  // the provider host's PID, which is also its providers' process group; or 0
 
-	script   string   // a program to run instead of the tool; args describe it
-	operands []string // of the script
+	script   string   // a program to run instead of the tool; args then only names it in messages
+	operands []string // the arguments of script
 	env      []string // all of a script's environment, or additions to the tool's
 }
 
@@ -70,8 +70,8 @@ func (s Session) captureOutput(ctx context.Context, args ...string) ([]byte, err
 	return skipWarnings(out.held.Bytes()), nil
 }
 
-// skipWarnings drops warnings that precede a command's JSON. OpenTofu prints those about
-// its CLI configuration on standard output.
+// skipWarnings drops the warnings that precede a command's JSON. OpenTofu prints warnings about its CLI
+// configuration on standard output.
 func skipWarnings(out []byte) []byte {
 	start := bytes.TrimLeft(ansi.Color().ReplaceAll(out[:min(len(out), 200)], nil), "\n ╷│")
 	if !bytes.HasPrefix(start, []byte("Warning: ")) {
@@ -94,8 +94,8 @@ func (s Session) executeCall(ctx context.Context, c call) (int, error) {
 	cmd.WaitDelay = outputGrace
 	started, ended := make(chan error, 1), make(chan error, 1)
 	go func() {
-		// The kernel ties "die with the parent" to the thread that started the
-		// child, so that thread must last as long as the child does.
+		// Linux sends the parent-death signal when the thread that started the child ends, so that thread must last as
+		// long as the child does.
 		runtime.LockOSThread()
 		err := cmd.Start()
 		started <- err
@@ -197,7 +197,7 @@ func (s Session) commandName(args []string) string {
 // A buffer stores output up to a limit and discards the rest, so that a tool with runaway output can
 // still finish.
 type buffer struct {
-	held bytes.Buffer // not embedded: its ReadFrom would bypass the limit
+	held bytes.Buffer // not embedded, because bytes.Buffer's ReadFrom would bypass the limit
 	full bool
 }
 

@@ -15,7 +15,7 @@ func newProcessGroup(p *os.Process) processGroup { return processGroup{p} }
 
 func (processGroup) release() {}
 
-// interrupt also resumes a stopped process, which would not handle the signal.
+// interrupt sends SIGINT to the command. It also sends SIGCONT, because a stopped process would not handle the interrupt.
 func (g processGroup) interrupt(c call) {
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGCONT} {
 		if !c.signalsGroup {

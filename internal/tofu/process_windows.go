@@ -15,14 +15,15 @@ func processAttributes(bool) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
 }
 
-// A processGroup is a started command and its descendants, tracked by a job object. The job
-// outlives this process, because killing even a plan would leave the state locked.
+// A processGroup is a started command and its descendants, tracked by a Windows job object. The job outlives
+// this process, because killing even a plan would leave the state locked.
 type processGroup struct {
 	leader *os.Process
 	job    windows.Handle
 }
 
-// newProcessGroup ignores errors: without a job, kill still ends the leader.
+// newProcessGroup puts a process into a new job object. It ignores errors, because kill still ends the process
+// itself without a job.
 func newProcessGroup(p *os.Process) processGroup {
 	job, _ := windows.CreateJobObject(nil, nil)
 	_ = p.WithHandle(func(handle uintptr) { _ = windows.AssignProcessToJobObject(job, windows.Handle(handle)) })
@@ -42,7 +43,7 @@ func (g processGroup) kill() {
 	_ = g.leader.Kill()
 }
 
-// killedBy treats an NTSTATUS error as a kill.
+// killedBy reports whether a process was killed. On Windows, an exit code that is an NTSTATUS error counts as a kill.
 func killedBy(exit *exec.ExitError) (cause string, killed bool) {
 	return exit.String(), uint32(exit.ExitCode()) >= 0xC0000000
 }

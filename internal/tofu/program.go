@@ -13,13 +13,13 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
-// This file has the commands that Terragrunt needs.
+// This file has the commands that Assize runs for Terragrunt units.
 
 // RunProgram runs another program than the tool, in the directory and with the streams of the
 // session. It is interrupted like a hook.
 func (s Session) RunProgram(ctx context.Context, name, path string, args, env []string) error {
 	_, err := s.executeCall(ctx, call{args: []string{name}, script: path, operands: args, env: env, out: s.out, err: s.err, quick: true})
-	if errors.Is(err, exec.ErrWaitDelay) { // it has succeeded, and left a process such as a tunnel
+	if errors.Is(err, exec.ErrWaitDelay) { // the program has succeeded, but left a process running, such as a tunnel
 		return nil
 	}
 	return err
@@ -28,13 +28,12 @@ func (s Session) RunProgram(ctx context.Context, name, path string, args, env []
 // Print shows another program's output without the session's secrets.
 func (s Session) Print(output []byte) { s.printStderr(output) }
 
-// InitForOutputs initialises a directory only as far as [Session.Outputs] needs. If possible, it
-// installs no provider.
+// InitForOutputs initialises a directory only as far as [Session.Outputs] needs. If possible, it installs no provider.
 func (s Session) InitForOutputs(ctx context.Context, flags []string) error {
 	flags = Options(flags).Without("-upgrade", "-lockfile")
 	own := slices.Concat([]string{"-input=false", "-lockfile=readonly"}, flags)
-	// With -get=false, Terragrunt's directory has only the backend. The state's providers are then looked
-	// up after the backend is ready, and need not be found.
+	// With -get=false, Terragrunt's directory has only the backend. Init looks for the state's providers after it
+	// has set up the backend, so a failure to find them does no harm.
 	backendOnly := slices.Contains(flags, "-get=false")
 	if backendOnly {
 		own = append(own, "-plugin-dir="+s.dir)
@@ -51,13 +50,14 @@ func (s Session) InitForOutputs(ctx context.Context, flags []string) error {
 		}
 	}
 	if backendOnly {
-		_ = os.Remove(filepath.Join(s.DataDir(), "plugin_path")) // left by -plugin-dir
+		// Init with -plugin-dir has left this file, which later inits would obey.
+		_ = os.Remove(filepath.Join(s.DataDir(), "plugin_path"))
 	}
 	return s.init(ctx, true, flags...)
 }
 
-// InitBackend records the backend in a new data directory, and downloads nothing. The tool may fail
-// after that, for want of modules and providers. output is set only with an error.
+// InitBackend records the backend in a new data directory, and downloads nothing. Once the backend is
+// recorded, the tool's failure to find modules and providers is ignored. output is set only with an error.
 func (s Session) InitBackend(ctx context.Context, flags []string) (output []byte, err error) {
 	at := s
 	at.withheld = []string{"-backend-config", "-upgrade", "-lockfile", "-plugin-dir", "-get"}
@@ -79,7 +79,7 @@ func lacksOnlyProviders(output string) bool {
 	return len(found) > 0 && !slices.ContainsFunc(found, func(d Diagnostic) bool { return !strings.HasSuffix(d.Summary, "provider packages") })
 }
 
-// Outputs returns the root outputs as JSON, in which secrets are in clear.
+// Outputs returns the root module's outputs as JSON, with secrets in clear text.
 func (s Session) Outputs(ctx context.Context, flags []string) ([]byte, error) {
 	var out, diagnostics buffer
 	c := call{args: append([]string{"output"}, flags...), out: &out, err: &diagnostics, quick: true}
@@ -99,7 +99,8 @@ func (s Session) ReadOutputs(ctx context.Context) ([]byte, error) {
 	return s.Outputs(ctx, args[1:])
 }
 
-// unverifiedPackages returns the locked providers, for a command that starts none of them.
+// unverifiedPackages returns the providers in the lock file without verifying them. It is only for commands
+// that start no provider.
 func (s Session) unverifiedPackages() (packages []providerhost.Package) {
 	for _, lock := range s.providerLocks() {
 		packages = append(packages, providerhost.Package{Address: lock.Address})

@@ -13,8 +13,8 @@ func (s Session) recordOutput(step string, c *call) (end func(error)) {
 	if s.recorder == nil {
 		return func(error) {}
 	}
-	// The tool frames its diagnostics only with colours. Without frames, a message that quotes
-	// another error cannot be told from two messages.
+	// The tool draws frames around its diagnostics only in coloured output, and without frames a message that quotes another
+	// error looks like two messages. So always run the tool with colours, and remove them for a user who asked for -no-color.
 	flush := func() {}
 	if i := slices.Index(c.args, "-no-color"); i >= 0 {
 		c.args = slices.Delete(slices.Clone(c.args), i, i+1)
@@ -23,7 +23,7 @@ func (s Session) recordOutput(step string, c *call) (end func(error)) {
 	command := s.recorder.Begin(step, false)
 	same := SameStream(c.out, c.err)
 	c.err = io.MultiWriter(command.Stream(), ignoreWriteErrors(c.err))
-	if same { // two writers would change the order
+	if same { // separate writers would reorder the lines of the two streams
 		c.out = c.err
 	} else {
 		c.out = io.MultiWriter(command.Stream(), ignoreWriteErrors(c.out))
@@ -34,7 +34,7 @@ func (s Session) recordOutput(step string, c *call) (end func(error)) {
 	}
 }
 
-// withStopwatch shows a call's output to the stopwatch as it is printed, before anything buffers it.
+// withStopwatch copies a call's output to the session's stopwatch as it is printed, before anything buffers it.
 func (s Session) withStopwatch(c call) call {
 	lines := s.stopwatch.Watch(c.args[0])
 	if lines == nil {
@@ -42,7 +42,7 @@ func (s Session) withStopwatch(c call) call {
 	}
 	same := SameStream(c.out, c.err)
 	c.out = io.MultiWriter(lines, ignoreWriteErrors(c.out))
-	if same { // two writers would change the order
+	if same { // separate writers would reorder the lines of the two streams
 		c.err = c.out
 	}
 	return c

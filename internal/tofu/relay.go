@@ -27,7 +27,7 @@ type relayRequest struct {
 	Streams []uintptr // descriptors of the spool files
 }
 
-// startProcess launches the relay. A failure is ignored: it matters only after a kill.
+// startProcess launches the relay. A failure is ignored, because the relay is needed only if this process is killed.
 func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 	program, err := os.Executable()
 	if r == nil || err != nil {
@@ -54,11 +54,12 @@ func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 	}
 }
 
-// standbyScript holds the request until its input ends, and only then starts the relay.
-// A repeated apply sends a second PID.
+// standbyScript is a shell script that holds the relay's request until its input ends, and only then starts
+// the relay. It passes on the last PID that it has read, because an apply that is repeated sends a second PID.
 const standbyScript = `read -r request; while read -r line; do pid=$line; done; printf '%s\n' "$request" "$pid" | "$0" "$1"`
 
-// relayCommand lets a shell stand by, if there is one: it needs far less memory than this program.
+// relayCommand returns the command that waits to relay an apply's output. On Linux a shell does the waiting,
+// because it needs far less memory than this program.
 func relayCommand(program string) *exec.Cmd {
 	const shell = "/bin/sh"
 	if runtime.GOOS != "linux" || !pathExists(shell) {
@@ -76,7 +77,7 @@ func RunRelay() int {
 	if in.Decode(&request) != nil {
 		return 1
 	}
-	_ = in.Decode(&pid) // absent if the parent died first
+	_ = in.Decode(&pid) // the PID is absent if the parent died before it started the tool
 	waitForTool := watchTool(pid)
 	if _, err := io.Copy(io.Discard, os.Stdin); err != nil {
 		return 1
@@ -88,11 +89,13 @@ func RunRelay() int {
 	p := newSpool()
 	for _, descriptor := range request.Streams {
 		reader := os.NewFile(descriptor, "spool")
-		offset, err := reader.Seek(0, io.SeekCurrent) // shared with the parent
+		// The file offset is shared with the parent, so it shows how far the parent has logged.
+		offset, err := reader.Seek(0, io.SeekCurrent)
 		if err != nil {
 			return 1
 		}
-		// Replay the logged part, because a secret may span the handover.
+		// Feed the part that is already logged to the redactor and discard it, because a secret may begin in that part
+		// and end in the rest.
 		to := &struct{ io.Writer }{io.Discard}
 		clean := redact.New(secrets).Writer(to)
 		defer clean.Close()

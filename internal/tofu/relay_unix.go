@@ -8,9 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
-// passTo lets the relay inherit the reader, and returns its descriptor there.
+// passTo lets the relay inherit the spool's reader, and returns the descriptor that the reader has in the relay.
 func (p *spoolPart) passTo(relay *exec.Cmd) uintptr {
-	// The tool inherits this lock, so the relay can wait for it to exit.
+	// The tool inherits this lock, so the relay can wait for the tool to exit by waiting for the lock.
 	_ = filelock.Lock(p.file, filelock.Exclusive)
 	relay.ExtraFiles = append(relay.ExtraFiles, p.reader)
 	return uintptr(2 + len(relay.ExtraFiles))

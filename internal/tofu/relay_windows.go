@@ -6,10 +6,11 @@ import (
 	"syscall"
 )
 
-// passTo lets the relay inherit the reader, and returns its handle there.
+// passTo lets the relay inherit the spool's reader, and returns the handle that the reader has in the relay.
 func (p *spoolPart) passTo(relay *exec.Cmd) uintptr {
 	handle := syscall.Handle(p.reader.Fd())
-	_ = syscall.SetHandleInformation(handle, syscall.HANDLE_FLAG_INHERIT, syscall.HANDLE_FLAG_INHERIT) // otherwise Start fails
+	// Starting the relay fails unless the handle is inheritable.
+	_ = syscall.SetHandleInformation(handle, syscall.HANDLE_FLAG_INHERIT, syscall.HANDLE_FLAG_INHERIT)
 	relay.SysProcAttr.AdditionalInheritedHandles = append(relay.SysProcAttr.AdditionalInheritedHandles, handle)
 	return uintptr(handle)
 }

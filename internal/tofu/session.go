@@ -51,7 +51,7 @@ func (s Session) Version(ctx context.Context) (string, error) {
 		return "", err
 	}
 	var v struct {
-		Version string `json:"terraform_version"` // both tools
+		Version string `json:"terraform_version"` // OpenTofu uses the same key
 	}
 	if json.Unmarshal(out, &v) != nil || v.Version == "" {
 		return "", problem.New(api.Unavailable, "%s did not report a version; is it %s?", s.tool.Path, s.tool.Name)
@@ -74,17 +74,18 @@ func (s Session) Init(ctx context.Context, flags ...string) error {
 	return err
 }
 
-// InitLocked is like Init but must not change the lock file.
+// InitLocked is like [Session.Init], but leaves the lock file unchanged.
 func (s Session) InitLocked(ctx context.Context, flags ...string) error {
-	quiet := pathExists(s.DataDir()) || !pathExists(filepath.Join(s.dir, lockFileName)) // otherwise providers must be fetched
+	// Otherwise init must download the locked providers, so its progress is shown.
+	quiet := pathExists(s.DataDir()) || !pathExists(filepath.Join(s.dir, lockFileName))
 	file := filepath.Join(s.dir, lockFileName)
 	locked, _ := os.ReadFile(file)
 	if s.tool.Name != "tofu" || !bytes.Contains(locked, []byte(`provider "registry.terraform.io/hashicorp/`)) {
 		return s.init(ctx, quiet, append([]string{"-lockfile=readonly"}, flags...)...)
 	}
-	// OpenTofu adds entries for its own registry to such a lock file, even unused ones,
-	// and then rejects -lockfile=readonly. Init still installs the locked versions, and
-	// later commands verify them against the restored file.
+	// OpenTofu adds entries for its own registry to a lock file that names Terraform's registry, even unused
+	// entries, and so fails with -lockfile=readonly. Run init without that flag and restore the file. Init still
+	// installs the locked versions, and later commands verify them against the restored file.
 	err := s.init(ctx, quiet, flags...)
 	if now, _ := os.ReadFile(file); !bytes.Equal(now, locked) {
 		err = errors.Join(err, os.WriteFile(file, locked, 0o644))
@@ -132,12 +133,13 @@ func (s Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	var diagnostics buffer
 	same := SameStream(c.out, c.err)
 	c.err = io.MultiWriter(c.err, &diagnostics)
-	if same { // two writers would change the order
+	if same { // separate writers would reorder the lines of the two streams
 		c.out = c.err
 	}
 	defer s.stopwatch.StartCommand(diagnostic.StepInit)()
 	at := s
-	if s.usesPluginDir(args) && s.plugins == DownloadCache().Dir { // the user has named the only source
+	if s.usesPluginDir(args) && s.plugins == DownloadCache().Dir {
+		// -plugin-dir names the only source of providers, so Assize's cache is not used.
 		at.plugins = ""
 	}
 	cache, err := at.newInitCache(ctx, args)
@@ -168,8 +170,8 @@ func (s Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	return err
 }
 
-// migrateCommand returns the command that moves the state to a changed backend. The former backend
-// is recorded in the data directory, and an instance has its own.
+// migrateCommand returns the command with which the user moves the state to a changed backend. It may set TF_DATA_DIR,
+// because the former backend is recorded in the data directory, and each instance has its own data directory.
 func (s Session) migrateCommand() string {
 	if s.wrapper == "" && s.tool.Getenv("TF_DATA_DIR") != "" {
 		return s.CommandWithDirs() + " init -migrate-state"
@@ -202,15 +204,15 @@ func (s Session) Plan(ctx context.Context, file string, flags []string) (changes
 	end := s.recordOutput(diagnostic.StepPlan, &c)
 	exit, err := s.runPlan(ctx, c, file)
 	end(err)
-	// After a late interrupt the tool can still succeed. But it has tried to save the state,
-	// which can give the plan a lineage that the stored state does not have.
+	// After a late interrupt, the tool can still succeed. But it has then tried to save the state, which can give
+	// the plan a lineage that the stored state does not have. So the plan counts as interrupted.
 	if err == nil && ctx.Err() != nil {
 		return false, s.interruptedError(c, "was interrupted", ctx.Err())
 	}
 	return exit == 2, err
 }
 
-// Show returns a saved plan as JSON. That contains plaintext secrets, so it is never printed.
+// Show returns a saved plan as JSON. The JSON contains secrets in clear text, so it is never printed.
 func (s Session) Show(ctx context.Context, file string) ([]byte, error) {
 	if document := s.host.takeShown(file); document != nil {
 		return document, nil
@@ -233,8 +235,8 @@ func (s Session) Schemas(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "providers schema", "-json")
 }
 
-// SchemasInUse is [Session.Schemas] for a caller that needs only the types of the last plan, and can do without them.
-// With the provider host, it starts no provider and omits the other types. It prints and records no error.
+// SchemasInUse is [Session.Schemas] for a caller that needs only the schemas of the last plan's types, and can do without them.
+// With the provider host, it starts no provider and omits all other types. It neither prints nor records the tool's errors.
 func (s Session) SchemasInUse(ctx context.Context) ([]byte, error) {
 	args, err := s.commandArguments(ctx, "providers schema", "-json")
 	if err != nil {
@@ -259,7 +261,7 @@ func (s Session) Apply(ctx context.Context, file string, flags ...string) (err e
 		return err
 	}
 	out, errs, finish := s.redactedStreams()
-	defer finish() // after the spool has been shown
+	defer finish() // runs after the spool's remaining output has been shown
 	c := call{args: append(args, file), out: out, err: errs, survives: true}
 	defer s.stopwatch.StartCommand(diagnostic.StepApply)()
 	end := s.recordOutput(diagnostic.StepApply, &c)

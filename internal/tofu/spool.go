@@ -15,16 +15,16 @@ import (
 // spoolTick is the maximum delay before the tool's output is shown.
 const spoolTick = 50 * time.Millisecond
 
-// A spool captures an apply's output in unnamed files and displays it from there. A pipe would kill
-// the tool when its reader exits, whether that is `| head` or this process: a Go program that
-// writes to a broken pipe on its standard output exits, even if it was started with SIGPIPE
-// ignored, and the state of newly created resources is lost (docs/concepts/warrant.md#interrupts).
+// A spool captures an apply's output in unnamed files, and displays the output from those files. A pipe would
+// kill the tool when its reader exits, whether that reader is `| head` or this process. A Go program that
+// writes to a broken pipe on its standard output exits, even if it was started with SIGPIPE ignored, and the
+// state of newly created resources is then lost (docs/concepts/warrant.md#interrupts).
 type spool struct {
 	parts      []*spoolPart
 	stop, done chan struct{}
 }
 
-// A spoolPart is one stream. The tool writes to file, and reader follows it.
+// A spoolPart spools one output stream. The tool writes to file, and reader follows that file as it grows.
 type spoolPart struct {
 	file   *os.File
 	reader *os.File
@@ -35,7 +35,7 @@ func newSpool() *spool { return &spool{stop: make(chan struct{}), done: make(cha
 
 // redirectCall replaces both of a call's streams with files that outlive their readers.
 func (p *spool) redirectCall(dir string, c call) (call, error) {
-	same := SameStream(c.out, c.err) // otherwise interleaved writes would be reordered
+	same := SameStream(c.out, c.err) // one stream needs one file, or interleaved writes would be reordered
 	var err error
 	if c.out, err = p.durableWriter(dir, c.out); err != nil {
 		return c, err
@@ -48,8 +48,8 @@ func (p *spool) redirectCall(dir string, c call) (call, error) {
 	return c, err
 }
 
-// durableWriter leaves terminals and files unchanged: they outlive this process, and the tool colours
-// terminal output.
+// durableWriter returns a writer that outlives this process, and whose output reaches w. A terminal or a regular
+// file is returned unchanged, because it already outlives this process, and the tool colours terminal output.
 func (p *spool) durableWriter(dir string, w io.Writer) (io.Writer, error) {
 	if outlivesProcess(w) {
 		return w, nil
@@ -100,7 +100,7 @@ func (p *spool) close() {
 	}
 }
 
-// SameStream reports whether two writers are one, or lead to one file.
+// SameStream reports whether two writers are the same value, or write to the same file.
 func SameStream(a, b io.Writer) bool {
 	if a == b {
 		return true

@@ -15,14 +15,15 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// This file plans against a private copy of the state, and makes the result a plan for the real one.
-// An apply starts from the state inside its plan, after it has locked the real one and compared their
-// lineage and serial. So the tool itself writes the edit, and refuses to overwrite another writer.
+// This file plans against a private copy of the state, and turns the result into a plan for the real state. An apply
+// starts from the state inside its plan file, after it has locked the real state and compared lineage and serial. So
+// the tool itself writes Assize's edit of the state, and refuses to overwrite a concurrent change.
 
-// backendRecordName is the file in the data directory with the initialised backend.
+// backendRecordName is the file in the data directory in which init records the backend.
 const backendRecordName = "terraform.tfstate"
 
-// readBackendRecord returns nil if the configuration has no backend.
+// readBackendRecord returns the data directory's record of the initialised backend, and the record's backend
+// object. Both are nil if the configuration has no backend.
 func (s Session) readBackendRecord() (record, backend map[string]any, err error) {
 	data, err := os.ReadFile(filepath.Join(s.DataDir(), backendRecordName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -37,14 +38,15 @@ func (s Session) readBackendRecord() (record, backend map[string]any, err error)
 	return record, backend, nil
 }
 
-// usesCloud reports whether a write of the state may need the providers' schemas.
+// usesCloud reports whether the stack may use the cloud or remote backend, where a write of the state can need
+// the providers' schemas.
 func (s Session) usesCloud() bool {
 	_, backend, err := s.readBackendRecord()
 	return err != nil || backend["type"] == "cloud" || backend["type"] == "remote"
 }
 
-// WithBackend returns the session with another backend, recorded in the new directory dir. The tools
-// use a recorded backend for as long as the configuration's block has the recorded hash.
+// WithBackend returns a session that uses another backend, which it records in the new data directory dir. The record keeps the
+// original hash, because the tools use a recorded backend for as long as the configuration's backend block has that hash.
 func (s Session) WithBackend(dir, kind string, config map[string]any) (Session, error) {
 	record, backend, err := s.readBackendRecord()
 	if backend == nil {
@@ -65,7 +67,8 @@ func (s Session) WithBackend(dir, kind string, config map[string]any) (Session, 
 	return s.WithEnv(stack.DataDirVariable + "=" + dir), nil
 }
 
-// Stage writes state into the directory dir, and returns the session and the arguments of a plan against it.
+// Stage writes a private copy of a state into the directory dir. It returns the session and the arguments for
+// a plan against that copy.
 func (s Session) Stage(dir string, state []byte) (staged Session, args []string, err error) {
 	_, backend, errBackend := s.readBackendRecord()
 	workspace, errWorkspace := s.Workspace()
@@ -77,7 +80,7 @@ func (s Session) Stage(dir string, state []byte) (staged Session, args []string,
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, state, 0o600)); err != nil {
 		return Session{}, nil, err
 	}
-	if backend == nil { // a plan does not store this option
+	if backend == nil { // without a backend, -state is enough, and the plan file does not store that option
 		return s, []string{"-state=" + file}, nil
 	}
 
@@ -85,7 +88,8 @@ func (s Session) Stage(dir string, state []byte) (staged Session, args []string,
 	return staged, nil, err
 }
 
-// Unstage gives a staged plan the session's backend, a note, and an edited state to start from.
+// Unstage turns a plan from [Session.Stage] into a plan for the real state. It gives the plan file the
+// session's backend and a note, and passes the state that the apply starts from through editState.
 func (s Session) Unstage(file string, note []byte, editState func([]byte) ([]byte, error)) error {
 	entries, err := readArchive(file)
 	if err != nil {
@@ -115,7 +119,7 @@ func (s Session) unknownFormatError(part string) error {
 		WithHint("upgrade Assize, set an earlier tool_version for the move, or use import and removed blocks")
 }
 
-// restoreBackend replaces the local backend in an encoded plan.
+// restoreBackend replaces the temporary local backend in a staged, encoded plan with the session's real backend.
 func (s Session) restoreBackend(planned []byte) ([]byte, error) {
 	_, backend, err := s.readBackendRecord()
 	if backend == nil {

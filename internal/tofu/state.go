@@ -14,10 +14,10 @@ import (
 // A Snapshot describes a state without its contents. It is zero if there is no state.
 type Snapshot struct {
 	api.State
-	Digest    string   // a serial can repeat after a rollback
+	Digest    string   // identifies the content, because a serial can repeat after a rollback
 	Providers []string // source addresses, without the built-in provider
 
-	types    []string // of its resources
+	types    []string // the types of the state's resources
 	metadata string   // see [metadataDigest]
 }
 
@@ -33,7 +33,7 @@ func (s Session) Snapshot(ctx context.Context) (Snapshot, error) {
 	return snapshot, err
 }
 
-// Pull is [Session.Snapshot] with the state itself, whose secrets are in clear.
+// Pull is [Session.Snapshot], but also returns the state itself, with secrets in clear text.
 func (s Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
 	out, err := s.runQuery(ctx, "state pull")
 	if err != nil {
@@ -60,7 +60,7 @@ func (s Session) describeState(out []byte) (Snapshot, error) {
 	decoder.UseNumber()
 	valid := decoder.Decode(&state) == nil && !decoder.More() && state.Serial != nil
 	if valid && state.Lineage == "" && *state.Serial == 0 {
-		return Snapshot{}, nil // the http backend has an empty state before the first one
+		return Snapshot{}, nil // the http backend returns an empty state until the first write
 	}
 	if !valid || state.Lineage == "" {
 		return Snapshot{}, problem.New(api.Unavailable, "the state has no valid lineage and serial").

@@ -15,9 +15,9 @@ import (
 // plannedStateMax limits the uncompressed size of the state inside a plan file.
 const plannedStateMax = 1 << 30
 
-// UpdatesState reports whether applying a saved plan without changes would still alter
-// the state's resource metadata (docs/reference/runs.md#plans-that-only-update-the-state). It is
-// false for a file that is no archive: an encrypted plan, or a reference to a remote run.
+// UpdatesState reports whether applying a saved plan without changes would still alter the state's resource
+// metadata (docs/reference/runs.md#plans-that-only-update-the-state). It is false for a plan file that is not
+// a zip archive: an encrypted plan, or a reference to a remote run.
 //
 // The archive's entry tfstate is the state that an apply starts from. It is compared with
 // the stored state, because tfstate-prev already has the new providers and schema versions.
@@ -55,8 +55,8 @@ func plannedMetadata(saved []byte) (string, error) {
 	return metadataDigest(state.Resources), nil
 }
 
-// metadataDigest covers the managed objects of a state without their attributes. Those,
-// like data sources, are read again by every plan.
+// metadataDigest returns a digest of a state's managed objects without their attributes. Attributes and data
+// sources are left out, because every plan reads them again.
 func metadataDigest(resources []map[string]any) string {
 	var objects []string
 	for _, r := range resources {

@@ -11,8 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// ErrLockLeft is in the tree of an error about a command that may have ended without
-// releasing its state lock.
+// ErrLockLeft is wrapped by the error of a command that may have ended without releasing its state lock.
 var ErrLockLeft = errors.New("the state may still be locked")
 
 // mayLock reports whether the command can hold a backend's state lock.
@@ -28,9 +27,8 @@ func (c call) mayLock() bool {
 
 // waitForExit returns when the process has ended, with the number of interrupts that it was sent.
 //
-// The process leads its own group, so a Ctrl-C at the terminal does not reach it directly.
-// It gets exactly one interrupt. A command that can lose state or
-// a lock is killed only on [Console.Force] or [Console.Kill].
+// The process leads its own group, so a Ctrl-C at the terminal does not reach it directly. Instead it gets exactly one
+// interrupt when ctx ends. A command that can lose state or a lock is killed only on [Console.Force] or [Console.Kill].
 func (s Session) waitForExit(ctx context.Context, group processGroup, ended <-chan error, c call) (interrupts int, err error) {
 	done, force, grace := ctx.Done(), s.force, cmp.Or(s.grace, graceDefault)
 	var graceOver <-chan time.Time
@@ -63,14 +61,14 @@ func (s Session) waitForExit(ctx context.Context, group processGroup, ended <-ch
 	}
 }
 
-// signalsGroup reports whether an interrupt goes to a command's descendants too, as Ctrl-C does:
-// a shell waits for its child, and a provider for its script. A wrapper would pass on a second
-// interrupt, which makes the tool exit at once. A sandbox ends all its processes anyway.
+// signalsGroup reports whether an interrupt goes to a command's descendants too, as Ctrl-C would. That is needed because a
+// shell waits for its child, and a provider for its script. A wrapper's descendants get no signal, because the wrapper would
+// pass on a second interrupt, which makes the tool exit at once. Nor do they in a sandbox, which ends all its processes anyway.
 func (s Session) signalsGroup(c call) bool {
 	return c.script != "" || s.kill == nil && s.tool.isOriginal()
 }
 
-// warnOfLock adds to the error of a command that had no time to clean up.
+// warnOfLock adds a warning about a leftover state lock to the error of a command that had no time to clean up.
 func (s Session) warnOfLock(c call, err error) {
 	if e, ok := errors.AsType[*problem.Error](err); ok && c.mayLock() {
 		e.Cause = errors.Join(e.Cause, ErrLockLeft)
@@ -78,14 +76,14 @@ func (s Session) warnOfLock(c call, err error) {
 	}
 }
 
-// unbreakableStreams keeps a closed pipe or terminal from reaching the tool. Ctrl-C also
-// ends the tee in "assize plan | tee", and SIGPIPE would kill the tool before it unlocks.
+// unbreakableStreams returns the call's streams, wrapped so that the tool never sees a closed pipe or terminal.
+// Ctrl-C also ends the tee in "assize plan | tee", and SIGPIPE would kill the tool before it unlocks the state.
 func (c call) unbreakableStreams() (out, err io.Writer) {
 	if c.quick {
 		return c.out, c.err
 	}
 	out = ignoreWriteErrors(c.out)
-	if out != c.out && SameStream(c.out, c.err) { // two writers would change the order
+	if out != c.out && SameStream(c.out, c.err) { // separate writers would reorder the lines of the two streams
 		return out, out
 	}
 	return out, ignoreWriteErrors(c.err)

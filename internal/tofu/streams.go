@@ -7,11 +7,11 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// redactedStreams returns the session's writers with its secrets redacted. finish flushes text
-// that could have begun a secret (docs/concepts/warrant.md#secrets).
+// redactedStreams returns the session's writers with its secrets redacted. The writers hold back text that may
+// be the start of a secret, and finish flushes that text (docs/concepts/warrant.md#secrets).
 func (s Session) redactedStreams() (out, err io.Writer, finish func()) {
 	out, endOut := redactedWriter(s.secrets, s.out)
-	if SameStream(s.out, s.err) { // two writers would change the order
+	if SameStream(s.out, s.err) { // separate writers would reorder the lines of the two streams
 		return out, out, endOut
 	}
 	err, endErr := redactedWriter(s.secrets, s.err)
@@ -31,7 +31,8 @@ func redactedWriter(secrets *redact.Set, w io.Writer) (_ io.Writer, finish func(
 	return clean, func() { _ = clean.Close() }
 }
 
-// outlivesProcess reports whether w outlives this process.
+// outlivesProcess reports whether w is a regular file or a terminal, to which the tool can still write after
+// this process has ended.
 func outlivesProcess(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	if !ok {

@@ -43,9 +43,9 @@ func followSuspension(leader int) (stop func()) {
 	}
 }
 
-// suspendFollowers keeps the followers stopped while wait runs.
+// suspendFollowers stops the process groups that follow Ctrl-Z, calls wait, and then continues the groups.
 func suspendFollowers(wait func()) {
-	terminalLent.Lock() // lending the terminal would continue a group
+	terminalLent.Lock() // lending the terminal to a group would continue that group
 	defer terminalLent.Unlock()
 	followers.Lock()
 	defer followers.Unlock()
@@ -58,14 +58,15 @@ func suspendFollowers(wait func()) {
 	}
 }
 
-// hasJobControl reports whether a shell could continue this process. Without one, as under
-// "ssh -t", Ctrl-Z has no effect on other programs either.
+// hasJobControl reports whether a shell could continue this process after it is suspended. Without such a
+// shell, as under "ssh -t", Ctrl-Z has no effect on other programs either.
 func hasJobControl() bool {
 	session, err := unix.Getsid(0)
 	return err == nil && session != syscall.Getpgrp()
 }
 
-// stopSelf returns once this process continues. Go cannot restore the default action of SIGTSTP.
+// stopSelf suspends this process, and returns once it continues. It uses SIGSTOP, because Go cannot restore
+// the default action of SIGTSTP.
 func stopSelf() {
 	continued := make(chan os.Signal, 1)
 	signal.Notify(continued, syscall.SIGCONT)

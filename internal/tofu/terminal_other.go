@@ -2,5 +2,5 @@
 
 package tofu
 
-// shareTerminal does nothing: Windows lets every process of a console read it.
+// shareTerminal does nothing on this system, because Windows lets every process of a console read from that console.
 func shareTerminal(int) (stop func()) { return func() {} }

@@ -14,16 +14,17 @@ import (
 
 const (
 	terminalPoll = 100 * time.Millisecond
-	// terminalLoan is enough to start a read, which then continues in the background.
+	// terminalLoan is how long a prompting process group gets the foreground. It is enough to start a read from
+	// the terminal, which then continues in the background.
 	terminalLoan = 250 * time.Millisecond
 )
 
 // terminalLent is held while another process group is in the foreground.
 var terminalLent sync.Mutex
 
-// shareTerminal lets a process group prompt on the terminal, as ssh, Git and credential helpers
-// do, until stop is called. The kernel stops a background group that tries. It then gets the
-// foreground only for a moment, so that Ctrl-C still reaches this process.
+// shareTerminal lets a process group prompt on the terminal, as ssh, Git and credential helpers do, until stop
+// is called. The kernel stops a background group that tries to prompt. The stopped group then gets the
+// foreground for only a moment, so that Ctrl-C still reaches this process.
 func shareTerminal(leader int) (stop func()) {
 	terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {
@@ -70,5 +71,5 @@ func lendTerminal(terminal, group int) {
 	}
 	_ = syscall.Kill(-group, syscall.SIGCONT)
 	time.Sleep(terminalLoan)
-	_ = unix.IoctlSetPointerInt(terminal, unix.TIOCSPGRP, own) // it fails only if the terminal has gone
+	_ = unix.IoctlSetPointerInt(terminal, unix.TIOCSPGRP, own) // this fails only if the terminal has gone
 }

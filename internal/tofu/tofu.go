@@ -20,14 +20,13 @@ import (
 type Tool struct {
 	Name string   // tofu or terraform
 	Path string   // absolute
-	Env  []string // as in exec.Cmd: nil is this process's own
+	Env  []string // as in exec.Cmd, nil stands for this process's environment
 
-	Digests *Digests // of programs that were read before; may be nil
+	Digests *Digests // caches the digests of programs that were hashed before; may be nil
 }
 
-// Find returns the program of the named tool, else of tofu, else of terraform: the one in
-// ASSIZE_TOFU_BIN or ASSIZE_TERRAFORM_BIN, else on the PATH. A variable that names no
-// program is an error.
+// Find returns the program of the named tool. If name is "", it tries tofu and then terraform. The program comes from
+// ASSIZE_TOFU_BIN or ASSIZE_TERRAFORM_BIN, or else from the PATH. It is an error if such a variable names no program.
 func Find(name string, getenv func(string) string) (Tool, error) {
 	names := []string{"tofu", "terraform"}
 	switch name {
@@ -52,8 +51,8 @@ func Find(name string, getenv func(string) string) (Tool, error) {
 		WithHint("install OpenTofu or Terraform, or set ASSIZE_TOFU_BIN or ASSIZE_TERRAFORM_BIN to the program")
 }
 
-// unwrapAction returns the program behind the wrapper of setup-terraform or setup-opentofu, or else path.
-// That wrapper sets no variable, but hides exit code 2 and copies states and plans into the step's outputs.
+// unwrapAction returns the program behind the wrapper that the GitHub Actions setup-terraform and setup-opentofu install,
+// or else path. That wrapper sets no variable, but hides exit code 2 and copies states and plans into the step's outputs.
 func unwrapAction(name, path string, getenv func(string) string) string {
 	if dir := getenv(strings.ToUpper(name) + "_CLI_PATH"); dir != "" && path == filepath.Join(dir, name) {
 		if program, err := exec.LookPath(path + "-bin"); err == nil {
@@ -82,7 +81,7 @@ func lookPath(bin, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return filepath.Abs(path) // the tool runs in another directory
+	return filepath.Abs(path) // the path must be absolute, because the tool runs in another directory
 }
 
 // Digest returns the digest of the program's file.
@@ -99,8 +98,8 @@ func (t Tool) Digest() (string, error) {
 	return digest, nil
 }
 
-// Show returns a saved plan as JSON, with secrets in clear text. The tool's diagnostics go to
-// diagnostics, without colours if plain is set.
+// Show returns a saved plan as JSON, with secrets in clear text. The tool's diagnostics go to stderr, without
+// colours if plain is set.
 func (t Tool) Show(ctx context.Context, dir, planFile string, stderr io.Writer, plain bool, variables ...string) ([]byte, error) {
 	path := planFile
 	if !filepath.IsAbs(path) {
@@ -120,7 +119,7 @@ func (t Tool) Show(ctx context.Context, dir, planFile string, stderr io.Writer, 
 		return raw, err
 	}
 	hint := "name the file that `" + t.Name + " plan -out=FILE` wrote, in the directory where it ran"
-	if !pathExists(s.DataDir()) { // it holds the providers needed to show a plan
+	if !pathExists(s.DataDir()) { // the data directory holds the providers that are needed to show a plan
 		hint = "run `" + t.Name + " init` in the directory of the configuration, and this command there"
 	}
 	return nil, &problem.Error{Code: problem.Code(err), Message: planFile + " cannot be shown: " + err.Error(), Hint: hint, Cause: err}
@@ -135,8 +134,8 @@ func (t Tool) Environ() []string {
 	return t.Env
 }
 
-// Getenv looks up a variable of the tool's environment; the last entry wins, as for the process
-// itself.
+// Getenv looks up a variable in the tool's environment. If the name is repeated, the last entry wins, as it
+// does for the tool's process.
 func (t Tool) Getenv(name string) string {
 	value := ""
 	for _, entry := range t.Environ() {

@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A CommandLine is a user's own command: one of the tool, or any program (docs/reference/rollouts.md#run-any-command).
+// A CommandLine is a command that the user runs through Assize: a subcommand of the tool, or any other program
+// (docs/reference/rollouts.md#run-any-command).
 type CommandLine struct {
 	Program    string // "" if the line starts with a subcommand
 	Args       []string
@@ -26,7 +27,7 @@ var (
 		"providers", "show", "state", "taint", "test", "untaint", "validate", "workspace"}
 )
 
-// ParseCommandLine reads at least one word, and refuses the commands that apply.
+// ParseCommandLine parses a user's command, which must have at least one word. It refuses the subcommands that apply changes.
 func ParseCommandLine(words []string) (CommandLine, error) {
 	c := CommandLine{Program: words[0], Args: words[1:]}
 	if slices.Contains(slices.Concat(applyingCommands, standaloneCommands, otherCommands), c.Program) {
@@ -35,7 +36,7 @@ func ParseCommandLine(words []string) (CommandLine, error) {
 		return c, nil
 	}
 
-	c.Subcommand = "version" // or help, which needs as little
+	c.Subcommand = "version" // without a subcommand, the tool prints its version or its help, and neither needs init
 	if i := slices.IndexFunc(c.Args, func(word string) bool { return !strings.HasPrefix(word, "-") }); i >= 0 {
 		c.Subcommand = c.Args[i]
 	}
@@ -60,8 +61,8 @@ func (c CommandLine) ToolName() string {
 // NeedsInit reports whether the command may need an initialised directory.
 func (c CommandLine) NeedsInit() bool { return !slices.Contains(standaloneCommands, c.Subcommand) }
 
-// UserEnviron returns the environment in which each command of the tool gets the session's options and
-// variables, even from a script. The commands that apply fail there on an unknown option.
+// UserEnviron returns an environment in which each command of the tool gets the session's options and variables,
+// even if a script runs it. The environment gives apply, destroy and refresh an unknown option, so that they fail.
 func (s Session) UserEnviron(ctx context.Context, initFlags []string) ([]string, error) {
 	session, env := s, s.tool.commandEnviron()
 	session.plain = false
@@ -81,7 +82,7 @@ func (s Session) UserEnviron(ctx context.Context, initFlags []string) ([]string,
 		}
 	}
 
-	// The user's options for commands that Assize never runs are passed on unread.
+	// Pass on the user's TF_CLI_ARGS_command variables unparsed, except for the commands whose options Assize has already read.
 	for name, value := range s.tool.Matching(func(name string) bool { return strings.HasPrefix(name, argsVariable+"_") }) {
 		if !slices.ContainsFunc(strings.Split("init,"+writers, ","), func(command string) bool { return argsVariableOf(command) == name }) {
 			env = append(env, name+"="+Tool{Env: env}.Getenv(name)+" "+value)

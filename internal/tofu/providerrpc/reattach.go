@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Variable tells the tools which providers are already running.
+// Variable is the environment variable that tells the tools which providers are already running.
 const Variable = "TF_REATTACH_PROVIDERS"
 
 // An Endpoint is a running provider.
@@ -26,7 +26,7 @@ func Reattach(current string, endpoints map[string]Endpoint) (string, error) {
 	}
 	for address, e := range endpoints {
 		providers[address] = map[string]any{
-			// Without Test, the tool kills the process whenever it closes a provider.
+			// Without Test, the tool kills the provider's process whenever it closes a provider.
 			"Protocol": "grpc", "ProtocolVersion": e.Protocol, "Pid": e.PID, "Test": true,
 			"Addr": map[string]string{"Network": "unix", "String": e.Socket},
 		}

@@ -30,7 +30,7 @@ func Serve(handle Handler, options ...grpc.ServerOption) (*Server, error) {
 	return ServeObserved(handle, nil, options...)
 }
 
-// An observedListener shows each connection to accepted, which may be nil.
+// An observedListener passes each new connection to the function accepted, which may be nil.
 type observedListener struct {
 	net.Listener
 	accepted func(*net.UnixConn)
@@ -59,7 +59,7 @@ func ServeObserved(handle Handler, accepted func(*net.UnixConn), options ...grpc
 		return nil, errors.Join(err, os.Remove(dir))
 	}
 	server := NewServer(handle, options...)
-	go server.Serve(observedListener{listener, accepted}) // until Close
+	go server.Serve(observedListener{listener, accepted}) // runs until Close is called
 	return &Server{Socket: socket, grpc: server}, nil
 }
 
@@ -93,7 +93,7 @@ func (codec) Marshal(v any) ([]byte, error) {
 	return proto.Marshal(v.(proto.Message))
 }
 
-// Unmarshal keeps data, which gRPC has already copied for this kind of codec.
+// Unmarshal keeps data without copying it, because gRPC has already copied it for this kind of codec.
 func (codec) Unmarshal(data []byte, v any) error {
 	if encoded, ok := v.(*[]byte); ok {
 		*encoded = data

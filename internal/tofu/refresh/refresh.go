@@ -1,5 +1,5 @@
-// Package refresh decides which objects a minimal refresh may leave unread: those that a plan
-// does not change, and that no change refers to (docs/reference/large-stacks.md).
+// Package refresh decides which objects a minimal refresh may leave unread: the objects that a plan does not
+// change, and that no change refers to (docs/reference/large-stacks.md).
 package refresh
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// Key identifies an object both in a plan and in a provider call, which carries no address. It covers
-// only the top-level strings, which read the same in every encoding. Objects that share a key are read together.
+// Key identifies an object both in a plan and in a provider call, which carries no resource address. The key covers only the
+// type and the top-level string attributes, which are the same in every encoding. Objects that share a key are read together.
 func Key(resourceType string, attributes map[string]any) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%q", resourceType)
@@ -54,8 +54,8 @@ func (c resourceChange) referenceName() string {
 
 // Unneeded returns the keys of the objects on which no change in a plan's JSON depends.
 //
-// The plan's own relevant_attributes would not do. They stop at a data source, and at an unchanged
-// object that a refresh of its own dependencies would replace.
+// The plan's own relevant_attributes are not enough for this. They stop following references at a data source,
+// and at an unchanged object that a refresh of its own dependencies would replace.
 func Unneeded(g *tfconfig.Graph, document []byte) ([]string, error) {
 	if name := g.InvalidFile(); name != "" {
 		return nil, fmt.Errorf("cannot read the references in %s", name)

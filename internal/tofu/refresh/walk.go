@@ -11,10 +11,10 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// A modulePath names some instances of a module.
+// A modulePath names one instance of a module, or several instances if some instance keys are left open.
 type modulePath struct {
-	calls []string // from the root
-	keys  []string // of the first calls; the others stand for all their instances
+	calls []string // the names of the module calls, starting at the root module
+	keys  []string // the instance keys of the first calls; a call without a key stands for all its instances
 }
 
 func parseModulePath(address string) (p modulePath, err error) {
@@ -26,7 +26,7 @@ func parseModulePath(address string) (p modulePath, err error) {
 		return p, errors.New("the plan has an invalid module address")
 	}
 
-	isName := true // names alternate with the word module
+	isName := true // in an address, the names of calls alternate with the word "module"
 	for _, step := range steps[1:] {
 		switch s := step.(type) {
 		case hcl.TraverseAttr:
@@ -60,8 +60,8 @@ func (p modulePath) visitOf(name string) visit {
 	return visit{p.module(), strings.Join(p.keys, "\n"), name}
 }
 
-// setup names what all blocks of a module depend on: its providers, its imports and the
-// meta-arguments of its call.
+// setup is the name of a pseudo-block for everything that all blocks of a module depend on: the module's
+// providers, its imports and the meta-arguments of its call.
 const setup = "(setup)"
 
 var metaArguments = []string{"count", "for_each", "depends_on", "providers", "lifecycle"}
@@ -79,7 +79,8 @@ func (w *walk) reach(at modulePath, block string) {
 	}
 }
 
-// followBlock does not reach the block itself: one instance does not feed the others.
+// followBlock marks everything that a block refers to as reached. It does not mark the block itself, because a
+// change to one instance of a resource does not depend on the other instances.
 func (w *walk) followBlock(at modulePath, block string) {
 	w.reach(at, setup)
 	variable, isVariable := strings.CutPrefix(block, "var.")
@@ -103,7 +104,7 @@ func (w *walk) followBlock(at modulePath, block string) {
 	}
 }
 
-// followCall follows some arguments of the block that calls a module.
+// followCall follows the references in the named arguments of the module block that calls the module at.
 func (w *walk) followCall(at modulePath, arguments ...string) {
 	if len(at.calls) > 0 {
 		parent, call := at.parent()

@@ -1,6 +1,5 @@
-// Package tofutest is a fake tofu with state, for the faults that the real one cannot produce on
-// demand: it hangs, dies half-way, and prints invalid output. The fake is the test's own binary,
-// started again; see [Main].
+// Package tofutest is a fake tofu with state, for the faults that the real tool cannot produce on demand: the fake
+// hangs, dies half-way, and prints invalid output. The fake is the test's own binary, started again; see [Main].
 package tofutest
 
 import (
@@ -15,7 +14,7 @@ import (
 	"time"
 )
 
-// variable names the script's file in the fake's environment.
+// variable is the environment variable that gives the fake the path of its script.
 const variable = "ASSIZE_TOFUTEST_SCRIPT"
 
 // A Script configures the fake's output and failures.
@@ -27,14 +26,14 @@ type Script struct {
 
 // A Fault is a failure injected into one subcommand, after it has done its work.
 type Fault struct {
-	Files map[string]string // files it writes first, by name in its directory
+	Files map[string]string // files that the fake writes first, by name in its working directory
 	Out   string            // replaces the normal output
-	Err   string            // printed to its standard error
-	Exit  int               // its exit code
-	Hang  bool              // it stays until it is interrupted
-	Stop  bool              // a hanging one stops, as at a terminal
-	Deaf  bool              // a hanging one ignores interrupts
-	Die   bool              // it is killed before its work is complete
+	Err   string            // printed to standard error
+	Exit  int               // the exit code
+	Hang  bool              // the subcommand waits until it is interrupted
+	Stop  bool              // with Hang: the process suspends itself, as if stopped by the terminal
+	Deaf  bool              // with Hang: the process ignores interrupts
+	Die   bool              // an apply is killed before its work is complete
 }
 
 // A Fake is one fake tool and the record of its calls.
@@ -92,8 +91,7 @@ func (f *Fake) Await(t testing.TB, prefix string) {
 	t.Fatalf("the tool was never called with %s: %q", prefix, f.Calls(t))
 }
 
-// Main is for TestMain: in a process that was started as the tool it behaves
-// as one and does not return.
+// Main must be called from TestMain. If the process was started as the fake tool, Main acts as that tool and does not return.
 func Main() {
 	path := os.Getenv(variable)
 	if path == "" {
@@ -111,7 +109,8 @@ func Main() {
 	os.Exit(runFake(s, os.Args[1:], path+".log"))
 }
 
-// runFake does the work before failing, as real failures do, except for hangs and crashes.
+// runFake runs one subcommand and returns its exit code. Most faults take effect after the work is done, as
+// real failures do; hangs and crashes come before it.
 func runFake(s Script, args []string, log string) int {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, os.Interrupt)
@@ -225,7 +224,7 @@ func flagValue(args []string, name string) string {
 	return ""
 }
 
-// recordCall appends in one write, because two processes of a test may call it concurrently.
+// recordCall appends a line to the log of calls. It uses one write, because two processes of a test may append concurrently.
 func recordCall(log, line string) {
 	f, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must(err)
