@@ -120,7 +120,7 @@ func (s *survey) addStoredReaders(ctx context.Context, ref string) error {
 		if s.stacks[reader] == nil || isDestroyed(reader) || !slices.ContainsFunc(keys, isDestroyed) {
 			continue
 		}
-		// if the state is unreadable, assume that the reader still uses all its former dependencies.
+		// If the state is unreadable, assume that the reader still uses all its former dependencies.
 		if stored, err := s.readFormerReads(ctx, s.stacks[reader].key); err == nil {
 			keys = stored
 		}

@@ -35,7 +35,7 @@ func (r *Rollout) CheckDestroy(ctx context.Context, keys []stack.Key) error {
 	s := r.newSurvey(api.Rollout{Kind: api.RolloutDestroy}, keys, settings.Plan)
 	for _, k := range keys {
 		st := s.findStack(k)
-		// if the stack cannot be opened, its plan reports the error.
+		// If the stack cannot be opened, its plan reports the error.
 		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil {
 			s.addJob(j)
 		}

@@ -266,7 +266,7 @@ func (p *planner) overlayFunc(j *Job, m preview.Mirroring, memory *preview.Memor
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session().DataDir()
 		dir, warnings, err := preview.Mirror(m)
 		j.Warnings = append(j.Warnings, warnings...)
-		// Abspath and path.cwd put the mirror's path into the plan, so replace it with the checkout's path.
+		// The expressions abspath and path.cwd put the mirror's path into the plan, so replace it with the checkout's path.
 		native := func(raw []byte) ([]byte, error) {
 			return preview.Native(bytes.ReplaceAll(raw, []byte(filepath.ToSlash(m.Into)), []byte(filepath.ToSlash(m.Root))))
 		}
