@@ -32,7 +32,7 @@ func (l *eventLog) Attach(j *Job, output io.Writer) {
 	j.Emit = func(e Event) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.events[j.Key.String()] += strings.TrimPrefix(fmt.Sprintf("%T ", e), "local.")
+		l.events[j.Key.String()] += strings.TrimPrefix(fmt.Sprintf("%T ", e), "checkout.")
 		return nil
 	}
 }
