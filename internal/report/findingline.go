@@ -105,7 +105,9 @@ func StoreFindings(s *v1.RolloutStack, lines []FindingLine) {
 // StoredFindings returns the lines that [StoreFindings] has stored, with invisible characters escaped.
 func StoredFindings(s *v1.RolloutStack) (lines []FindingLine) {
 	for i, text := range s.Findings {
-		if len(s.FindingLayout) == len(s.Findings) {
+		// JSON and the database replace invalid UTF-8 and NUL with the longer U+FFFD, which shifts the parts.
+		isShifted := strings.ContainsRune(text, unicode.ReplacementChar)
+		if len(s.FindingLayout) == len(s.Findings) && !isShifted {
 			lines = append(lines, restoreFinding(text, s.FindingLayout[i]))
 		} else {
 			lines = append(lines, decodeLegacyFinding(page.Visible(text)))

@@ -1,6 +1,8 @@
 package report_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -70,6 +72,30 @@ func TestStoredFindingsSurviveDamagedLayout(t *testing.T) {
 		s := &v1.RolloutStack{Findings: []string{text, text, text}, FindingLayout: []v1.FindingLayout{layout, layout, layout}}
 		if groups := report.GroupLines(report.StoredFindings(s)); len(groups) != 3 || groups[0].Rows[0] != text {
 			t.Errorf("%+v: got %v", layout, groups)
+		}
+	}
+}
+
+func TestFindingsStayGroupedIfStorageReplacesBytes(t *testing.T) {
+	for _, rule := range []string{"nul\x00", "invalid\xff"} {
+		verdict := api.Verdict{Path: "p.yaml", Enforcement: api.SoftMandatory}
+		for _, address := range []string{"t.a", "t.b", "t.c"} {
+			verdict.Findings = append(verdict.Findings, api.Finding{Rule: rule, Level: api.Deny, Address: address, Message: "m"})
+		}
+		record, err := json.Marshal(storeBothWays(verdict)["typed"])
+		if err != nil {
+			t.Fatal(err)
+		}
+		record = bytes.ReplaceAll(record, []byte(`\u0000`), []byte(`\ufffd`)) // as the store does for jsonb
+		var read v1.RolloutStack
+		if err := json.Unmarshal(record, &read); err != nil {
+			t.Fatal(err)
+		}
+
+		report.MarkOverridden(&read, []string{"p.yaml"})
+		heading := "OVERRIDDEN " + rule[:len(rule)-1] + "\ufffd (p.yaml, soft_mandatory) 3 findings: m"
+		if groups := report.GroupLines(report.StoredFindings(&read)); len(groups) != 1 || groups[0].Rows[0] != heading {
+			t.Errorf("%q: got %+v", rule, groups)
 		}
 	}
 }
