@@ -147,6 +147,10 @@ func completeVerdict(v api.Verdict, src Source, digest string, e Engine, p *plan
 // IdleNote returns the note for a rule that selected nothing.
 func IdleNote(rule string) string { return "rule " + rule + " looked at nothing in this plan" }
 
+// StrictNotePrefix marks a note that comes from the strict mode of Rego, and so says nothing about the plan.
+// Verdicts store their notes as plain text, so the prefix never changes.
+const StrictNotePrefix = "strict Rego: "
+
 // Derive returns the outcome of findings: failed if any deny has no exception.
 func Derive(findings []api.Finding) api.Outcome {
 	for _, f := range findings {

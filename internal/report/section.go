@@ -125,7 +125,7 @@ func WithoutIdleNotes(v api.Verdict) api.Verdict {
 func CoverageNotes(verdicts []api.Verdict) (lines []string) {
 	for _, v := range verdicts {
 		for _, note := range WithoutIdleNotes(v).Notes {
-			if !strings.HasPrefix(note, "strict Rego: ") {
+			if !strings.HasPrefix(note, policy.StrictNotePrefix) {
 				lines = append(lines, strings.TrimPrefix(v.Path, "./")+": "+note)
 			}
 		}

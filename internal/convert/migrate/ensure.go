@@ -341,7 +341,7 @@ func (p *pass) transferArchive(ctx context.Context, open func() (io.ReadCloser, 
 // noteIneffective lists the attributes that the destination stores without acting on them.
 func (p *pass) noteIneffective(kind, name, resource string, attributes map[string]any) {
 	for _, setting := range unsupported.Find(resource, attributes) {
-		p.recordOmission(kind, name, strings.TrimPrefix(setting.String(), resource+": "))
+		p.recordOmission(kind, name, setting.Describe())
 	}
 }
 

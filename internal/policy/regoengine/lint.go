@@ -76,9 +76,9 @@ func fileAccess(c *ast.Compiler) (err error) {
 func strictNotes(remarks ast.Errors) []string {
 	var notes []string
 	for _, e := range remarks {
-		notes = append(notes, "strict Rego: "+strings.TrimSpace(e.Message)+" ("+formatPosition(e.Location)+")")
+		notes = append(notes, policy.StrictNotePrefix+strings.TrimSpace(e.Message)+" ("+formatPosition(e.Location)+")")
 	}
-	return capList(dedupeNames(notes), "strict Rego: %d more")
+	return capList(dedupeNames(notes), policy.StrictNotePrefix+"%d more")
 }
 
 // capList returns at most maxShown items, then the number of others in format.
