@@ -3,6 +3,8 @@ package job
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -39,5 +41,20 @@ func TestErrorReachesServerInParts(t *testing.T) {
 		if got := result.Failure(); got.Message != c.message || got.Hint != c.hint {
 			t.Errorf("%s, from an older runner: got %+v", c.name, got)
 		}
+	}
+}
+
+// This refusal replaces a failure of Terragrunt, whose error the server quotes before the advice.
+func TestRefusedGitUseEndsWithAdvice(t *testing.T) {
+	ph := &planPhase{stackWorkspace: &stackWorkspace{workspace: &workspace{job: &job{work: t.TempDir()}}}}
+	file := ph.privatePath("git-bin", "git.unanswered")
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte("describe"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+
+	var result attempt.Result
+	result.Error, result.MessageLength = describeError(ph.checkGitUse(), redact.New(nil))
+	if got := result.Failure(); !strings.HasPrefix(got.Message, "a run_cmd calls git describe") || !strings.HasPrefix(got.Hint, "use git rev-parse HEAD") {
+		t.Errorf("got %+v", got)
 	}
 }

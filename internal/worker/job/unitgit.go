@@ -103,6 +103,7 @@ func (ph *planPhase) checkGitUse() error {
 	if err != nil {
 		return nil
 	}
-	return fmt.Errorf("a run_cmd calls git %.20s, which needs a checkout, and the server answers only for the root, commit, branch and origin; "+
-		"use git rev-parse HEAD, write the result in the configuration, or read a variable with get_env", command)
+	err = fmt.Errorf("a run_cmd calls git %.20s, which needs a checkout, "+
+		"and the server answers only for the root, commit, branch and origin", command)
+	return withAdvice(err, "use git rev-parse HEAD, write the result in the configuration, or read a variable with get_env")
 }
