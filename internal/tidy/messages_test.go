@@ -16,14 +16,14 @@ import (
 // So may any legacy.go, which decodes what older releases have stored or sent.
 var messageReaders = []string{
 	// The messages are those of other programs, libraries or users.
-	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
+	"cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
 	"worker/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "support/strict/yaml.go",
 
 	// The words are a protocol: the canary's mark on its runs.
 	"cli/canary/upload.go",
 
 	// They only lay out a message, or test it.
-	"cli/failure.go", "convert/migrate/ensure.go", "report/group/message.go", "report/section.go", "report/testreport/testreport.go",
+	"cli/failure.go", "convert/migrate/ensure.go", "report/group/message.go", "report/testreport/testreport.go",
 	"server/daemon/data.go", "worker/executor/executortest/",
 }
 
