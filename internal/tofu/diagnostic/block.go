@@ -20,7 +20,8 @@ var (
 	listItem   = lazy.Regexp(`^(?:[-*] |\d+\. )`)
 )
 
-// parseDiagnostic splits a block into its fields. File is as the tool printed it.
+// parseDiagnostic splits the text of one error or warning into its fields. The result's File is the path as the tool printed
+// it.
 func (b *block) parseDiagnostic() api.Diagnostic {
 	d := api.Diagnostic{Severity: b.severity, Summary: b.summary}
 	lines := b.lines
@@ -48,7 +49,8 @@ func (b *block) parseDiagnostic() api.Diagnostic {
 	return d
 }
 
-// readPosition takes the address, position and source from the start of lines, and returns the rest.
+// readPosition copies the resource address, the file position and the quoted source from the start of lines into d. It
+// returns the remaining lines.
 func readPosition(d *api.Diagnostic, lines []string) []string {
 	next := func(match func(string) []string) (m []string) {
 		if len(lines) > 0 {
@@ -66,10 +68,11 @@ func readPosition(d *api.Diagnostic, lines []string) []string {
 		return lines
 	}
 	d.File, d.Detail = m[1], m[4]
-	d.Line, _ = strconv.Atoi(m[2]) // at most nine digits
+	d.Line, _ = strconv.Atoi(m[2]) // the pattern allows at most nine digits, so this cannot fail
 	var snippet []string
 	if d.Address == "" && m[3] != "" {
-		// The address of a block in a child module is unknown. A check is named anyway.
+		// The tool does not print the module's address, so only a block of the root module gets an address. A check block
+		// gets its name as the address even in a child module.
 		if address := blockAddress(m[3]); address != "" && (!strings.ContainsAny(d.File, `/\`) || strings.HasPrefix(address, "check.")) {
 			d.Address = address
 		} else {
@@ -89,8 +92,8 @@ func readPosition(d *api.Diagnostic, lines []string) []string {
 	return lines
 }
 
-// Block returns the address of the block that a diagnostic is about, or "". In a child module it
-// lacks the module's address, which the tools do not print.
+// Block returns the address of the configuration block that a diagnostic is about, or "". For a block in a child module, the
+// result lacks the module's address, which the tools do not print.
 func Block(d api.Diagnostic) string {
 	if d.Address != "" {
 		return d.Address
@@ -120,8 +123,8 @@ func blockAddress(header string) string {
 // wrapWidth is the column at which the tools wrap prose that does not go to a terminal.
 const wrapWidth = 77
 
-// unwrapLines joins a line to the one before if its first word could not have fitted there.
-// The tools do not wrap indented lines.
+// unwrapLines undoes the tools' word wrapping. It joins a line to the previous line if its first word would not have fitted
+// on the previous line. Indented lines stay apart, because the tools do not wrap them.
 func unwrapLines(lines []string, width int) string {
 	var b strings.Builder
 	for i, line := range lines {

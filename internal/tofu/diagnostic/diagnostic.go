@@ -13,20 +13,22 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// The steps of the tool. Any other step is the name of a hook.
+// The steps of a run in which OpenTofu or Terraform prints diagnostics. Any other value of a diagnostic's Step is the name
+// of a hook.
 const (
 	StepInit  = "init"
 	StepPlan  = "plan"
 	StepApply = "apply"
 )
 
-// The codes of diagnostics.
+// The values of a diagnostic's Code, which let callers recognise a diagnostic without reading its text.
 const (
 	UnitSkipped = "unit_skipped" // a Terragrunt unit's exclude block applies
 	UnitFailed  = "unit_failed"  // Terragrunt itself has failed, and the summary quotes it
 	InputFailed = "input_failed"
 
-	// These warnings follow a failed preview on a server.
+	// A server's runner adds a warning with one of these two codes if a plan that previews upstream outputs fails, although
+	// the stack uses no existing output that changes.
 	OutputsUnchanged = "outputs_unchanged" // every upstream output that the stack uses stays the same
 	OutputsNew       = "outputs_new"       // every upstream output that the stack uses stays the same or is new
 )
@@ -36,10 +38,11 @@ func HasCode(all []api.Diagnostic, codes ...string) bool {
 	return slices.ContainsFunc(all, func(d api.Diagnostic) bool { return slices.Contains(codes, d.Code) })
 }
 
-// AppliedBut starts the error of a step that follows a complete apply.
+// AppliedBut starts the error message of a step, such as a hook, that fails after the apply has completed.
 const AppliedBut = "the plan was applied, but "
 
-// Notes that follow an address in an [api.ApplyResult] if the main part of its change is made.
+// These notes follow a resource's address in an [api.ApplyResult] if a failed apply has made the main part of that
+// resource's change. Runs store the notes, and later decisions look for them, so their wording never changes.
 const (
 	NoteComplete  = " (its change is complete; a postcondition or an action failed)"
 	NoteDestroyed = " (destroyed; its replacement is not complete)"
@@ -49,13 +52,13 @@ const (
 
 // A Report holds the diagnostics of a run, the result of its apply and its timings.
 type Report struct {
-	Diagnostics []api.Diagnostic  `json:"diagnostics,omitempty"` // errors first
+	Diagnostics []api.Diagnostic  `json:"diagnostics,omitempty"` // errors come before warnings
 	Omitted     int               `json:"omitted,omitempty"`
 	Apply       *api.ApplyResult  `json:"apply,omitempty"`
 	Timings     *api.Timings      `json:"timings,omitempty"`
 	Sections    []api.HookSection `json:"sections,omitempty"`
 
-	// Untouched means that a granted apply has certainly changed no resource.
+	// Untouched means that the run was allowed to start its apply, but has certainly changed no resource.
 	Untouched bool `json:"untouched,omitempty"`
 }
 
@@ -64,7 +67,8 @@ func (r Report) IsZero() bool {
 	return len(r.Diagnostics) == 0 && r.Omitted == 0 && r.Apply == nil && r.Timings == nil && len(r.Sections) == 0 && !r.Untouched
 }
 
-// Merge returns r followed by a later report. Call [Report.Limit] on the result.
+// Merge returns the contents of r followed by those of a later report. The result has no size limit, so call [Report.Limit]
+// on it.
 func (r Report) Merge(later Report) Report {
 	return Report{slices.Concat(r.Diagnostics, later.Diagnostics), r.Omitted + later.Omitted, cmp.Or(later.Apply, r.Apply), addTimings(r.Timings, later.Timings),
 		slices.Concat(r.Sections, later.Sections), later.Untouched}
@@ -75,7 +79,7 @@ func (r Report) Errors() []api.Diagnostic {
 	return slices.DeleteFunc(slices.Clone(r.Diagnostics), func(d api.Diagnostic) bool { return !isError(d) })
 }
 
-// WithoutErrors returns r without the errors of a command whose failure does not count.
+// WithoutErrors returns r with its warnings but none of its errors. It is for a command whose failure does not fail the run.
 func (r Report) WithoutErrors() Report {
 	r.Diagnostics = slices.DeleteFunc(slices.Clone(r.Diagnostics), isError)
 	return r
@@ -109,7 +113,8 @@ func (r Report) Redact(redact func(string) string) Report {
 	return r
 }
 
-// withEncoded extends a mask to the words that it would change once they are decoded.
+// withEncoded returns a masking function that applies mask, and also masks each encoded word, such as base64, whose decoded
+// text mask would change.
 func withEncoded(mask func(string) string) func(string) string {
 	return func(text string) string {
 		return redact.Encoded(mask(text), "(sensitive)", func(decoded string) bool { return mask(decoded) != decoded })
@@ -121,7 +126,8 @@ func redactDiagnostic(d api.Diagnostic, mask func(string) string) api.Diagnostic
 	return d
 }
 
-// redactKeys redacts the instance keys of an address. Its other parts are names.
+// redactKeys redacts the instance keys of a resource address. The rest of an address consists of names from the code, which
+// hold no values.
 func redactKeys(address string, redact func(string) string) string {
 	return instanceKey().ReplaceAllStringFunc(address, func(key string) string { return "[" + redact(key[1:len(key)-1]) + "]" })
 }
@@ -139,7 +145,8 @@ func (r Report) Quote() string {
 		return ""
 	}
 	d := r.Diagnostics[0]
-	if isHook(d.Step) { // the run's error already names it
+	if isHook(d.Step) {
+		// The run's error already names the hook, so quote the last line of the hook's output.
 		return clipText(strings.TrimSpace(d.Detail[strings.LastIndexByte(d.Detail, '\n')+1:]), quoteMax)
 	}
 	text := clipText(d.Summary, quoteMax)

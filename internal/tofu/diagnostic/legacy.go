@@ -6,7 +6,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// Code returns the code of d. Older runners, and the runs that they have stored, have only these words.
+// Code returns the code of a diagnostic. Older runners sent no code, so for their diagnostics, including stored ones, Code
+// derives it from the summary.
 func Code(d api.Diagnostic) string {
 	switch {
 	case d.Code != "":

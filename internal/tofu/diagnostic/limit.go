@@ -14,18 +14,19 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// RunBytes is the size of a run's report. It leaves room in a runner's 64 KiB result.
+// RunBytes is the size limit of a run's report. A runner sends the report inside a result of at most 64 KiB, which also
+// needs room for other fields.
 const RunBytes = 40 << 10
 
 const (
 	diagnosticsMax = 50
-	addressMax     = 300 // bytes, also of a path or a name
+	addressMax     = 300 // bytes of a resource address, a file path or an output's name
 	countMax       = 1 << 30
 )
 
-// Limit returns r with about size bytes of JSON at most, errors first and repeats merged.
-// It counts what it drops, and always keeps the first diagnostic. It trusts nothing in r:
-// control characters and paths outside the repository are removed.
+// Limit shortens r to about size bytes of JSON, with errors first and repeated diagnostics merged. It counts the diagnostics
+// that it drops, and always keeps the first. User code could have written r, so Limit also removes control characters and
+// paths outside the repository.
 func (r Report) Limit(size int) Report {
 	out := Report{Omitted: clampCount(r.Omitted), Timings: addTimings(r.Timings), Sections: limitSections(r.Sections, size/10)}
 	room := size * 3 / 5
@@ -47,14 +48,14 @@ func (r Report) Limit(size int) Report {
 	return out
 }
 
-// prioritizeErrors drops repeats and puts errors first. Among each, the first of every source
-// position comes before the rest, so that one block with many instances hides no other.
+// prioritizeErrors drops repeated diagnostics and puts errors before warnings. Within each severity, the first diagnostic of
+// every source position precedes the others, so that a block with many instances cannot crowd out other blocks.
 func prioritizeErrors(all []api.Diagnostic) []api.Diagnostic {
 	var ranks [4][]api.Diagnostic
 	seen, positions := map[api.Diagnostic]bool{}, map[api.Diagnostic]bool{}
 	for _, d := range mergeRepeats(all) {
 		key := d
-		key.Step = "" // a plan and its apply repeat warnings
+		key.Step = "" // an apply repeats the warnings of its plan
 		if seen[key] {
 			continue
 		}
@@ -88,7 +89,7 @@ func scrubDiagnostic(d api.Diagnostic, size int) api.Diagnostic {
 	if isHook(d.Step) {
 		d.Detail = lastLines(d.Detail, size)
 	} else if command, output, ok := strings.Cut(d.Detail, "\n"); ok && len(d.Detail) > size && strings.HasSuffix(d.Summary, " provisioner error") {
-		// A command gives its reason for failing last.
+		// A provisioner's command prints the reason for its failure last, so keep the end of its output.
 		command = clipForJSON(command, size/3)
 		d.Detail = command + "\n" + lastLines(output, size-len(command)-1)
 	}
@@ -102,12 +103,13 @@ func scrubDiagnostic(d api.Diagnostic, size int) api.Diagnostic {
 
 var hookName = lazy.Regexp(`^(?:pre|post)-(?:plan|apply)$`)
 
-// isLocal reports whether file is a clean path below the root.
+// isLocal reports whether file is a clean relative path that stays inside the repository's root.
 func isLocal(file string) bool {
 	return file == path.Clean(file) && !path.IsAbs(file) && file != "." && file != ".." && !strings.HasPrefix(file, "../")
 }
 
-// limitApply spends size bytes on failed resources, outputs, and then the other resources.
+// limitApply shortens an apply's result to about size bytes. Failed resources get room first, then outputs, and then the
+// other resources.
 func limitApply(a api.ApplyResult, size int) *api.ApplyResult {
 	room := size
 	limit := func(list api.AddressList, share int) api.AddressList {
@@ -141,7 +143,7 @@ func limitApply(a api.ApplyResult, size int) *api.ApplyResult {
 func clampCount(n int) int { return min(max(n, 0), countMax) }
 
 func jsonSize(v any) int {
-	text, _ := json.Marshal(v) // strings and numbers
+	text, _ := json.Marshal(v) // v holds only strings and numbers, so this cannot fail
 	return len(text)
 }
 
@@ -160,7 +162,7 @@ func oneLine(text string) string {
 	return strings.TrimSpace(strings.NewReplacer("\n", " ", "\t", " ").Replace(replaceControls(text)))
 }
 
-// fitEnds is [clipForJSON] that also keeps the last few lines, where a long message often gives the cause.
+// fitEnds shortens text like [clipForJSON], but also keeps the last few lines, where a long message often gives the cause.
 func fitEnds(text string, size int) string {
 	if clipForJSON(text, size) == text {
 		return text
@@ -180,10 +182,11 @@ func fitEnds(text string, size int) string {
 	return clipForJSON(strings.Join(lines[:first], "\n"), size-len(tail)-omissionBytes) + tail
 }
 
-// omissionBytes is the room for the note that [clipText] adds.
+// omissionBytes is the room to reserve for the note in which [clipText] counts the bytes that it has dropped.
 const omissionBytes = 40
 
-// clipForJSON is [clipText] for a text that JSON's escapes could make several times as long.
+// clipForJSON shortens text like [clipText], and further if JSON's escapes would make the encoded text much longer than
+// size.
 func clipForJSON(text string, size int) string {
 	for limit := size; ; limit /= 2 {
 		if clipped := clipText(text, limit); limit == 0 || jsonSize(clipped) <= size*3/2+50 {
@@ -192,13 +195,16 @@ func clipForJSON(text string, size int) string {
 	}
 }
 
+// These patterns match the notes that count omitted text, so that a text which is shortened twice has one total.
+// Runs store the counts only in these notes, so their wording never changes.
 var (
 	omission     = lazy.Regexp(` ?\[… (\d{1,9}) more bytes in the log\]$`)
 	earlierLines = lazy.Regexp(`^\[… (\d{1,9}) earlier lines in the log\]$`)
 )
 
-// clipText shortens text to size bytes and a note of the number dropped, which includes those
-// of an earlier note. It cuts between words: part of a secret could not be redacted later.
+// clipText shortens text to size bytes, and appends a note that counts the dropped bytes. If text already ends with such a
+// note, the counts are added. The cut is between words, because a part of a secret could not be recognised and redacted
+// later.
 func clipText(text string, size int) string {
 	kept, dropped := text, 0
 	if m := omission().FindStringSubmatch(text); m != nil {

@@ -7,10 +7,10 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
-// lineMax is how many bytes of a line are read.
+// lineMax is how many bytes of one line of output are kept. The rest of the line is only counted.
 const lineMax = 16 << 10
 
-// A lineWriter passes each line of a stream to read, without colour codes.
+// A lineWriter splits a stream into lines, removes their colour codes, and calls its read function with each line.
 type lineWriter struct {
 	read    func(line string)
 	line    []byte

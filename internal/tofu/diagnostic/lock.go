@@ -10,7 +10,8 @@ func IsLockConflict(d api.Diagnostic) bool { return d.Summary == "Error acquirin
 
 var lockID = lazy.Regexp(`(?m)^\s*ID:\s+(\w[\w-]{0,99})\s*$`)
 
-// LockID returns the ID in a lock conflict if it needs no shell quoting, or "".
+// LockID returns the ID of the state lock that a lock error names. It returns "" if there is no ID, or if the ID would need
+// quoting in a shell command.
 func LockID(d api.Diagnostic) string {
 	if match := lockID().FindStringSubmatch(d.Detail); match != nil {
 		return match[1]

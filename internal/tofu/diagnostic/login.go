@@ -9,7 +9,8 @@ import (
 )
 
 var (
-	// missingPlugin matches the errors of the Kubernetes client for a name in PATH, and for a path.
+	// missingPlugin matches the Kubernetes client's errors about a missing credential plugin, whether the plugin is named by
+	// a command in PATH or by a file path.
 	missingPlugin = lazy.Regexp(`getting credentials: exec: (?:executable (\S{1,200}) not found|fork/exec (\S{1,200}): no such file)`)
 	rejectedLogin = lazy.Regexp(`(?i)\bUnauthorized\b|\b(error|status|code|response):? 40[13]\b|asked for the client to provide credentials|` +
 		`ExpiredToken|ExpiredAuthenticationToken|Authentication ?Failed|is forbidden: User|token (has|is) expired|Invalid credentials|not permitted to log in`)

@@ -8,16 +8,17 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// blockMax is how many bytes of one diagnostic are read.
+// blockMax is how many bytes of one diagnostic are kept. The rest of its text is only counted.
 const blockMax = 32 << 10
 
 var (
 	heading = lazy.Regexp(`^(Error|Warning): (.*)`)
-	// resumed matches the tools' ordinary output, which ends a diagnostic that has no frame.
+	// resumed matches lines of the tools' ordinary output. Such a line ends a diagnostic that has no box-drawing frame
+	// around it.
 	resumed = lazy.Regexp(`^(?:─{8}|(?:Apply|Destroy) complete!|(?:Changes to )?Outputs:$|No changes\. |Planning failed\. |Saved the plan to: |` +
 		`(?:Releasing|Acquiring) state lock\. |Initializing .*\.\.\.$|Stack trace from the |To see the full warning notes|` +
 		`(?:OpenTofu|Terraform|HCP Terraform) (?:has been successfully|used the selected|planned the following|has created a lock|has made some))`)
-	// stateStart matches the start of a state, which the tools print when they cannot save it.
+	// stateStart matches the start of a state file's JSON, which the tools print when they cannot save the state.
 	stateStart = lazy.Regexp(`"(?:terraform_version|lineage)": ?"`)
 	crashStart = lazy.Regexp(`^(?:Stack trace from the (\S+) plugin:|!+ (\w+) CRASH !+)$`)
 	crashError = lazy.Regexp(`^The \S+ plugin crashed!$`)
@@ -27,27 +28,27 @@ var (
 // A block is the text of one diagnostic.
 type block struct {
 	severity, summary string
-	heading           string // the line with both
-	after             *block // the provisioner's error whose output this may be
+	heading           string // the printed line that has the severity and the summary
+	after             *block // an earlier provisioner error; this block may be only output that the error quotes
 	lines             []string
 	size, dropped     int
 	lastEmpty         bool
-	trusted           bool // the configuration could not have printed its heading
+	trusted           bool // the heading is from the tool; the user's configuration could not have printed it
 	framed, compact   bool
 }
 
-// A parser finds the diagnostics in one stream. Only text in the first column counts,
-// because the tools indent values and prefix the output of provisioners. With colours they
-// also frame each diagnostic, so that no text inside one can start another.
+// A parser finds the diagnostics in one output stream. A heading counts only in the first column, because the tools indent
+// values and prefix the output of provisioners. With colours enabled, the tools also draw a frame around each diagnostic, so
+// text inside a diagnostic cannot be mistaken for the start of another.
 type parser struct {
-	plain bool // the command has -no-color
+	plain bool // the command runs with -no-color, so the tool draws no frames
 	emit  func(*block)
 
 	open      *block
 	frameNext bool
-	compact   bool   // inside the list of -compact-warnings
+	compact   bool   // the parser is inside the list that -compact-warnings prints
 	crashed   string // the summary of the crash whose stack trace is being read
-	ownCrash  bool   // that crash is the tool's, not a plugin's
+	ownCrash  bool   // the crash being read is of the tool itself, not of a plugin
 }
 
 func (p *parser) readLine(line string) {
@@ -55,16 +56,19 @@ func (p *parser) readLine(line string) {
 		return
 	}
 	switch m := heading().FindStringSubmatch(line); {
-	case m != nil && crashError().MatchString(m[2]): // reported with its panic
+	case m != nil && crashError().MatchString(m[2]): // readCrash reports a plugin's crash, with the panic message
 		p.close()
-	case m != nil && m[1] == "Warning" && p.open.isLocatedError(): // the tools print warnings first
+	case m != nil && m[1] == "Warning" && p.open.isLocatedError():
+		// The tools print warnings before errors, so this line is a part of the error's text.
 		p.open.addLine(line)
-	case m != nil && (p.open == nil || p.open.lastEmpty): // the tools print an empty line first
+	case m != nil && (p.open == nil || p.open.lastEmpty): // the tools print an empty line before a heading
 		p.startUnframed(&block{severity: strings.ToLower(m[1]), summary: m[2], heading: line, trusted: p.plain})
 	case p.open == nil:
 	case stateStart().MatchString(line) || strings.HasPrefix(line, "Releasing state lock. "):
 		p.close()
-	case p.open.quotesOutput() || p.open.after != nil: // a command can print anything, and the tools' errors come last
+	case p.open.quotesOutput() || p.open.after != nil:
+		// The quoted output of a command can look like anything. The tools print their errors last, so no ordinary output is
+		// expected after this error.
 		p.open.addLine(line)
 	case resumed().MatchString(line) || progressLine().MatchString(line) || statusLine().MatchString(line):
 		p.close()
@@ -80,7 +84,8 @@ func (p *parser) readFramed(line string) bool {
 	p.frameNext = false
 	switch {
 	case p.open != nil && p.open.framed:
-		// Another stream or a log message can interrupt a frame.
+		// Output of another stream or a log message can interrupt a diagnostic's frame, so lines without the frame's rule
+		// are skipped.
 		if ruled {
 			p.open.addLine(inner)
 		} else if line == "╵" || line == "╷" {
@@ -101,7 +106,8 @@ func (p *parser) readFramed(line string) bool {
 	return false
 }
 
-// readCrash reports a panic without its stack trace.
+// readCrash emits an error for a crash of the tool or a plugin, with the panic message but no stack trace. It reports
+// whether it has consumed the line.
 func (p *parser) readCrash(line string) bool {
 	if m := crashStart().FindStringSubmatch(line); m != nil {
 		p.close()
@@ -142,8 +148,8 @@ func (p *parser) startBlock(b *block) {
 	p.open = b
 }
 
-// startUnframed keeps a provisioner's error open, because it quotes output that often has
-// errors of its own. [parser.settleBlock] decides.
+// startUnframed starts a diagnostic that has no frame. If a provisioner's error is open, the new heading may be only output
+// that the error quotes, so the error is held back until [parser.settleBlock] decides.
 func (p *parser) startUnframed(b *block) {
 	p.settleBlock()
 	if p.open != nil && p.open.quotesOutput() {
@@ -152,7 +158,8 @@ func (p *parser) startUnframed(b *block) {
 	p.startBlock(b)
 }
 
-// settleBlock returns the open block to the provisioner's error before it, unless it has a position.
+// settleBlock decides whether the open block, which follows a provisioner's error, is a diagnostic of its own. It is if it
+// has a source position. Otherwise its lines are appended to the provisioner's error as quoted output.
 func (p *parser) settleBlock() {
 	b := p.open
 	if b == nil || b.after == nil {
@@ -191,7 +198,8 @@ func (b *block) isLocatedError() bool {
 	return b != nil && b.severity == api.SeverityError && slices.ContainsFunc(b.lines, onLine().MatchString)
 }
 
-// quotesOutput reports whether b has a command's output, which can be that of another run of the tool.
+// quotesOutput reports whether the diagnostic quotes the output of a provisioner or an action. That output can have errors
+// of its own, for example from a nested run of the tool.
 func (b *block) quotesOutput() bool {
 	return strings.HasSuffix(b.summary, " provisioner error") || b.summary == "Error when invoking action"
 }

@@ -13,7 +13,8 @@ const operationsMax = 500_000
 
 const linePrefix = `^((?:[^\s"]|"(?:[^"\\]|\\.)*")+)(?: \(deposed object (\w+)\))?`
 
-// statusLine matches the tools' other lines about one resource, and the output of provisioners.
+// statusLine matches the output of provisioners, and the tools' status lines about one resource that [progressLine] does not
+// match, such as "Refreshing state...".
 var statusLine = lazy.Regexp(linePrefix + `(?: \((?:local-exec|remote-exec|file)\):|: (?:` +
 	`(?:Refreshing state|Still [a-z]+|Preparing import|Importing|Opening|Renewing|Closing|Forgetting)\.\.\.|` +
 	`Importing from ID "|Import prepared!|Import complete|Provisioning with '|Deferred due to |Drift detected \(|` +
@@ -34,8 +35,8 @@ type Operation struct {
 	Done    bool
 }
 
-// A Progress holds the operations that an apply has printed. It keeps no text of the
-// output, so it can read it before redaction, which could alter an address.
+// A Progress holds the operations that an apply has printed. It keeps only hashes of the addresses, so it can safely read
+// the output before redaction, which could alter an address.
 type Progress struct {
 	operations map[[sha256.Size]byte][]Operation
 	count      int
@@ -71,7 +72,7 @@ func (p *Progress) readLine(line string) {
 	}
 	open := Operation{Verb: verbs[m[4]], Deposed: deposed}
 	i := slices.Index(all, open)
-	if i < 0 && deposed == "" { // most releases name a deposed object only when they start
+	if i < 0 && deposed == "" { // most releases name a deposed object only at the start of its operation
 		i = slices.IndexFunc(all, func(o Operation) bool { return o.Verb == open.Verb && !o.Done })
 	}
 	if i >= 0 {

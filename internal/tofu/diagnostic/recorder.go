@@ -16,18 +16,19 @@ import (
 // hookLines is how many of a failed hook's last lines are kept.
 const hookLines = 20
 
-// providerLinesMax bounds the positions at which providers' messages are remembered.
+// providerLinesMax limits the number of source positions at which a [Recorder] remembers that a provider has reported a
+// diagnostic.
 const providerLinesMax = 1000
 
-// A Recorder collects the report of one stack from its commands, which run one at a time.
+// A Recorder builds the [Report] of one stack from the output of its tool and hook commands, which must run one at a time.
 type Recorder struct {
 	// Secrets returns the values to redact. It is called for each command.
 	Secrets func() *redact.Set
-	// Locate converts a path in the tool's output to one from the repository's root.
+	// Locate converts a file path in the tool's output to a path relative to the repository's root.
 	Locate func(file string) string
 
 	Report   Report
-	Progress Progress // of the apply
+	Progress Progress // the resource operations that the apply has printed
 
 	providerLines map[position]bool
 }
@@ -64,14 +65,14 @@ type Command struct {
 	secrets  *redact.Set
 	flushes  []func()
 
-	mu               sync.Mutex // two streams can write at once
+	mu               sync.Mutex // standard output and standard error can write at once
 	trusted, doubted Report
 	tail             []string
 	earlier          int
-	suppressed       map[string]bool // by address: its provisioner has a sensitive or ephemeral value
+	suppressed       map[string]bool // addresses whose provisioner output the tool hid, for a sensitive or ephemeral value
 }
 
-// Begin starts recording a command. plain says that it runs with -no-color.
+// Begin starts recording a command of the given step. plain says that the command runs with -no-color.
 func (r *Recorder) Begin(step string, plain bool) *Command {
 	if r.providerLines == nil {
 		r.providerLines = map[position]bool{}
@@ -90,7 +91,7 @@ func (c *Command) Stream() io.Writer {
 	if isHook(c.step) {
 		lines.read = c.addHookLine
 	}
-	clean := c.secrets.Writer(lines) // before a long line is cut
+	clean := c.secrets.Writer(lines) // redact first, because cutting a long line could split a secret
 	c.flushes = append(c.flushes, func() { _ = clean.Close() }, lines.flush, p.endStream)
 	if c.step != StepApply {
 		return clean
@@ -100,7 +101,8 @@ func (c *Command) Stream() io.Writer {
 		defer c.mu.Unlock()
 		c.recorder.Progress.readLine(line)
 		if m := suppressedLine().FindStringSubmatch(line); m != nil && len(c.suppressed) < operationsMax {
-			c.suppressed[instanceKey().ReplaceAllString(m[1], "")] = true // a key may be redacted later
+			// Instance keys are removed, because redaction may change them in the diagnostic's address.
+			c.suppressed[instanceKey().ReplaceAllString(m[1], "")] = true
 		}
 	}}
 	c.flushes = append(c.flushes, progress.flush)
@@ -116,7 +118,7 @@ func (c *Command) addBlock(b *block) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// The tools name the instance only in the messages that they pass on.
+	// The tools print a "with ADDRESS" line only in the diagnostics that they pass on from a provider.
 	if slices.ContainsFunc(b.lines, withLine().MatchString) && len(c.recorder.providerLines) < providerLinesMax {
 		c.recorder.providerLines[position{d.File, d.Line}] = true
 	}
@@ -130,13 +132,14 @@ func (c *Command) addBlock(b *block) {
 	}
 }
 
-// locateDiagnostic sets the path from the root. Any other position moves to the snippet.
+// locateDiagnostic makes a diagnostic's file relative to the repository's root. If the position is not a file in the
+// repository, it is moved into the snippet as text.
 func (c *Command) locateDiagnostic(d *api.Diagnostic) {
 	file := path.Clean(filepath.ToSlash(d.File))
 	if c.recorder.Locate != nil {
 		file = c.recorder.Locate(d.File)
 	}
-	if isLocal(file) && !strings.HasPrefix(d.File, "<") { // as in <value for var.name>
+	if isLocal(file) && !strings.HasPrefix(d.File, "<") { // the tools also name pseudo-files, such as <value for var.name>
 		d.File = file
 		return
 	}
@@ -156,8 +159,8 @@ func (c *Command) addHookLine(line string) {
 	}
 }
 
-// completeDiagnostic withholds a provisioner's command
-// if the tool has suppressed its output: it may quote a secret in a form that no plan or state has.
+// completeDiagnostic replaces the detail of a provisioner's error if the tool has suppressed that provisioner's output. The
+// detail quotes the command, which may hold a secret in a form that no plan or state has, and so cannot be masked.
 func (c *Command) completeDiagnostic(d api.Diagnostic) api.Diagnostic {
 	suppressed := c.suppressed[instanceKey().ReplaceAllString(d.Address, "")] || d.Address == "" && len(c.suppressed) > 0
 	if suppressed && strings.HasSuffix(d.Summary, " provisioner error") {
@@ -166,8 +169,9 @@ func (c *Command) completeDiagnostic(d api.Diagnostic) api.Diagnostic {
 	return d
 }
 
-// End adds the command's diagnostics to the report, once its streams have ended. Errors
-// count only if it failed, and those outside a frame only if there is no other.
+// End adds the command's diagnostics to the report. Call it once the command's streams have ended. Errors are added only if
+// the command failed. An error whose heading the user's configuration could have printed is added only if there is no other
+// error.
 func (c *Command) End(failed bool) {
 	for _, flush := range c.flushes {
 		flush()

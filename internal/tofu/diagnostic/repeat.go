@@ -11,7 +11,8 @@ import (
 
 var repeatNote = lazy.Regexp(`\s*This error occurred (\d{1,9}) times\.$`)
 
-// withRepeats returns d with a note of how often it occurred.
+// withRepeats appends to a diagnostic's detail how often it occurred, if that is more than once. Runs store the count only
+// in this sentence, and [mergeRepeats] reads it back, so its wording never changes.
 func withRepeats(d api.Diagnostic, times int) api.Diagnostic {
 	if times > 1 {
 		d.Detail = strings.TrimSpace(fmt.Sprintf("%s\n\nThis error occurred %d times.", d.Detail, min(times, 999_999_999)))
@@ -19,8 +20,8 @@ func withRepeats(d api.Diagnostic, times int) api.Diagnostic {
 	return d
 }
 
-// mergeRepeats merges equal diagnostics and counts the errors among them. Masking can make errors
-// equal that were counted before.
+// mergeRepeats merges equal diagnostics, and notes in each merged error how often it occurred. It adds up earlier counts,
+// because masking can make errors equal that were counted separately.
 func mergeRepeats(all []api.Diagnostic) (merged []api.Diagnostic) {
 	counts := map[api.Diagnostic]int{}
 	for _, d := range all {
@@ -42,7 +43,7 @@ func mergeRepeats(all []api.Diagnostic) (merged []api.Diagnostic) {
 	return merged
 }
 
-// withDetail replaces the detail of d, but not its count of repeats.
+// withDetail replaces a diagnostic's detail, but keeps the closing sentence that says how often the error occurred.
 func withDetail(d api.Diagnostic, detail string) api.Diagnostic {
 	d.Detail = detail + repeatNote().FindString(d.Detail)
 	return d

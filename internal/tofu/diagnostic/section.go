@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// limitSections keeps the last section of each hook, with at most size bytes of text.
+// limitSections keeps only the last section that each hook has written for the report, and shortens its text to about size
+// bytes.
 func limitSections(sections []api.HookSection, size int) (out []api.HookSection) {
 	for _, s := range sections {
 		s.Text = clipForJSON(strings.TrimSpace(replaceControls(s.Text)), size)

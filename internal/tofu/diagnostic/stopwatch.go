@@ -12,7 +12,7 @@ import (
 // A Stage is a part of a run whose time is reported (docs/reference/runs.md#timings).
 type Stage int
 
-// The stages.
+// The stages of a run, in the order in which they happen. Time in the stage idle is not reported.
 const (
 	idle Stage = iota
 	Download
@@ -23,8 +23,8 @@ const (
 	Apply
 )
 
-// A Stopwatch attributes each moment to at most one stage. A nil one measures nothing.
-// Like the commands of a stack, its calls do not overlap.
+// A Stopwatch measures how long a run spends in each [Stage]; each moment counts for at most one stage. A nil Stopwatch
+// measures nothing. It is not safe for concurrent use, which is enough because a stack's commands run one at a time.
 type Stopwatch struct {
 	now     func() time.Time
 	current Stage
@@ -35,7 +35,7 @@ type Stopwatch struct {
 // NewStopwatch returns a stopwatch that reads the given clock.
 func NewStopwatch(now func() time.Time) *Stopwatch { return &Stopwatch{now: now} }
 
-// Start begins a stage. stop returns to the stage that it interrupted.
+// Start begins timing a stage. Calling stop resumes the stage that was current before.
 func (w *Stopwatch) Start(stage Stage) (stop func()) {
 	if w == nil {
 		return func() {}
@@ -45,7 +45,8 @@ func (w *Stopwatch) Start(stage Stage) (stop func()) {
 	return func() { w.Switch(outer) }
 }
 
-// Switch replaces the stage of the latest [Stopwatch.Start].
+// Switch makes the time from now on count for another stage. The stop function of the latest [Stopwatch.Start] ends that
+// stage too.
 func (w *Stopwatch) Switch(stage Stage) {
 	if w != nil {
 		now := w.now()
@@ -54,8 +55,8 @@ func (w *Stopwatch) Switch(stage Stage) {
 	}
 }
 
-// StartCommand begins the stage of one of the tool's commands. The auxiliary ones, such
-// as state pull, count as init, or as apply once that has run.
+// StartCommand begins timing the stage to which one of the tool's commands belongs. An auxiliary command, such as state
+// pull, counts as apply once an apply has run. Before that, it counts for the current stage, or as init if there is none.
 func (w *Stopwatch) StartCommand(command string) (stop func()) {
 	switch {
 	case w == nil, command == StepInit:
@@ -72,8 +73,8 @@ func (w *Stopwatch) StartCommand(command string) (stop func()) {
 	return w.Start(Init)
 }
 
-// Watch returns a writer for the standard output of a running command, which separates
-// downloads from init and the refresh from plan. It returns nil for other commands.
+// Watch returns a writer for the standard output of a running init or plan command. From that output, the writer times
+// downloads apart from init, and the refresh apart from plan. Watch returns nil for other commands.
 func (w *Stopwatch) Watch(command string) io.Writer {
 	switch {
 	case w != nil && command == StepInit:
@@ -84,8 +85,8 @@ func (w *Stopwatch) Watch(command string) io.Writer {
 	return nil
 }
 
-// initReader counts providers, because OpenTofu installs several at once. A module's
-// download ends at the next line.
+// initReader returns a function that reads the lines of init, and switches to the stage Download while anything downloads.
+// It counts the providers in progress, because OpenTofu installs several at once. A module's download ends at the next line.
 func (w *Stopwatch) initReader() func(string) {
 	installing := 0
 	return func(line string) {
@@ -105,8 +106,8 @@ func (w *Stopwatch) initReader() func(string) {
 	}
 }
 
-// planReader follows the progress lines. The tools do not print the end of a resource's
-// refresh, so it lasts until the first line that is not about progress.
+// planReader returns a function that reads the lines of a plan, and switches to the stage Refresh while resources are
+// refreshed or read. The tools do not print the end of a refresh, so it counts until the first empty or indented line.
 func (w *Stopwatch) planReader() func(string) {
 	refreshing, reading := false, 0
 	return func(line string) {
@@ -128,7 +129,8 @@ func (w *Stopwatch) planReader() func(string) {
 	}
 }
 
-// Timings returns the time of the stages that have ended, or nil if there is none.
+// Timings returns the time that the stages have taken so far, without the stage in progress. It returns nil if no time was
+// measured.
 func (w *Stopwatch) Timings() *api.Timings {
 	if w == nil {
 		return nil
@@ -137,10 +139,11 @@ func (w *Stopwatch) Timings() *api.Timings {
 	return addTimings(nil, &api.Timings{Download: s(Download), Init: s(Init), Refresh: s(Refresh), Plan: s(Plan), Policy: s(Policy), Apply: s(Apply)})
 }
 
-// secondsMax bounds a figure, which user code in a sandbox could have written.
+// secondsMax limits the duration of a stage, because user code in a sandbox could have forged the timings.
 const secondsMax = 366 * 24 * 60 * 60
 
-// addTimings returns the sum of those that are not nil, in whole milliseconds, or nil if it is zero.
+// addTimings adds up timings stage by stage, rounded to milliseconds, and skips nil arguments. It returns nil if every sum
+// is zero.
 func addTimings(all ...*api.Timings) *api.Timings {
 	var sum api.Timings
 	add := func(to *float64, seconds float64) {

@@ -9,13 +9,13 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// Withheld replaces a summary that could contain a value.
+// Withheld is the text that replaces a diagnostic's summary if the summary could contain a value from the plan or the state.
 const Withheld = "Message withheld because it may contain values; see the run"
 
 var instanceKey = lazy.Regexp(`\["(?:[^"\\]|\\.)*"\]`)
 
-// vocabulary holds the words of the tools' fixed summaries. Any other word could be a
-// value: providers quote names, IDs and whole API responses.
+// vocabulary holds the words that occur in the fixed summaries of OpenTofu's and Terraform's diagnostics. Any other word in
+// a summary could be a value, because providers quote names, IDs and whole API responses.
 var vocabulary = sync.OnceValue(func() map[string]bool {
 	words := map[string]bool{}
 	for _, word := range strings.Fields(`a access accessing acquiring after already an and applied apply applying argument arguments assertion
@@ -42,8 +42,8 @@ var (
 	defaultLiteral   = lazy.Regexp(`(\bdefault\s*=\s*)"(?:[^"\\]|\\.)*"`)
 )
 
-// maskSpelledSecrets masks the password of a URL, and the literals of the quoted source
-// that are or may be marked sensitive.
+// maskSpelledSecrets masks the secrets that a diagnostic's own text gives away: passwords in URLs and, in the quoted source,
+// the argument of sensitive() and a variable's invalid default, which may be sensitive.
 func maskSpelledSecrets(d api.Diagnostic) api.Diagnostic {
 	for _, text := range []*string{&d.Summary, &d.Detail, &d.Snippet} {
 		*text = urlPassword().ReplaceAllString(*text, "${1}(sensitive)@")
@@ -70,14 +70,15 @@ func WithoutMessage(d api.Diagnostic) api.Diagnostic {
 
 var (
 	quotedValue = lazy.Regexp(`"(?:[^"\\]|\\.)*"`)
-	// A value line follows the source, as in: │ user.password is "text"
+	// valueLine matches a line in which the tool shows a value below the quoted source, as in: │ user.password is "text"
 	valueLine = lazy.Regexp(`(?m)^(\s*│ .* is )["\d-].*$`)
-	// evaluationErrors can quote a value. A function's own message need not put quotes around it.
+	// evaluationErrors matches the summaries of errors whose detail can quote a value. Its group matches the errors of
+	// functions, whose messages may have the value without quotation marks.
 	evaluationErrors = lazy.Regexp(`^(?:(Error in function call|Invalid function argument)|Duplicate object key|Invalid index)$`)
 )
 
-// WithoutQuotedValues returns one of the tool's own diagnostics without the values that it may
-// quote from a sensitive expression. The tools lose the mark inside functions and for expressions.
+// WithoutQuotedValues removes from a diagnostic of the tool itself the values that it may quote from a sensitive expression.
+// The tools lose the sensitive mark inside functions and for expressions.
 func WithoutQuotedValues(d api.Diagnostic) api.Diagnostic {
 	d.Snippet = valueLine().ReplaceAllString(d.Snippet, "${1}(may be sensitive)")
 	switch m := evaluationErrors().FindStringSubmatch(d.Summary); {
@@ -90,7 +91,8 @@ func WithoutQuotedValues(d api.Diagnostic) api.Diagnostic {
 	return d
 }
 
-// WithoutHookText returns r without the text of a hook that could have printed unknown secrets.
+// WithoutHookText returns r with the output of one hook replaced by a notice. It is for a hook that could have printed
+// secrets which are not known, and so cannot be masked.
 func (r Report) WithoutHookText(hook string) Report {
 	const reason = "The state or the plan could not be read to mask its secrets, so the hook's text is only in the log."
 	r.Diagnostics, r.Sections = slices.Clone(r.Diagnostics), slices.Clone(r.Sections)
@@ -107,8 +109,8 @@ func (r Report) WithoutHookText(hook string) Report {
 	return r
 }
 
-// WithoutValues returns what plan_output: summary allows outside the server: positions,
-// addresses, the names of outputs, and summaries that consist of the tools' own words.
+// WithoutValues returns the parts of r that the setting plan_output: summary allows outside the server: positions,
+// addresses, the names of outputs, and summaries that consist only of the tools' fixed words.
 func (r Report) WithoutValues() Report {
 	r.Sections = nil
 	r.Diagnostics = slices.Clone(r.Diagnostics)
