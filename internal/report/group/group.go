@@ -25,46 +25,46 @@ func (r *Report) Parts() []*Part {
 	return []*Part{&r.Errors, &r.Results, &r.Moves, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Drift, &r.Warnings, &r.PolicyNotes}
 }
 
-// IsProse reports whether a part has sentences, which a code block would not wrap.
+// IsProse reports whether a part of the report consists of sentences. They need wrapping, so they do not belong in a code
+// block.
 func (r *Report) IsProse(p *Part) bool { return p == &r.Findings || p == &r.PolicyNotes }
 
-// A Part is one topic of a report.
+// A Part is one topic of a report, such as the errors or the destructive changes of all stacks.
 type Part struct {
 	Title    string
-	Noun     string    // for counting its entries
-	Sections []Section // those of more stacks first
+	Noun     string    // what one entry is called in a count, such as "finding"
+	Sections []Section // sections that cover more stacks come first
 
 	entries  []*collected
 	byID     map[string]*collected
-	unlisted map[int]int // by stack index
+	unlisted map[int]int // by the index of a stack, the number of its entries that the rollout does not store
 }
 
-// A Section holds the entries that exactly the same stacks have. A stack can be in
-// several sections.
+// A Section holds the entries of a [Part] that occur in exactly the same set of stacks. A stack can be in several sections.
 type Section struct {
 	Stacks   []*v1.RolloutStack
 	Entries  []Entry
-	Unlisted int  // entries of its only stack that the rollout does not store
-	Further  bool // its stacks are all in earlier sections of the part too
+	Unlisted int  // in a section of one stack, the number of entries that the rollout does not store
+	Further  bool // every stack of this section is also in an earlier section of the part
 }
 
 // An Entry is a change or a message that every stack of its section has.
 type Entry struct {
 	v1.Diff              // a message has rows but no kinds
-	ID        string     // unique in its part
+	ID        string     // unique within the entry's [Part]
 	Resources []Resource // empty for a message
 	Count     int        // occurrences in all stacks
 
-	finding report.FindingLine // of an entry about a policy
+	finding report.FindingLine // set if the entry is a finding or a note of a policy
 }
 
-// A Resource is an address that has a change.
+// A Resource is a resource address at which the change of an [Entry] occurs.
 type Resource struct {
 	Address string
-	Stacks  []string // the keys of those that have the change at this address; nil means the whole section
+	Stacks  []string // keys of the stacks with the change at this address; nil means all stacks of the section
 }
 
-// String returns the address, with its stacks unless all have it.
+// String returns the address, followed by the stacks that have the change unless all stacks of the section do.
 func (r Resource) String() string {
 	if r.Stacks == nil {
 		return r.Address
@@ -72,7 +72,8 @@ func (r Resource) String() string {
 	return r.Address + " (in " + page.Visible(strings.Join(r.Stacks, ", ")) + ")"
 }
 
-// comparisons words the kinds that compare two plans, which must not read as actions.
+// comparisons holds the displayed words for the kinds that describe a difference between two plans. A reader must not
+// mistake such a kind for a planned action.
 var comparisons = map[string]string{"added": "newly planned", "dropped": "no longer planned", "changed": "now planned"}
 
 // Op returns the character that starts the entry's heading in a diff.
@@ -92,9 +93,10 @@ func (e Entry) Op() string {
 	return "!"
 }
 
-// Heading returns the row that names a change to subject.
+// Heading returns the first row of the entry's diff, which names the kind of change and its subject, such as a resource
+// address.
 func (e Entry) Heading(subject string) string {
-	if mainKind(e.Kinds) == "output" { // its address says so
+	if mainKind(e.Kinds) == "output" { // the subject already starts with "output."
 		return "! " + subject
 	}
 	if slices.Contains(e.Kinds, review.Applied) {
@@ -106,7 +108,7 @@ func (e Entry) Heading(subject string) string {
 	return e.Op() + " " + strings.Join(e.Kinds, ", ") + " " + subject
 }
 
-// collected is an entry with the indexes of its stacks, in ascending order.
+// collected is an [Entry] under construction, with the indexes of the stacks that have it, in ascending order.
 type collected struct {
 	Entry
 	stacks    []int
@@ -196,7 +198,8 @@ func addChanges(stack int, list v1.ChangeList, diffs Diffs, partFor func(kinds [
 	}
 }
 
-// addComparison adds how a plan differs from a reviewed one. Without a reason it does not.
+// addComparison adds the differences between a stack's plan and a reviewed plan. An empty reason means that the plans do not
+// differ. If no differences are listed, the reason itself is added.
 func (p *Part) addComparison(stack int, reason string, list v1.ChangeList, diffs Diffs) {
 	switch {
 	case reason == "":
@@ -282,8 +285,8 @@ func (p *Part) arrangeSections(all []v1.RolloutStack) {
 	p.entries, p.byID, p.unlisted = nil, nil, nil
 }
 
-// namesOnly describes a stack that an earlier release stored without diffs. Its changes
-// are not merged with those of other stacks, because their values could differ.
+// namesOnly builds a review and diffs, with only addresses and actions, for a stack that an earlier release stored without
+// diffs. Such changes are not merged with the changes of other stacks, because their values could differ.
 func namesOnly(s *v1.RolloutStack) (*v1.StackReview, Diffs) {
 	var list v1.ChangeList
 	diffs, destructive := Diffs{}, 0

@@ -30,13 +30,14 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 	if len(s.Diagnostics) == 0 && s.Error != "" {
 		last = &r.Errors
 	}
-	last.addUnlisted(stack, s.DiagnosticsOmitted) // errors come first, so after a warning only warnings are missing
+	// Errors are stored before warnings, so if the last stored diagnostic is a warning, only warnings were omitted.
+	last.addUnlisted(stack, s.DiagnosticsOmitted)
 	if reason := ownError(s); reason != "" {
 		r.Errors.addMessage(stack, messageRows("-", page.Paragraphs(reason)))
 	}
 	for _, f := range report.StoredFindings(s) {
 		part := &r.Findings
-		if f.IsNote() { // most plans have some, which must not bury the changes
+		if f.IsNote() { // most plans have notes, so they get a later part and do not bury the changes
 			part = &r.PolicyNotes
 		}
 		part.addMessage(stack, []string{f.Text}).finding = f
@@ -53,7 +54,8 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 	}
 }
 
-// mergeFindings makes one entry of a rule's findings. Its first row names the rule, and each other row a finding.
+// mergeFindings merges the findings of each policy rule into one entry. The entry's first row names the rule, and each
+// further row names one finding.
 func (s *Section) mergeFindings() {
 	var lines []report.FindingLine
 	for _, e := range s.Entries {
@@ -74,14 +76,15 @@ func (s *Section) mergeFindings() {
 	s.Entries = merged
 }
 
-// OmitTotals removes the totals that a report on one successful stack would give twice.
+// OmitTotals removes the total cost and the count of applied resources, which a report on one successful stack would
+// otherwise show twice.
 func (r *Report) OmitTotals() {
 	r.Cost.Title = costTitle(nil)
 	if len(r.Results.Sections) == 0 {
 		return
 	}
 	result := &r.Results.Sections[0].Entries[0]
-	result.Rows = result.Rows[1:] // leaves the outputs
+	result.Rows = result.Rows[1:] // the remaining rows are the changed outputs
 	if len(result.Rows) == 0 {
 		r.Results.Sections = nil
 	}
@@ -94,8 +97,8 @@ func costTitle(total *api.Cost) string {
 	return "Monthly cost: " + report.CostSummary(total)
 }
 
-// addScanErrors adds the errors that kept a rollout from being planned, and appends their
-// directories to stacks.
+// addScanErrors adds the errors in the repository that kept a rollout from being planned. It returns stacks with a
+// placeholder stack appended for each directory that has such an error.
 func (r *Report) addScanErrors(stacks []v1.RolloutStack, from v1.Rollout) []v1.RolloutStack {
 	for i, d := range from.Diagnostics {
 		if dir := path.Dir(d.File); i == 0 || stacks[len(stacks)-1].Key != dir {
@@ -109,7 +112,8 @@ func (r *Report) addScanErrors(stacks []v1.RolloutStack, from v1.Rollout) []v1.R
 	return stacks
 }
 
-// ownError returns what a stack's error adds to its diagnostics, such as a hint.
+// ownError returns the text of a stack's error that its diagnostics do not already show, such as a hint. It returns "" if
+// the error only adds that the tool failed. The result is only displayed.
 func ownError(s *v1.RolloutStack) string {
 	quote := diagnostic.Report{Diagnostics: s.Diagnostics}.Quote()
 	switch {
@@ -172,7 +176,7 @@ func appendAddresses(rows []string, op, label string, l api.AddressList) []strin
 	return rows
 }
 
-// addMoves lists each move under its destination.
+// addMoves adds the moves of objects between states, each under the stack that receives the objects.
 func (r *Report) addMoves(stack int, s *v1.RolloutStack) {
 	bySource := map[string][]api.StateMove{}
 	for _, m := range s.Moves {

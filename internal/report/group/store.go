@@ -19,13 +19,12 @@ type Diffs map[string]v1.Diff
 // valuesHidden is the note that replaces the rows of a stack that has plan_output: summary.
 const valuesHidden = "values are not shown (plan_output: summary)"
 
-// contextHidden is the note that ends a change whose objects differ in their unchanged values, or in
-// the number of those values.
+// contextHidden is the note that ends a merged change if the resources that share the change differ in their unchanged
+// values, or in the number of those values.
 const contextHidden = "(unchanged values differ between these resources; see their runs)"
 
-// Add stores the changes of one stack and returns the references to them. With
-// summaryOnly it stores no value. Changes to long values merge only if the items were
-// made with [review.Options.Folds].
+// Add stores the changes of one stack in d, and returns the list that refers to them by ID. With summaryOnly, it stores no
+// attribute values. Equal changes to long values are merged only if the items were made with [review.Options.Folds].
 func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 	position := map[string]int{}
 	for _, it := range items {
@@ -34,7 +33,7 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 		own := newDiff(it, review.TextOptions{}, summaryOnly)
 		switch stored, repeated := d[id]; {
 		case !repeated || slices.Equal(stored.Rows, own.Rows) && stored.RowsOmitted == own.RowsOmitted:
-			diff = own // the unchanged values are the same in all objects so far
+			diff = own // every resource with this change so far has the same unchanged values
 		case !summaryOnly:
 			if rows, alike := commonRows(review.StoredRows(stored), review.StoredRows(own)); alike && RankOf(it.Kinds) == Destructive {
 				diff = v1.Diff{Kinds: it.Kinds, RowsOmitted: own.RowsOmitted}
@@ -54,7 +53,8 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 	return list
 }
 
-// differingValue stands for a value in which the destroyed objects of a group differ.
+// differingValue replaces an attribute's value in a merged change if the destroyed or replaced objects have different
+// values.
 const differingValue = "(differs by stack; see each run)"
 
 // commonRows merges the rows of two destroyed or replaced objects, if they differ only in values.
@@ -77,20 +77,20 @@ func noteRow(text string) review.Row { return review.Row{Op: '#', Text: text} }
 
 func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
 	diff := v1.Diff{Kinds: it.Kinds}
-	// Import IDs and the messages of checks are values.
+	// The notes of imports and checks hold IDs and messages, which are values that plan_output: summary must hide.
 	if !summaryOnly || !slices.Contains(it.Kinds, "import") && it.Kind() != "check" {
 		for _, note := range it.Notes {
 			review.StoreRows(&diff, noteRow(note))
 		}
 	}
-	if len(it.ForcedBy) > 0 && !summaryOnly { // a path can contain a map's keys
+	if len(it.ForcedBy) > 0 && !summaryOnly { // an attribute path can contain a map's keys, which are values
 		review.StoreRows(&diff, noteRow("replacement forced by "+strings.Join(it.ForcedBy, ", ")))
 	}
 	if summaryOnly {
 		review.StoreRows(&diff, review.Row{Op: '#', Text: valuesHidden, Layout: v1.RowLayout{ValuesHidden: true}})
 		return diff
 	}
-	if o.Shared && it.Kind() == "destroy" { // the old values are those of one object
+	if o.Shared && it.Kind() == "destroy" { // the old values belong to one object, so a shared diff only counts them
 		diff.RowsOmitted = len(it.Rows(review.TextOptions{})) + it.Omitted
 		return diff
 	}
@@ -99,14 +99,14 @@ func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
 	return diff
 }
 
-// changeID returns the same ID for changes that a reviewer can read as one. Only updates
-// are the same at different addresses: creating or destroying another resource is another change.
+// changeID returns an ID that is equal for changes which a reviewer can read as one change. Only updates can share an ID
+// across addresses, because creating or destroying a different resource is a different change.
 func (d Diffs) changeID(it review.Item, shared v1.Diff, summaryOnly bool) string {
 	var scope string
 	switch kind := it.Kind(); {
 	case kind == "destroy":
 		scope = it.Address + "\n" + strconv.Itoa(shared.RowsOmitted)
-	case shared.RowsOmitted > 0: // the rest could differ
+	case shared.RowsOmitted > 0: // the omitted rows could differ, so this change merges with no other
 		return d.unusedID()
 	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0 || review.ChangesOnlyMasked(it.Rows(review.TextOptions{Shared: true})):
 		scope = it.Address
@@ -131,7 +131,8 @@ func (d Diffs) unusedID() string {
 	}
 }
 
-// unfoldedValues returns an item's rows with the content of their folds, unless even those cut a value.
+// unfoldedValues returns the text of an item's rows, including the parts of values that are normally folded away. whole is
+// false if even that text leaves out a part of a value.
 func unfoldedValues(it review.Item) (values string, whole bool) {
 	var b strings.Builder
 	for _, r := range it.Rows(review.TextOptions{Shared: true, Unfold: true}) {
@@ -148,15 +149,15 @@ func shortDigest(text string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Limits of what a rollout stores, in bytes.
+// Limits of the addresses and the diff rows that one rollout stores, in bytes.
 const (
 	addressesMax = 1 << 20
 	rowsMax      = 512 << 10
-	useOverhead  = 120 // the JSON around a use and its diff
+	useOverhead  = 120 // the JSON around one [v1.DiffUse] and its diff
 )
 
-// Trim removes the diffs that no stack uses. It then shortens what remains to the limits,
-// the least important changes first, and counts what it removes. Reviews may be nil.
+// Trim removes the diffs that no stack uses. It then shortens the remaining rows and address lists to the storage limits,
+// starting with the least important changes, and counts what it removes. Elements of reviews may be nil.
 func (d Diffs) Trim(reviews []*v1.StackReview) {
 	var lists []*v1.ChangeList
 	for _, r := range reviews {
@@ -230,14 +231,14 @@ func (d Diffs) trimAddresses(lists []*v1.ChangeList) {
 	}
 }
 
-// A Rank orders changes by their claim to space.
+// A Rank orders changes by importance. When space is limited, changes of a lower Rank get it first.
 type Rank int
 
 // The ranks, the most important first.
 const (
 	Destructive Rank = iota
 	FailedCheck
-	Update // and everything else that touches an existing object
+	Update // an update, or any other change that has no rank of its own
 	Creation
 	ranks
 )

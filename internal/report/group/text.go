@@ -31,7 +31,8 @@ func FillTexts(r *v1.Rollout) {
 	}
 }
 
-// stackText returns one stack's changes in about room bytes.
+// stackText returns one stack's changes as plain text of about room bytes at most, and counts the changes and lines that do
+// not fit.
 func (d Diffs) stackText(list v1.ChangeList, room int) string {
 	var b strings.Builder
 	omitted := 0
