@@ -8,7 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
-// withCodeDiffs puts the edited code behind each unknown document below its attribute.
+// withCodeDiffs inserts a diff of the edited source code below each attribute whose document, such as a policy, is known
+// only after the apply.
 func (b builder) withCodeDiffs(c *plan.Change, lines []Line) []Line {
 	for _, d := range b.CodeDiffs {
 		at := slices.IndexFunc(lines, func(l Line) bool { return l.Indent == "" && l.Key == d.Argument })
@@ -25,7 +26,8 @@ func (b builder) withCodeDiffs(c *plan.Change, lines []Line) []Line {
 	return lines
 }
 
-// isPartOf reports whether a line continues the attribute above it, as a closing bracket does.
+// isPartOf reports whether a line still belongs to the named top-level attribute above it, as a nested value or a closing
+// bracket does.
 func isPartOf(l Line, attribute string) bool {
 	return l.Indent != "" || l.Key == attribute || l.Key == "" && !l.Omission
 }
@@ -51,7 +53,7 @@ func (b builder) codeLines(d codeedit.Diff) (lines []Line) {
 	return lines
 }
 
-// CodeRows returns the rows that [Items] puts below a diff's attribute.
+// CodeRows returns the rows of a source code diff, as [Items] puts them below the attribute whose value the code produces.
 func CodeRows(p *plan.Plan, d codeedit.Diff) []Row {
 	b := builder{plan: p, plans: []*plan.Plan{p}}
 	return TextOptions{}.appendRows(nil, b.codeLines(d))

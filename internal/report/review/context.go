@@ -11,20 +11,21 @@ import (
 )
 
 const (
-	contextMax = 8  // members; small collections are shown whole to readers of the state
-	leavesMax  = 12 // of an unchanged field that identifies its element
+	contextMax = 8  // members of a collection that counts as small, and so is shown whole to readers of the state
+	leavesMax  = 12 // scalars in an unchanged field that is shown to identify its list element
 )
 
-// A visibility says whether an unchanged member is shown.
+// A visibility says whether a diff shows an unchanged field or list element as context.
 type visibility int
 
 const (
 	folded      visibility = iota
-	incidental             // helps with this object, and is left out when objects are grouped
-	identifying            // is needed to understand the change
+	incidental             // shown for a single resource, but left out when resources with the same change are grouped
+	identifying            // always shown, because a reader needs the member to understand the change
 )
 
-// objectMembers writes an object's changed fields and their context, and counts the rest.
+// objectMembers writes an object's changed fields and the unchanged fields that give them context. It only counts the other
+// fields.
 func (d *differ) objectMembers(at position, members []member) {
 	changed := func(m member) bool { return m.difference == different }
 	onlyLabels := !slices.ContainsFunc(members, func(m member) bool { return changed(m) && !plan.IsLabelAttribute(m.name) })
@@ -50,8 +51,8 @@ func (d *differ) objectMembers(at position, members []member) {
 	d.skipMembers(at, skipped, "attribute")
 }
 
-// leastShown returns the smallest difference that is shown. Normalisation is only counted,
-// unless nothing else changes.
+// leastShown returns the smallest degree of difference at which a member is shown as changed. A change between "" and null
+// is only counted, unless nothing else changes.
 func leastShown(members []member) difference {
 	if slices.ContainsFunc(members, func(m member) bool { return m.difference == different || m.moved && m.difference == equal }) {
 		return different
@@ -59,8 +60,8 @@ func leastShown(members []member) difference {
 	return normalised
 }
 
-// onlyRecomputes reports whether an update changes only attributes that the provider computes
-// again. A normalised argument is then the reason for the update.
+// onlyRecomputes reports whether an update changes only attributes that the provider computes again. The reason for the
+// update is then an argument that changes between "" and null.
 func (d *differ) onlyRecomputes(members []member) bool {
 	if d.change == nil || d.change.Action != plan.Update {
 		return false
@@ -88,7 +89,8 @@ func (d *differ) fieldVisibility(parent position, m member, siblings []member) v
 		return incidental
 	case isEmpty(m.after.value) || role != roleNone && isComposite(m.after.value) && len(leavesOf(m.after.value)) > leavesMax:
 		return folded
-	case secret.LooksLikeCredential(m.name, m.after.value): // the tool does not print an unchanged one either
+	case secret.LooksLikeCredential(m.name, m.after.value):
+		// The tool's own plan does not print an unchanged credential either.
 		return folded
 	case role == roleScope && secret.HoldsSharedSecret(m.after.value), mayBeToken(m, siblings):
 		return folded
@@ -97,9 +99,9 @@ func (d *differ) fieldVisibility(parent position, m member, siblings []member) v
 	case parent.depth < 0 && role == roleScope, isElement && role != roleNone:
 		return identifying
 	case parent.inDocument && role == roleScope:
-		return identifying // such as the only statement of a policy
+		return identifying // for example, a field of the only statement in a policy document
 	case role == roleScope && !isLabels && isHarmless(m.after.value):
-		return identifying // such as the port of a single rule
+		return identifying // for example, the port of a single firewall rule
 	case role == roleName && parent.depth >= 0 && !isLabels && hasValueField(siblings):
 		return identifying
 	case d.State && parent.depth >= 0 && isHarmless(m.after.value) && (isElement || len(siblings) <= contextMax):
@@ -121,7 +123,8 @@ func mayBeToken(m member, siblings []member) bool {
 	return false
 }
 
-// hasValueField reports whether an object is a setting, which its name or key identifies.
+// hasValueField reports whether an object has a field such as "value". Such an object is a setting, which its name or key
+// field identifies.
 func hasValueField(members []member) bool {
 	return slices.ContainsFunc(members, func(m member) bool {
 		return slices.Contains([]string{"value", "values", "operator", "effect"}, strings.ToLower(m.name))
@@ -147,7 +150,8 @@ func (d *differ) isWanted(m member) bool {
 
 // listMembers writes a list's changed elements and their neighbours, and counts each gap.
 func (d *differ) listMembers(at position, members []member) {
-	// An element that moves while it is normalised is almost always in a set.
+	// An element that both moves and changes between "" and null is almost always in a set, so its move is not shown as a
+	// change.
 	least := leastShown(members)
 	changed := func(i int) bool {
 		return 0 <= i && i < len(members) && (members[i].difference >= least || members[i].moved && members[i].difference == equal)
@@ -161,7 +165,8 @@ func (d *differ) listMembers(at position, members []member) {
 		case d.isWanted(m) && d.State:
 			shown = incidental
 		case isComposite(m.after.value):
-		case changed(i-1) || changed(i+1): // they give the change its position, so groups keep them
+		case changed(i-1) || changed(i+1):
+			// The neighbours of a changed element show its position, so they stay when resources are grouped.
 			shown = identifying
 		case d.State && len(members) <= contextMax && isHarmless(m.after.value):
 			shown = incidental
@@ -184,7 +189,7 @@ func (d *differ) writeMember(m member, shown visibility) {
 	switch {
 	case m.difference == normalised && !isComposite(m.after.value) && !d.isSensitive(m.before, m.after):
 		l := Line{New: noteValue(describeBlank(m.before) + " → " + describeBlank(m.after))}
-		if !d.inFold && !inContext { // it is the only change, or it forces a replacement
+		if !d.inFold && !inContext { // the change between "" and null is the only change, or forces a replacement
 			l.Op = OpChange
 		}
 		d.addLine(m.at, l)
@@ -209,7 +214,8 @@ func describeBlank(s side) string {
 	return formatInline(s).Text
 }
 
-// skipMembers counts members that are not shown. Their values are state, which not every reader may see.
+// skipMembers writes one line that counts the members which are not shown. Their values come from the state, so only a
+// reader who may see the state can unfold them.
 func (d *differ) skipMembers(parent position, skipped []member, noun string) {
 	if len(skipped) == 0 {
 		return

@@ -10,15 +10,17 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// This file handles secrets that the plan does not mark, because they are copies.
+// This file masks copies of secrets: values that contain a secret although the plan does not mark them as sensitive.
 
 // mask is the replacement for a redacted secret.
 const mask = "(sensitive)"
 
-// switchLine matches a setting that holds no secret, even if a sensitive file has the same line.
+// switchLine matches a line that sets a Boolean, null or an apiVersion. Such a line holds no secret, even if a sensitive
+// file has the same line.
 var switchLine = lazy.Regexp(`^\s*"?(?:[A-Za-z_]{1,40}"?\s*[:=]\s*(?:true|false|null),?|apiVersion: [a-z0-9./]+)$`)
 
-// forChange does not mask the texts in c that equal a secret by coincidence.
+// forChange returns a builder for one resource change. That builder does not mask the change's texts that equal a secret
+// only by coincidence.
 func (b builder) forChange(c *plan.Change) builder {
 	shown := *c
 	shown.Before, _ = decodeAllBase64(c.Before)
@@ -30,8 +32,8 @@ func (b builder) forChange(c *plan.Change) builder {
 	return b
 }
 
-// textWithCopy writes an unmarked text that holds a secret, with only the affected lines or
-// leaves masked, and reports whether it did. Otherwise one copy would hide a whole script.
+// textWithCopy writes a string that holds a secret but is not marked sensitive, and reports whether it did. It masks only
+// the affected lines or JSON values, so that one secret does not hide a whole script.
 func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 	if at.depth >= depthMax || mark.Any(before.sensitive) || mark.Any(after.sensitive) || !bothAbsentOr[string](before, after) {
 		return false
@@ -39,7 +41,7 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 	prefix := ""
 	if old, next, ok := decodeBase64Sides(before, after); ok {
 		if d.plainSecret(before.value) || d.plainSecret(after.value) {
-			return false // the secret is the encoded text, so nothing in the decoded one would be recognised
+			return false // the secret is the base64 text itself, so its decoded form would not be masked
 		}
 		at.note, at.decoded = joinNotes(at.note, compressionChange(before, after)), true
 		prefix, before, after = "base64 ", old, next
@@ -62,7 +64,7 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 			secrets[line] = secrets[line] || !kept[line] || d.holdsSecret(line)
 		}
 		if d.holdsSecret(text) && !slices.ContainsFunc(lines, func(line string) bool { return secrets[line] }) {
-			return false // it is not known where the secret is
+			return false // no single line holds the secret, so the whole text must be masked
 		}
 		public = public || len(lines) > 1 && slices.ContainsFunc(lines, func(line string) bool { return !secrets[line] })
 	}
@@ -74,7 +76,8 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 	return op == OpChange && prefix == "" && d.lineWithCopy(at, before, after)
 }
 
-// decodeSeparableJSON decodes JSON unless a secret spans several of its leaves.
+// decodeSeparableJSON decodes a JSON text, unless a secret spans several of its values and so could not be masked value by
+// value.
 func (b builder) decodeSeparableJSON(text string) (any, bool) {
 	v, ok := decodeJSON(text)
 	redacted, stillJSON := decodeJSON(b.redactText(text))
@@ -93,8 +96,8 @@ func countNodes(v any) (n int) {
 	return n + 1
 }
 
-// lineWithCopy writes the change of a line around its secrets, and reports whether it did.
-// Each side must have as many, or one could show another version of a secret.
+// lineWithCopy writes the change of a one-line string with its secrets masked in place, and reports whether it did. Both
+// sides must have the same number of secrets, or one side could show another version of a secret in clear.
 func (d *differ) lineWithCopy(at position, before, after side) bool {
 	oldText, newText := before.value.(string), after.value.(string)
 	old, next := d.redactText(oldText), d.redactText(newText)
@@ -108,8 +111,8 @@ func (d *differ) lineWithCopy(at position, before, after side) bool {
 	return true
 }
 
-// isOrdinaryName reports whether a name is a lower-case word of which at most a short part
-// is a secret. Masking "prod" in "product" would give that secret away.
+// isOrdinaryName reports whether a key is a lower-case word of which at most a short part equals a secret. Such a key is not
+// masked, because masking "prod" in "product" would give that secret away.
 func (b builder) isOrdinaryName(name string) bool {
 	if !isLowerWord(name) {
 		return false

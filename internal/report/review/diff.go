@@ -12,38 +12,38 @@ import (
 )
 
 const (
-	linesMax = 2000 // of one item, and of one fold
-	depthMax = 32   // deeper values take one line
+	linesMax = 2000 // lines of one item, and of one folded part
+	depthMax = 32   // values that are nested more deeply are written on one line
 )
 
-// A differ collects the lines of one item.
+// A differ compares the old and new values of one [Item], and collects the lines of its diff.
 type differ struct {
 	builder
 	change    *plan.Change // nil for an output
-	wanted    []string     // paths that get an annotation
+	wanted    []string     // attribute paths that have a finding or force a replacement
 	lines     []Line
-	paths     []string // of the lines, if any are wanted
+	paths     []string // the attribute path of each line; filled only if wanted is not empty
 	omitted   int
 	masksCopy bool
-	specific  bool // the lines being written are context for this object only
-	inContext bool // they belong to an unchanged value that is shown whole
-	inFold    bool // nothing more is left out
+	specific  bool // the lines being written are context that is left out when resources are grouped
+	inContext bool // the lines being written belong to an unchanged value that is shown whole
+	inFold    bool // the lines being written are the content of a fold, which is not folded further
 }
 
 type position struct {
 	path       plan.Path
 	key        string
-	note       string // for the value's first line
+	note       string // a remark to put on the value's first line
 	depth      int
-	inDocument bool // where null differs from absent
-	decoded    bool // in base64, which the tool prints only encoded: decoding must not publish a password
+	inDocument bool // inside a decoded JSON or YAML document, where null differs from absent
+	decoded    bool // inside decoded base64, which the tool prints only encoded, so passwords must be masked
 }
 
 func (at position) child(step plan.Step, key string) position {
 	return position{path: append(slices.Clip(at.path), step), key: key, depth: at.depth + 1, inDocument: at.inDocument, decoded: at.decoded}
 }
 
-// nested returns the position of a line that belongs to the value at this position.
+// nested returns the position for a line that is indented below the value at this position.
 func (at position) nested() position { return position{depth: at.depth + 1, decoded: at.decoded} }
 
 func (d *differ) addLine(at position, l Line) {
@@ -59,8 +59,8 @@ func (d *differ) addLine(at position, l Line) {
 	}
 }
 
-// writeOmitted writes a line that counts what is left out. If allowed is set and the reader can
-// open folds, write supplies the content.
+// writeOmitted writes a line that counts omitted content. If allowed and [Options.Folds] are both set, it calls write to
+// produce that content, and attaches it to the line as a fold that the reader can open.
 func (d *differ) writeOmitted(at position, l Line, allowed bool, write func(*differ)) {
 	l.Omission, l.New.Mark = true, "note"
 	if allowed && d.Folds && (len(d.lines) < linesMax || d.Unlimited) {
@@ -79,7 +79,8 @@ func isWithin(path, parent string) bool {
 	return ok && parent != "" && (rest == "" || rest[0] == '.' || rest[0] == '[')
 }
 
-// nearestLine returns the line of path or of its closest parent, preferring the planned value.
+// nearestLine returns the line that shows an attribute path, or else its closest parent. If both a removed and a planned
+// value match, it returns the planned value's line.
 func (d *differ) nearestLine(path string) (best *Line) {
 	length := 0
 	for i, at := range d.paths {
@@ -90,14 +91,15 @@ func (d *differ) nearestLine(path string) (best *Line) {
 	return best
 }
 
-// writeResource writes the attributes of an object. Their names are never secret.
+// writeResource writes the diff of a resource's top-level attributes. Their names are never secret.
 func (d *differ) writeResource(c *plan.Change) {
 	d.change = c
 	at := position{depth: -1}
 	d.objectMembers(at, d.fieldMembers(at, side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true}))
 }
 
-// writeValue writes one value. op is "" for context, which is written in full.
+// writeValue writes the diff of one value. op is "" for an unchanged value that is shown as context, which is written in
+// full.
 func (d *differ) writeValue(at position, op string, before, after side) {
 	if at.depth < depthMax && d.writeCollection(at, op, "", before, after) {
 		return
@@ -183,7 +185,7 @@ func (d *differ) inlineList(at position, s side) bool {
 
 func (d *differ) writeBlock(at position, op, opening, closing string, body func()) {
 	if op == OpChange {
-		op = "" // the members show what changes
+		op = "" // the brackets get no operation, because the members' lines show what changes
 	}
 	d.addLine(at, Line{Op: op, New: noteValue(opening)})
 	body()
@@ -193,7 +195,7 @@ func (d *differ) writeBlock(at position, op, opening, closing string, body func(
 // A member is one field or element of a collection.
 type member struct {
 	at            position
-	name          string // of a field
+	name          string // the name of a field; empty for a list element
 	before, after side
 	difference    difference
 	moved         bool
@@ -244,8 +246,8 @@ func (d *differ) fieldMembers(at position, before, after side) (members []member
 	return members
 }
 
-// hidesNulls reports whether the null fields that an object gains or loses are only unset
-// attributes: those of a block or resource that is added or removed.
+// hidesNulls reports whether an object's null fields are left out of the diff. They are if a whole block or resource is
+// added or removed, because its null fields are only unset attributes.
 func (d *differ) hidesNulls(at position, before, after side) bool {
 	if at.depth < 0 {
 		return before.value == nil || after.value == nil
@@ -272,7 +274,7 @@ func (d *differ) formatKey(name string) string {
 func (d *differ) elementMembers(at position, op string, before, after side) (members []member) {
 	old, next := before.elementSides(), after.elementSides()
 	var matches []match
-	if op == "" && len(old) == len(next) { // context, whose elements correspond
+	if op == "" && len(old) == len(next) { // the list is unchanged, so its elements match by index
 		for i := range old {
 			matches = append(matches, match{old: i, next: i})
 		}

@@ -27,7 +27,7 @@ func (d *differ) writeDocument(at position, op string, before, after side) bool 
 		at.note, at.decoded = joinNotes(at.note, compressionChange(before, after)), true
 		prefix, before, after = "base64 ", old, next
 	} else if isBase64(before) || isBase64(after) {
-		return false // the other side is not, so each is written by itself
+		return false // only one side is base64, so the caller writes each side by itself
 	}
 	inside := at
 	inside.inDocument = true
@@ -60,7 +60,8 @@ func (d *differ) writeDocument(at position, op string, before, after side) bool 
 	return true
 }
 
-// decodeBoth decodes each side that exists.
+// decodeBoth applies decode to the old and the new string, and skips a side that does not exist. If decoding fails, it
+// returns the sides unchanged.
 func decodeBoth(decode func(string) (any, bool), before, after side) (old, next side, ok bool) {
 	sides := [2]side{before, after}
 	for i, s := range sides {
@@ -79,7 +80,8 @@ func decodeJSON(text string) (any, bool) {
 	if !ok {
 		return nil, false
 	}
-	// Inner rejects repeated keys, but respells numbers, and 1.0 may differ from 1 for the reader.
+	// planjson.Inner rejects repeated keys, but it normalises numbers. Decode again to keep their spelling, because 1.0 may
+	// differ from 1 for the program that reads the document.
 	var exact any
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
@@ -89,8 +91,8 @@ func decodeJSON(text string) (any, bool) {
 	return v, true
 }
 
-// decodeBase64 accepts only text of several lines or JSON, which may be compressed with
-// gzip: user data, but not a token or a hash.
+// decodeBase64 decodes a base64 string only if it holds JSON or text of several lines, which may be compressed with gzip. So
+// it decodes an instance's user data, but not a token or a hash.
 func decodeBase64(text string) (any, bool) {
 	if len(text) < base64Min {
 		return nil, false
@@ -98,8 +100,8 @@ func decodeBase64(text string) (any, bool) {
 	return decodeAnyBase64(text)
 }
 
-// decodeAllBase64 returns value with the texts that a diff decodes, and whether it has any.
-// It copies only the parts that change.
+// decodeAllBase64 returns value with every base64 string decoded that a diff would decode, and reports whether there was
+// any. It copies only the lists and objects that change.
 func decodeAllBase64(value any) (_ any, found bool) {
 	switch v := value.(type) {
 	case string:
@@ -136,7 +138,8 @@ func decodeAllBase64(value any) (_ any, found bool) {
 	return value, false
 }
 
-// decodeBase64Sides also decodes a short text if the other side shows that the value is base64.
+// decodeBase64Sides decodes the old and the new value from base64. A value that is too short to be recognised as base64 is
+// decoded too, if the other value is recognised.
 func decodeBase64Sides(before, after side) (old, next side, ok bool) {
 	if !isBase64(before) && !isBase64(after) {
 		return before, after, false

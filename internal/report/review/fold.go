@@ -6,14 +6,14 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// foldMin is the fewest lines that are worth folding.
+// foldMin is the least number of empty or unknown attributes that [Item.Fold] sets aside; fewer are shown in place.
 const foldMin = 5
 
 // A Folding divides an item's lines into those to read first and the rest.
 type Folding struct{ Main, Folded []Line }
 
-// Fold sets aside the attributes that are empty or unknown on both sides; a new AWS
-// instance has about fifty. Updates are not folded, because every line is the change.
+// Fold sets aside the attributes that are empty or unknown both before and after the change; a new AWS instance has about
+// fifty. Updates are not folded, because each of their lines is a part of the change.
 func (it Item) Fold() (f Folding) {
 	blank := func(v Value) bool {
 		return v.Mark == unknownValue.Mark || slices.Contains([]string{"", `""`, "[]", "{}"}, v.Text)
@@ -31,7 +31,7 @@ func (it Item) Fold() (f Folding) {
 	return f
 }
 
-// Denied reports whether the item has a denial without an exception.
+// Denied reports whether a policy denies the item, and no exception covers that denial.
 func (it Item) Denied() bool {
 	denies := func(f api.Finding) bool { return f.Level == api.Deny && !f.Excepted }
 	return slices.ContainsFunc(it.Findings, denies) || slices.ContainsFunc(it.Lines, func(l Line) bool { return slices.ContainsFunc(l.Findings, denies) })

@@ -9,16 +9,16 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// This file finds the values that secrets replace. No plan marks them, but a rotated secret
-// is in use until the apply.
+// This file finds the old values that a plan replaces with secrets. No plan marks such a value as sensitive, but it may be
+// the previous version of a rotated secret, which is in use until the apply.
 
-// formerMin is the shortest replaced value that is masked elsewhere. Shorter ones are
-// usually placeholders, and too common to search for.
+// formerMin is the least length at which an old value that a secret replaces is also masked elsewhere in the plan. Shorter
+// values are usually placeholders, and too common to search for.
 const formerMin = 8
 
 const formerNote = "a secret may replace it"
 
-// withFormerSecrets also masks the copies of the values that a secret replaces.
+// withFormerSecrets returns a builder that also masks every copy of the old values that the plans replace with secrets.
 func (b builder) withFormerSecrets() builder {
 	var former []string
 	replaced := map[string][]string{}
@@ -40,7 +40,7 @@ func (b builder) withFormerSecrets() builder {
 	return b
 }
 
-// replacedTexts returns the texts and keys of before whose place a secret takes.
+// replacedTexts returns the strings and keys in the old value that the new value replaces with a secret.
 func (b builder) replacedTexts(before, after side) (texts []string) {
 	if !before.exists || !after.exists || before.isSensitive() || sameValue(before.value, after.value) {
 		return nil
@@ -74,7 +74,8 @@ func (b builder) replacedTexts(before, after side) (texts []string) {
 	return texts
 }
 
-// markedTexts returns the marked texts in v, and the keys among them that are more than a word.
+// markedTexts returns the strings in v that marks calls sensitive. It includes the keys of sensitive objects, except keys
+// that are a plain lower-case word.
 func markedTexts(v, marks any) (texts []string) {
 	if !mark.Any(marks) {
 		return nil
@@ -121,9 +122,10 @@ var (
 	lastLabel = lazy.Regexp(`[\w.-]+\W+$`)
 )
 
-// replacedInLines returns, by removed line, the texts that follow the same label as a secret of an added line.
+// replacedInLines finds the old values that secrets replace in a text of several lines. If an added line has a secret after
+// a label such as `password: `, the result has the text after that label in each removed line, keyed by that line.
 func (b builder) replacedInLines(old, next []string) map[string][]string {
-	ends := map[string]string{} // by label: the character after the secret, if any
+	ends := map[string]string{} // for each label, the character that follows its secret, if any
 	for _, line := range withoutAny(next, old) {
 		parts := maskedPart().Split(b.redactEncoded(b.redactText(line)), -1)
 		for i := 1; i < len(parts) && parts[0] != line && b.holdsSecret(line) && len(ends) < candidatesMax; i++ {
@@ -148,7 +150,7 @@ func (b builder) replacedInLines(old, next []string) map[string][]string {
 	return found
 }
 
-// withoutAny returns the texts of list that other does not have.
+// withoutAny returns the strings in list that are not in other.
 func withoutAny(list, other []string) []string {
 	has := make(map[string]bool, len(other))
 	for _, text := range other {
@@ -157,7 +159,8 @@ func withoutAny(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(text string) bool { return has[text] })
 }
 
-// replacedKeys returns the removed keys of an object that gains a secret key.
+// replacedKeys returns the keys that an object loses while it gains a key that holds a secret. Any of them could be the
+// previous version of that secret.
 func (b builder) replacedKeys(before, after side) []string {
 	old, _ := before.value.(map[string]any)
 	next, _ := after.value.(map[string]any)
@@ -171,7 +174,7 @@ func (b builder) replacedKeys(before, after side) []string {
 		return nil
 	}
 	plain := slices.DeleteFunc(slices.Clone(removed), b.isSecretKey)
-	gained := len(plain) - len(removed) // a known secret accounts for its successor
+	gained := len(plain) - len(removed) // each removed key that is a known secret explains one added secret key
 	for _, name := range fieldNames(after) {
 		if _, kept := old[name]; !kept && b.isSecretKey(name) {
 			gained++
@@ -186,8 +189,8 @@ func (b builder) replacedKeys(before, after side) []string {
 
 func (b builder) isSecretKey(name string) bool { return !b.isOrdinaryName(name) && b.holdsSecret(name) }
 
-// replacedElements returns marks, by old index, for the parts of removed elements that an added
-// secret may replace: one in the same gap or at the same index, or, as in a set, anywhere.
+// replacedElements returns sensitive marks, by old index, for the parts of removed list elements that an added secret may
+// replace. The secret may be in the same run of changed elements or at the same index, or, as in a set, anywhere.
 func (b builder) replacedElements(old, next []side, matches []match) map[int]any {
 	isRemoved, isAdded := func(m match) bool { return m.next < 0 }, func(m match) bool { return m.old < 0 }
 	if !slices.ContainsFunc(matches, isRemoved) {
@@ -205,7 +208,7 @@ func (b builder) replacedElements(old, next []side, matches []match) map[int]any
 	}
 	for _, m := range matches {
 		if gained > 0 && isRemoved(m) && !old[m.old].isCollection() && b.isSensitive(old[m.old], side{}) {
-			gained-- // a known secret accounts for its successor
+			gained-- // each removed element that is a known secret explains one added secret
 		}
 	}
 	replaced := map[int]any{}
@@ -241,14 +244,14 @@ func (b builder) replacedElements(old, next []side, matches []match) map[int]any
 	return replaced
 }
 
-// sharesLabel reports whether two texts assign to the same name, and the new one assigns a secret.
+// sharesLabel reports whether the old and the new text both assign to the same name, and the new text assigns a secret.
 func (b builder) sharesLabel(before, after side) bool {
 	old, _ := splitLines(before)
 	next, _ := splitLines(after)
 	return len(b.replacedInLines(old, next)) > 0
 }
 
-// replacedMarks returns marks for the parts of before at which after has a secret.
+// replacedMarks returns sensitive marks for the parts of the old value at which the new value has a secret.
 func (b builder) replacedMarks(before, after side) any {
 	switch {
 	case !before.exists || !after.exists || before.value == nil:

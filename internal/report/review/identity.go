@@ -8,11 +8,11 @@ type role int
 
 const (
 	roleNone  role = iota
-	roleName       // tells the object from its siblings
-	roleScope      // says what the object applies to, such as a rule's port
+	roleName       // the field tells its object from the other elements of a list
+	roleScope      // the field says what its object applies to, such as a rule's port
 )
 
-// roles is keyed by lower-case names without underscores.
+// roles holds the [role] of common field names, which are written in lower case and without underscores.
 var roles = func() map[string]role {
 	all := map[string]role{}
 	for name := range strings.FieldsSeq(`id name key sid devicename ruleno rulenumber originid pathpattern

@@ -31,7 +31,7 @@ func decodeLegacyRow(stored string) Row {
 	return r
 }
 
-// cutUnquoted is strings.Cut for a separator outside double quotes that follows some text.
+// cutUnquoted is like strings.Cut, but it ignores a separator inside double quotes or at the very start of the text.
 func cutUnquoted(text, separator string) (before, after string, found bool) {
 	quoted := false
 	for i := 0; i < len(text); i++ {

@@ -22,16 +22,16 @@ type Line struct {
 	Key      string
 	Old, New Value // Old is set only when one value replaces another
 	Note     string
-	Forces   bool // a replacement
+	Forces   bool // the change on this line forces the resource's replacement
 	Findings []api.Finding
 
-	// Omission marks a line that counts what is left out at its place. Folded holds those
-	// lines if [Options.Folds] is set and the reader may see them.
+	// Omission marks a line that only counts the content left out at this place. Folded holds the omitted lines, if
+	// [Options.Folds] is set and the reader may see them.
 	Omission bool
 	Folded   []Line
 
-	cut      bool // the omission is a part of a changed value
-	specific bool // context that would keep the same change to two objects from reading alike
+	cut      bool // the omitted content is a part of a changed value
+	specific bool // the line is context of one resource, and is left out when resources are grouped
 }
 
 func (l *Line) addNote(note string) { l.Note = joinNotes(l.Note, note) }
@@ -46,7 +46,7 @@ func joinNotes(first, second string) string {
 // A Value is text to display. Mark is "unknown", "sensitive", "note" or, for a literal, "".
 type Value struct {
 	Text, Mark string
-	Changed    [][2]int // the byte ranges of Text that differ from the other side, if only some do
+	Changed    [][2]int // byte ranges of Text that differ from the value it is compared with; nil if nearly all do
 }
 
 var (
@@ -63,7 +63,7 @@ type Segment struct {
 	Changed bool
 }
 
-// Segments divides the text at the changed ranges.
+// Segments divides the value's text into its changed and unchanged parts, so that a view can highlight the changes.
 func (v Value) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
 		at := 0

@@ -8,29 +8,30 @@ import (
 	"unicode"
 )
 
-// Settings of the search for similar elements.
+// Settings of the search that pairs a changed list element with its most similar old element.
 const (
 	similarityMin = 0.35
-	tieBreak      = 0.01 // weight of shared words, which tell "iam:*" from "sts:*" as a successor of "iam:GetRole"
-	candidatesMax = 24   // old elements that one new element is scored against
+	tieBreak      = 0.01 // weight of shared words, by which "iam:GetRole" pairs with "iam:*" rather than "sts:*"
+	candidatesMax = 24   // the most old elements that one new element is scored against
 	identityBoost = 3    // weight of a field that identifies its element
 )
 
-// A matcher pairs the elements of two lists. A plan does not say whether a list is a
-// set, so an element's position never decides alone.
+// A matcher pairs the elements of an old and a new list. A plan does not say whether a list is a set, so an equal index
+// alone never pairs two elements.
 type matcher struct {
 	old, next           []side
 	oldTaken, nextTaken []bool
 	matches             []match
 }
 
-// matchElements returns every element of two lists in reading order.
+// matchElements pairs the elements of an old and a new list. It returns the pairs, removals and additions in the order in
+// which a diff shows them.
 func (b builder) matchElements(old, next []side) []match {
 	m := matcher{old: old, next: next, oldTaken: make([]bool, len(old)), nextTaken: make([]bool, len(next))}
 	switch {
 	case len(old) == 0 || len(next) == 0:
 	case len(old) == 1 && len(next) == 1 && isComposite(old[0].value) && reflect.TypeOf(old[0].value) == reflect.TypeOf(next[0].value) && isComposite(next[0].value):
-		m.pairElements(0, 0) // usually a nested block
+		m.pairElements(0, 0) // a list of one object is usually a nested block
 	default:
 		oldKeys, nextKeys := elementFingerprints(old, false), elementFingerprints(next, false)
 		anchors := map[int]bool{}
@@ -50,8 +51,8 @@ func (b builder) matchElements(old, next []side) []match {
 	return interleaveMatches(m.matches, len(old), len(next))
 }
 
-// unmovedElements returns the equal elements that keep their order. Repeated values allow several
-// matchings; the one that preserves indices shows a change at its real position.
+// unmovedElements pairs the equal elements that keep their order in both lists. Repeated values allow several pairings.
+// Where possible, the pairing that keeps the indices is chosen, because it shows a change at its real position.
 func unmovedElements(old, next []string) []match {
 	var inPlace []match
 	for i := range min(len(old), len(next)) {
@@ -81,7 +82,7 @@ func (m *matcher) pairElements(i, j int) {
 	m.matches = append(m.matches, match{old: i, next: j})
 }
 
-// unmatchedIndices returns the indices that are not taken.
+// unmatchedIndices returns the indices of the list elements that have no partner yet.
 func unmatchedIndices(taken []bool) (indices []int) {
 	for i, is := range taken {
 		if !is {
@@ -117,7 +118,7 @@ func (m *matcher) pairRest(secret func(before, after side) bool) {
 	}
 }
 
-// pairSimilar pairs the most similar elements first.
+// pairSimilar pairs the remaining old and new elements that are similar enough, starting with the most similar pair.
 func (m *matcher) pairSimilar() {
 	type scored struct {
 		old, next int
@@ -152,8 +153,8 @@ func (m *matcher) pairSimilar() {
 	}
 }
 
-// findCandidates returns the old elements that share the rarest features with p. Among the
-// holders of a common feature it prefers those near the given index.
+// findCandidates returns the indices of the old elements that share the rarest features with the profile p. If many old
+// elements have a feature, it prefers the elements near the given index.
 func findCandidates(p profile, holders map[feature][]int, index int) (found []int) {
 	features := p.listFeatures()
 	slices.SortStableFunc(features, func(a, b feature) int { return len(holders[a]) - len(holders[b]) })
@@ -171,17 +172,17 @@ func findCandidates(p profile, holders map[feature][]int, index int) (found []in
 	return found
 }
 
-// A profile lists the fields of an element that are set, sorted by name. A list or a
-// long text is one field without a name.
+// A profile describes a list element for the search of similar elements: it lists the element's non-empty fields, sorted by
+// name. An element that is a list or a long text has one field without a name.
 type profile []profileField
 
 type profileField struct {
 	name   string
 	role   role
-	leaves []string // sorted; nil if the field is unknown
+	leaves []string // the field's scalars, sorted; nil if the field is unknown
 }
 
-// A feature is one leaf of one field.
+// A feature is one scalar in one field of a list element. Elements that share features are candidates for a pair.
 type feature struct{ field, leaf string }
 
 func profileOf(s side) (p profile) {
@@ -249,8 +250,8 @@ func (p profile) listFeatures() (all []feature) {
 	return all
 }
 
-// profileSimilarity returns the weighted share of fields that agree, from 0 to 1. A name counts for
-// more than all other fields: equal names pair two elements, and different ones rarely do.
+// profileSimilarity returns the weighted share of fields in which two list elements agree, from 0 to 1. A name field counts
+// for more than all other fields: elements with equal names are paired, and elements with different names rarely are.
 func profileSimilarity(a, b profile) float64 {
 	var agreed, total, named float64
 	for len(a) > 0 || len(b) > 0 {
@@ -288,7 +289,7 @@ func profileSimilarity(a, b profile) float64 {
 	return agreed / total
 }
 
-// overlapRatio returns the share of two sorted sets that is in both.
+// overlapRatio returns how much two sorted sets overlap, from 0 if they are disjoint to 1 if they are equal.
 func overlapRatio(a, b []string) float64 {
 	size, shared := len(a)+len(b), 0
 	for len(a) > 0 && len(b) > 0 {

@@ -1,6 +1,5 @@
-// Package review is the diff model behind every view of a plan: the terminal, comments,
-// job summaries and web pages. Its results contain no sensitive value and no control
-// character, and count whatever they leave out (docs/concepts/review.md).
+// Package review is the diff model behind every view of a plan: the terminal, comments, job summaries and web pages. Its
+// results contain no sensitive value and no control character, and count whatever they leave out (docs/concepts/review.md).
 package review
 
 import (
@@ -22,20 +21,21 @@ var Kinds = []string{"destroy", "replace", "forget", "update", "create", "import
 // An Item is a resource change, action, drifted resource, failed check or output.
 type Item struct {
 	Address  string
-	Label    string   // of a resource's action, as in [plan.Change.Label]
-	Kinds    []string // the main one first; an update can also be a move or an import
+	Label    string   // the resource's action, as [plan.Change.Label] words it
+	Kinds    []string // values of [Kinds], the main kind first; an update can also be a move or an import
 	Notes    []string
 	ForcedBy []string // attributes that force a replacement
 	Lines    []Line
-	Omitted  int           // lines beyond the limit
-	Findings []api.Finding // that belong to no line
-	// MasksCopy says that a secret is masked where the plan does not mark it, so the tool's text shows it.
+	Omitted  int           // the number of lines that exceed the limit, and so are not in Lines
+	Findings []api.Finding // the findings that are attached to none of the Lines
+	// MasksCopy says that the item masks a secret which the plan does not mark as sensitive. The tool's own plan text would
+	// show that secret.
 	MasksCopy bool
-	// MasksAddress says that the Address of a resource's change may stand for several objects.
+	// MasksAddress says that a part of the resource's Address is masked, so several objects may have the same Address.
 	MasksAddress bool
-	Flagged      int // all findings
+	Flagged      int // the number of the item's findings, including those attached to lines
 
-	position int // in the plan's Changes, from 1; 0 for other items
+	position int // the change's place in the plan's Changes, counted from 1; 0 for other items
 }
 
 // FindChange returns the resource change of p that the item describes, or nil. The item must come from [Items] of that plan.
@@ -49,7 +49,8 @@ func (it Item) FindChange(p *plan.Plan) *plan.Change {
 // Kind returns the item's main kind.
 func (it Item) Kind() string { return it.Kinds[0] }
 
-// Contains reports whether the item shows a lower-case word.
+// Contains reports whether the item's address, notes or lines contain a search word in any case. The word must be in lower
+// case.
 func (it Item) Contains(word string) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), word) }
 	return has(it.Address) || slices.ContainsFunc(it.Notes, has) ||
@@ -58,24 +59,25 @@ func (it Item) Contains(word string) bool {
 
 // Options control what a reviewer may see and the size of the view.
 type Options struct {
-	State     bool                // also show values that the plan does not change
+	State     bool                // the reader may see the state, so also show values that the plan does not change
 	Scrub     func(string) string // removes secrets that the plan does not know of; may be nil
 	Folds     bool                // fill in [Line.Folded]
 	Unlimited bool                // do not limit the lines of an item or the length of a value
 
-	CodeDiffs []codeedit.Diff // are shown below the attributes that hide them
+	CodeDiffs []codeedit.Diff // edits of source code, to show below the attributes whose values are unknown
 }
 
 type builder struct {
 	Options
 	plan     *plan.Plan
-	plans    []*plan.Plan                // whose secrets are masked
-	blocks   plan.Configuration          // of the latest plan
+	plans    []*plan.Plan                // every plan whose secrets must be masked
+	blocks   plan.Configuration          // the configuration of the latest plan
 	findings map[[2]string][]api.Finding // by address and deposed key
-	replaced map[string][]string         // by address: the values whose place a secret takes
+	replaced map[string][]string         // by resource address, the old values that a secret replaces
 }
 
-// Items describes a plan, in the order of [Kinds].
+// Items returns an item for each change, action, drifted resource, failed check and changed output of a plan, in the order
+// of [Kinds]. The findings of the verdicts are attached to the resources that they concern.
 func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
 	b := builder{Options: o, plan: p, plans: []*plan.Plan{p}, blocks: p.Configuration(), findings: map[[2]string][]api.Finding{}}
 	b = b.withFormerSecrets()
@@ -107,8 +109,8 @@ func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
 	return items
 }
 
-// numberMaskedAddresses tells apart the items whose keys are masked, which views would
-// otherwise merge into one.
+// numberMaskedAddresses appends "(1 of 2)" and so on to addresses that are equal because their instance keys are masked.
+// Views would otherwise merge those items into one.
 func numberMaskedAddresses(items []Item) {
 	alike := map[[2]string][]int{}
 	for i, it := range items {
@@ -143,7 +145,8 @@ func kindsOf(c *plan.Change) (kinds []string) {
 	return kinds
 }
 
-// objectName distinguishes a deposed object from the current one, whose address it shares.
+// objectName returns the masked address of an object. A deposed object gets its key appended, because it shares its address
+// with the current object.
 func (b builder) objectName(address, deposed string) string {
 	if deposed == "" {
 		return b.safeAddress(address)
@@ -170,7 +173,7 @@ func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 	for _, f := range findings {
 		d.wanted = append(d.wanted, f.Path)
 	}
-	if c.Action != plan.Forget { // its attributes would look deleted
+	if c.Action != plan.Forget { // a diff of a forgotten resource would show its attributes as deleted
 		d.writeResource(c)
 	}
 	if c.Action == plan.Update && c.Importing == nil && !isEmpty(c.Before) && d.omitted == 0 && !slices.ContainsFunc(d.lines, func(l Line) bool { return l.Op != "" }) {
@@ -244,7 +247,9 @@ func (b builder) driftItems() (items []Item) {
 			what = "deleted outside the configuration"
 		} else if b.State && (b.plan.Flags.RefreshOnly || len(b.plan.Changes) == 0) {
 			d.writeResource(c)
-		} else if b.State { // as with the tool: ignore_changes often covers a secret that is set outside
+		} else if b.State {
+			// Fold the values, as the tool hides them too: ignore_changes often covers a secret that is set outside
+			// Terraform.
 			d.writeOmitted(position{}, Line{New: noteValue("values of " + page.Plural(len(found.Attributes), "attribute"))}, true, func(fold *differ) {
 				fold.inFold = false
 				fold.writeResource(c)
@@ -271,14 +276,14 @@ func (b builder) outputItems() (items []Item) {
 			continue
 		}
 		d := differ{builder: b.forChange(asAttribute(&plan.Change{Before: o.Before, After: o.After}))}
-		// An output is declared sensitive as a whole.
+		// An output is declared sensitive as a whole, so a sensitive mark on any part covers the entire value.
 		m := member{before: side{o.Before, nil, mark.Any(o.BeforeSensitive), o.Action != plan.Create},
 			after: side{o.After, o.AfterUnknown, mark.Any(o.AfterSensitive), o.Action != plan.Delete}, difference: different}
 		if o.Action == plan.Update && m.before.isSensitive() && m.after.isSensitive() {
 			if o.Public {
 				m.after.sensitive = false
 			} else if compareSides(m.before, m.after, false) == equal {
-				m.before.sensitive = false // there is no other reason for the update
+				m.before.sensitive = false // the value is equal, so the update can only be that the output becomes sensitive
 			}
 		}
 		at := position{key: "value"}
@@ -291,7 +296,7 @@ func (b builder) outputItems() (items []Item) {
 	return items
 }
 
-// MasksCopies reports whether the tool's own text of the plan would show a secret that the items mask.
+// MasksCopies reports whether the tool's own plan text would show a secret that the items mask.
 func MasksCopies(items []Item) bool {
 	return slices.ContainsFunc(items, func(it Item) bool { return it.MasksCopy })
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// safeText masks and escapes a text of the plan. Masking comes first, because an escaped
-// secret is no longer found.
+// safeText masks the secrets in a text from the plan, and escapes its invisible characters. Masking comes first, because an
+// escaped secret would no longer be found.
 func (b builder) safeText(s string) string { return page.Visible(b.redactText(s)) }
 
 func (b builder) redactText(s string) string {
@@ -53,7 +53,7 @@ func (o Options) scrubText(s string) string {
 // holdsSecret reports whether v holds a copy of a secret, encoded or not.
 func (b builder) holdsSecret(v any) bool { return b.plainSecret(v) || b.encodedSecret(v) }
 
-// encodedMax is the length of the texts that are searched for encoded words, in bytes.
+// encodedMax is the greatest length, in bytes, of a text that is searched for encoded copies of secrets.
 const encodedMax = 4096
 
 func (b builder) encodedSecret(v any) bool {
@@ -81,8 +81,8 @@ func (o Options) scrubsValue(v any) bool {
 	return planjson.AnyText(v, func(text string) bool { return o.Scrub(text) != text })
 }
 
-// isSensitive reports whether any part of either side is sensitive. Both sides are then masked,
-// because the other one is probably an earlier or later version of the secret.
+// isSensitive reports whether any part of the old or the new value is sensitive. Both values are then masked, because the
+// unmarked value is probably an earlier or later version of the secret.
 func (b builder) isSensitive(before, after side) bool {
 	return mark.Any(before.sensitive) || mark.Any(after.sensitive) || b.holdsSecret(before.value) || b.holdsSecret(after.value)
 }
@@ -95,7 +95,7 @@ func (d *differ) writeHidden(at position, op string, before, after side) {
 	}
 }
 
-// writeMasked writes a fully hidden value and its action.
+// writeMasked writes a line that hides a value completely, and says only whether the value or its sensitivity changes.
 func (d *differ) writeMasked(at position, op string, before, after side) {
 	l := Line{Op: op, New: sensitiveValue}
 	was, is := mark.Any(before.sensitive), mark.Any(after.sensitive)
@@ -119,8 +119,8 @@ func (d *differ) writeMasked(at position, op string, before, after side) {
 	}
 	switch {
 	case op != OpChange || after.value == nil && after.unknown != true:
-	case at.decoded: // its marks are guesses
-	case after.unknown == true && len(at.path) > 0: // providers mark a computed value once it is known
+	case at.decoded: // inside decoded base64, the sensitive marks are only guesses
+	case after.unknown == true && len(at.path) > 0: // providers mark a computed value as sensitive only once it is known
 	case was && !is:
 		l.addNote("it is no longer sensitive, so it will be shown in clear")
 	case is && !was:
@@ -134,7 +134,7 @@ func (s side) withoutMarks() side {
 	return s
 }
 
-// unionMarks returns marks that cover both a and b.
+// unionMarks merges two trees of a plan's sensitive marks, so that the result marks everything that a or b marks.
 func unionMarks(a, b any) any {
 	if !mark.Any(a) {
 		return b

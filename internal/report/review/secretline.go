@@ -9,19 +9,21 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// keyLine matches the body of a PEM block. A script may name the header without holding a key.
+// keyLine matches a line in the body of a PEM block. The header alone is not enough to mask the next lines, because a script
+// may name the header without holding a key.
 var keyLine = lazy.Regexp(`[A-Za-z0-9+/]{40,}|^\W*[A-Za-z0-9+/]{16,}=*(\\n)?\W*$`)
 
-// openFlag matches a line that ends before the value of a flag such as --token.
+// openFlag matches a shell line that ends with a flag such as --token and a backslash, so that the flag's value is on the
+// next line.
 var openFlag = lazy.Regexp(`--[\w-]*(token|secret|password|key) +\\\s*$`)
 
-// mayHoldCredential reports whether a line is too suspect to be shown as mere context.
+// mayHoldCredential reports whether a line looks so much like a credential that it must not be shown as unchanged context.
 func mayHoldCredential(line string) bool {
 	return secret.LooksRandom(line) || redact.Line.IsSecret(line)
 }
 
-// withCredentials adds the lines of a decoded text that hold a password or a private key. If the
-// new text has a secret, it also adds the removed lines that could hold an earlier version.
+// withCredentials returns the set of secret lines, extended by the lines of a decoded text that hold a password or a private
+// key. If the new text has a secret, the set also gets the removed lines that could hold an earlier version of that secret.
 func withCredentials(secrets map[string]bool, old, next []string) map[string]bool {
 	all, hasSecret := map[string]bool{}, false
 	for _, line := range next {
@@ -46,8 +48,8 @@ func withCredentials(secrets map[string]bool, old, next []string) map[string]boo
 	return all
 }
 
-// textWithCredential writes a one-line text of a decoded document with its passwords masked in
-// place, and reports whether it had any.
+// textWithCredential writes a one-line string from a decoded document with its passwords masked in place, and reports
+// whether it did. It writes nothing if the string has no password.
 func (d *differ) textWithCredential(at position, op string, before, after side) bool {
 	sides, found := [2]side{before, after}, false
 	for i, s := range sides {
@@ -68,7 +70,8 @@ func (d *differ) textWithCredential(at position, op string, before, after side) 
 	return found
 }
 
-// maskedChangeNote explains a changed line with masked parts. alike says that both sides print the same.
+// maskedChangeNote returns the note for a changed line that has masked parts. alike says that the old and the new line look
+// the same after masking.
 func maskedChangeNote(alike bool) string {
 	if alike {
 		return "the sensitive part changes"
@@ -76,7 +79,8 @@ func maskedChangeNote(alike bool) string {
 	return "the sensitive part may change too"
 }
 
-// maskLine returns a line with its secrets masked in place, or "" if it is not known where they are.
+// maskLine returns a line with its secrets masked in place. It returns "" if the secrets cannot be located, so that the
+// whole line must be masked.
 func (d *differ) maskLine(at position, line string) string {
 	masked := d.redactEncoded(d.redactText(line))
 	if at.decoded {
@@ -101,8 +105,8 @@ func (d *differ) lineValue(at position, line string, hasSecret bool) Value {
 // plainCommand matches a line of several lower-case words, such as "ufw enable".
 var plainCommand = lazy.Regexp(`^\s*[a-z][a-z-]*( +[a-z-]+)+\s*$`)
 
-// isUnrelated reports whether a removed line is a plain command that no added secret can
-// replace: each secret line has a visible part, and that has none of the command's words.
+// isUnrelated reports whether a removed line is a plain shell command that cannot be an earlier version of an added secret.
+// For that, each added secret line must have an unmasked part, which contains none of the command's words.
 func (d *differ) isUnrelated(at position, line string, added []string, secrets map[string]bool) bool {
 	if !plainCommand().MatchString(line) || mayHoldCredential(line) || len(added) > candidatesMax {
 		return false
@@ -116,8 +120,9 @@ func (d *differ) isUnrelated(at position, line string, added []string, secrets m
 	})
 }
 
-// secretLines writes a hunk that has a secret. The old line that a secret line replaces could
-// hold an earlier version, and so could any if the numbers of lines differ, or any in replaced.
+// secretLines writes a hunk that contains a secret. It masks each removed line that could hold an earlier version of a
+// secret: the line that a secret line replaces, any line if the hunk removes and adds different numbers of lines, and any
+// line that is a key of replaced.
 func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool, replaced map[string][]string) {
 	masks := func(line string) int {
 		if !secrets[line] {

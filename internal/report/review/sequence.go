@@ -7,7 +7,8 @@ import (
 	"github.com/aymanbagabas/go-udiff/lcs"
 )
 
-// A match pairs indices of two lists; -1 means no counterpart.
+// A match pairs an index in the old list with an index in the new list. An index of -1 means that the element was added or
+// removed.
 type match struct {
 	old, next int
 	moved     bool // out of order with the other matches
@@ -15,7 +16,7 @@ type match struct {
 
 // commonSubsequence returns equal elements that are in the same order in both lists.
 func commonSubsequence(old, next []string) (matches []match) {
-	// The search gives up after 100 edits, so it should see as few as possible.
+	// The diff library gives up after 100 edits, so first remove the elements that only one list has.
 	old, oldIndex := keepCommon(old, next)
 	next, nextIndex := keepCommon(next, old)
 	for _, m := range searchCommon(old, next, 8) {
@@ -38,7 +39,8 @@ func keepCommon(list, other []string) (kept []string, indices []int) {
 	return kept, indices
 }
 
-// searchCommon searches again, up to retries times, in the parts that a search left unmatched.
+// searchCommon returns a common subsequence of two lists. The diff library gives up on lists with many edits, so
+// searchCommon searches the unmatched parts again, up to retries levels deep.
 func searchCommon(old, next []string, retries int) (matches []match) {
 	if len(old) == 0 || len(next) == 0 {
 		return nil
@@ -61,8 +63,8 @@ func searchCommon(old, next []string, retries int) (matches []match) {
 	return matches
 }
 
-// interleaveMatches returns every element of two lists in reading order. Matches are sorted by
-// their new index, and a removed element precedes the additions that follow it.
+// interleaveMatches adds the removed and the added elements of two lists to their matches, in the order in which a diff
+// shows them. The matches must be sorted by their new index. A removed element precedes the additions at its place.
 func interleaveMatches(matches []match, oldCount, nextCount int) (all []match) {
 	matched := make([]bool, oldCount)
 	for _, m := range matches {
@@ -88,8 +90,8 @@ func interleaveMatches(matches []match, oldCount, nextCount int) (all []match) {
 	return all[:len(all)-1]
 }
 
-// markMoves marks the fewest matches that are out of order, and never an anchor. The
-// matches are sorted by their new index, and the anchors among them are in order.
+// markMoves marks as moved the fewest matches that explain the new order, and never a match for which isAnchor is true. The
+// matches must be sorted by their new index, and the anchors among them must be in order.
 func markMoves(matches []match, isAnchor func(match) bool) {
 	start, low := 0, -1
 	for end, m := range matches {
@@ -101,9 +103,10 @@ func markMoves(matches []match, isAnchor func(match) bool) {
 	markMovesBetween(matches[start:], low, math.MaxInt)
 }
 
-// markMovesBetween spares a longest run of increasing old indices between low and high.
+// markMovesBetween marks every match as moved, except for a longest subsequence whose old indices increase and lie between
+// low and high.
 func markMovesBetween(matches []match, low, high int) {
-	var tails []int // the last match of the best run of each length
+	var tails []int // for each length, the last match of the best increasing subsequence
 	previous := make([]int, len(matches))
 	for k, m := range matches {
 		matches[k].moved = true

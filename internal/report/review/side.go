@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
-// A side is a value before or after a change, with the plan's marks for it.
+// A side is a value before or after a change, with the plan's marks for its unknown and sensitive parts.
 type side struct {
 	value, unknown, sensitive any
 	exists                    bool
@@ -51,9 +51,9 @@ func (s side) childSide(step plan.Step) side {
 
 func (s side) fieldSide(name string) side { return s.childSide(plan.Step{Key: name}) }
 
-// elementSides includes unknown elements beyond the end of the known list.
+// elementSides returns a side for each element of a list, including unknown elements beyond the end of the known list.
 func (s side) elementSides() (all []side) {
-	s.sensitive = mark.Fitted(s.sensitive, s.value) // once, instead of for each element
+	s.sensitive = mark.Fitted(s.sensitive, s.value) // fit the marks to the list once, instead of once for each element
 	for i := 0; s.unknown != true; i++ {
 		e := s.childSide(plan.Step{Kind: plan.Index, Index: i})
 		if !e.exists {
@@ -64,7 +64,7 @@ func (s side) elementSides() (all []side) {
 	return all
 }
 
-// fieldNames returns the sorted keys of objects, including those of unknown values.
+// fieldNames returns the sorted keys of the given objects, including the keys whose values are unknown.
 func fieldNames(sides ...side) (names []string) {
 	for _, s := range sides {
 		object, _ := s.value.(map[string]any)
@@ -80,7 +80,7 @@ func fieldNames(sides ...side) (names []string) {
 	return slices.Compact(names)
 }
 
-// bothAbsentOr reports whether each side is absent or a known, unmarked T.
+// bothAbsentOr reports whether the old and the new value are each absent, or else of type T, known and not marked sensitive.
 func bothAbsentOr[T any](before, after side) bool {
 	fits := func(s side) bool {
 		_, ok := s.value.(T)
@@ -106,14 +106,15 @@ type difference int
 
 const (
 	equal      difference = iota
-	normalised            // only between "" and null, which providers exchange freely
+	normalised            // the values differ only between "" and null, which providers exchange freely
 	different
 )
 
-// compareSides compares two values and their marks. In a document, null is an ordinary value.
+// compareSides compares two values and their unknown and sensitive marks. inDocument says that they are inside a JSON or
+// YAML document, where null differs from "".
 func compareSides(before, after side, inDocument bool) difference {
 	if before.unknown == true || after.unknown == true {
-		return differentUnless(before.unknown == true && after.unknown == true) // both only between two plans
+		return differentUnless(before.unknown == true && after.unknown == true) // both are unknown only if two plans are compared
 	}
 	if before.exists != after.exists {
 		return different
@@ -165,8 +166,8 @@ func sameValue(a, b any) bool {
 	return a == b
 }
 
-// compareFields is compareSides for a member of an object. An absent key that becomes "" or
-// null is a new entry, not normalisation.
+// compareFields is [compareSides] for a field of an object, where a change between "" and null is only normalisation. An
+// absent key that becomes "" or null is a real change.
 func compareFields(before, after side, inDocument bool) difference {
 	if !inDocument && before.exists && after.exists && before.isBlank() && after.isBlank() && before.value != after.value {
 		return normalised
@@ -185,7 +186,8 @@ func differentUnless(same bool) difference {
 	return different
 }
 
-// elementFingerprints returns texts that are equal for equal elements. Loose ones ignore empty fields.
+// elementFingerprints returns a string for each list element, which is equal for equal elements. With loose set, the strings
+// ignore empty fields.
 func elementFingerprints(elements []side, loose bool) []string {
 	keys := make([]string, len(elements))
 	for i, e := range elements {
@@ -222,7 +224,8 @@ func writeFingerprint(b *strings.Builder, s side, loose bool) {
 	}
 }
 
-// scalarKey returns a text that identifies a scalar and shows where it ends.
+// scalarKey returns a string that identifies a scalar. The string has a length or a terminator, so that several can be
+// concatenated without ambiguity.
 func scalarKey(v any) string {
 	switch v := v.(type) {
 	case string:

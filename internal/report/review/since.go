@@ -12,7 +12,7 @@ import (
 
 var partNotes = map[string]string{"drift": "changed outside the configuration", "deferred": "deferred to another plan"}
 
-// Applied is the further kind of a dropped change that is in the state by now.
+// Applied is an additional entry in [Item.Kinds] for a change that the newer plan lacks because the state already has it.
 const Applied = "already applied"
 
 var factNames = map[string]string{"previous_addr": "moved from", "importing": "imported from", "replace_paths": "replacement forced by"}
@@ -22,7 +22,8 @@ func Since(approved, current *plan.Plan, o Options) []Item {
 	return Compare(compare.Plans(approved.WithoutReadOnly(), current.WithoutReadOnly()), "approved", "now", o)
 }
 
-// Compare describes the differences between two plans, which its notes call by the given names.
+// Compare describes the differences between two plans as items. Their notes refer to the plans by the names first and
+// second.
 func Compare(found compare.Result, first, second string, o Options) (items []Item) {
 	b := builder{Options: o, plans: found.Plans[:], blocks: found.Plans[1].Configuration()}.withFormerSecrets()
 	names, current := [2]string{first, second}, map[string]*plan.Change{}
@@ -32,7 +33,7 @@ func Compare(found compare.Result, first, second string, o Options) (items []Ite
 		}
 	}
 	for i, c := range found.Plans[1].Changes {
-		if c.PreviousAddress != "" && current[c.PreviousAddress] == nil { // the object still exists
+		if c.PreviousAddress != "" && current[c.PreviousAddress] == nil { // the object has only moved, so it still exists
 			current[c.PreviousAddress] = &found.Plans[1].Changes[i]
 		}
 	}
@@ -98,7 +99,8 @@ func (b builder) differenceItem(address string, names [2]string, pair compare.Pa
 	return it
 }
 
-// actionName returns "" for nil. A move or an import alone is a no-op to the tools.
+// actionName returns the name of a change's action, or "" for nil. The tools call a mere move or import a no-op, so such a
+// change is named by its kinds.
 func actionName(c *plan.Change) string {
 	switch {
 	case c == nil:
@@ -109,7 +111,7 @@ func actionName(c *plan.Change) string {
 	return c.Label()
 }
 
-// asAttribute turns an output's change into that of an object with the attribute "value".
+// asAttribute presents an output's change as the change of an object that has the single attribute "value".
 func asAttribute(c *plan.Change) *plan.Change {
 	if c == nil {
 		return nil
@@ -157,12 +159,12 @@ func describeReason(code any) any {
 	return code
 }
 
-// plannedValues writes how two plans differ in the values that they would give an object,
-// and in the values that they found.
+// plannedValues writes how two plans differ for one object: in the values that they would give it, and in the values that
+// they found in the state.
 func (d *differ) plannedValues(pair compare.Pair) {
 	var planned, found [2]side
 	for i, c := range pair {
-		marks := unionMarks(c.BeforeSensitive, c.AfterSensitive) // a mark on one side is meant for the attribute
+		marks := unionMarks(c.BeforeSensitive, c.AfterSensitive) // a sensitive mark on either side applies to the whole attribute
 		planned[i], found[i] = side{c.After, c.AfterUnknown, marks, true}, side{c.Before, nil, marks, true}
 	}
 	root := position{depth: -1}
@@ -170,7 +172,7 @@ func (d *differ) plannedValues(pair compare.Pair) {
 	if pair[1].After != nil {
 		members = d.fieldMembers(root, planned[0], planned[1])
 	}
-	// Neither plan changes such an attribute, so it differs only because the state does.
+	// Drop the attributes that neither plan changes. They differ only because the state differs, which is shown separately.
 	members = slices.DeleteFunc(members, func(m member) bool {
 		return m.difference == different && compareFields(found[0].fieldSide(m.name), m.before, false) == equal &&
 			compareFields(found[1].fieldSide(m.name), m.after, false) == equal
@@ -179,7 +181,7 @@ func (d *differ) plannedValues(pair compare.Pair) {
 		d.objectMembers(root, members)
 	}
 	if pair[0].Before != nil && pair[1].Before != nil {
-		// A mark that only one plan adds is no difference in the state.
+		// A sensitive mark that only one plan has is not a difference in the state, so both sides get the same marks.
 		marks := unionMarks(found[0].sensitive, found[1].sensitive)
 		found[0].sensitive, found[1].sensitive = marks, marks
 		fromState = slices.DeleteFunc(d.fieldMembers(root, found[0], found[1]), func(m member) bool { return m.difference == equal })

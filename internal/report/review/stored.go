@@ -7,7 +7,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 )
 
-// afterOp separates the operation of a stored row from its text.
+// afterOp separates the operation character of a stored row, such as '+', from the row's text.
 const afterOp = "   "
 
 // String returns the row as a rollout stores it.
@@ -26,7 +26,8 @@ func StoreRows(diff *v1.Diff, rows ...Row) {
 	}
 }
 
-// StoredRows reverses [StoreRows].
+// StoredRows returns the rows that [StoreRows] has put into a diff. A row without a fitting layout, as earlier releases
+// stored it, is parsed from its text.
 func StoredRows(diff v1.Diff) []Row {
 	const textStart = 1 + len(afterOp)
 	rows := make([]Row, len(diff.Rows))
@@ -60,7 +61,7 @@ func HidesValues(diff v1.Diff) bool {
 	return slices.ContainsFunc(StoredRows(diff), func(r Row) bool { return r.Layout.ValuesHidden })
 }
 
-// StoredLines returns a line for each row of a diff. The lines keep all of the rows' text.
+// StoredLines converts each stored row of a diff to a [Line], for views that mark up keys and values. No text is lost.
 func StoredLines(diff v1.Diff) []Line {
 	var lines []Line
 	for _, r := range StoredRows(diff) {
@@ -105,7 +106,7 @@ func storedValue(text, mark string) Value {
 	return Value{Text: text}
 }
 
-// MergeRows returns one row for two rows that assign the same name, with a note instead of their
+// MergeRows merges two rows that give different values to the same key into one row, which has a note in place of the
 // values. If the second row's value becomes unknown, the merged row says so too.
 func MergeRows(first, second Row, note string) (merged Row, ok bool) {
 	l, ok := first.assignedName()
@@ -121,8 +122,8 @@ func MergeRows(first, second Row, note string) (merged Row, ok bool) {
 	return l.toRow(first.Op, Value{}), true
 }
 
-// assignedName returns a line with only the indentation and the key of a row. A line of a user's
-// document has no key, but it may contain an assignment of its own.
+// assignedName returns a line with only the indentation and the key of a row. A row from a user's multi-line string has no
+// key, so the text before its first " = " serves as the key.
 func (r Row) assignedName() (l Line, ok bool) {
 	text := r.Text[r.Layout.Indent:]
 	l.Indent = r.Text[:r.Layout.Indent]

@@ -9,7 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 )
 
-// rowWidth is the length above which the two sides of a change get a row each.
+// rowWidth is the number of characters above which a change's old and new value each get a row of their own.
 const rowWidth = 100
 
 // A Row is one line of a diff as text.
@@ -17,7 +17,7 @@ type Row struct {
 	// Op is '+', '-', '!' for a value that changes within the row, ' ' for context or '#' for a note.
 	Op   byte
 	Text string // indented, without control characters
-	Cut  bool   // the row counts a part of a changed value that is left out
+	Cut  bool   // the row only counts an omitted part of a changed value
 
 	Layout v1.RowLayout
 
@@ -58,7 +58,8 @@ func (it Item) Rows(o TextOptions) []Row {
 	return rows
 }
 
-// withoutRecomputedValues hides the old values, such as an ID, that a replacement merely computes again.
+// withoutRecomputedValues hides the old values, such as an ID, that a replacement merely computes again. Those values would
+// keep the replacements of several objects from being grouped.
 func withoutRecomputedValues(lines []Line) []Line {
 	lines = slices.Clone(lines)
 	for i, l := range lines {
@@ -121,7 +122,7 @@ func (l Line) toRow(op byte, old Value) Row {
 	}
 	r.Text += l.New.String()
 
-	if l.Note == "" { // otherwise the notes count as a part of the value
+	if l.Note == "" { // in a row with a note, the layout treats all notes as a part of the value
 		r.Layout.NewMark = l.New.placeholderMark()
 		r.Layout.Forces = l.Forces
 	}
@@ -152,8 +153,8 @@ func placeholderFor(mark string) (placeholder Value, ok bool) {
 	return Value{}, false
 }
 
-// ChangesOnlyMasked reports whether rows from [Item.Rows] change a masked value, and no value that
-// can be compared with that of another object.
+// ChangesOnlyMasked reports whether rows from [Item.Rows] change a masked value, and no visible value. Such rows cannot show
+// whether two objects have the same change.
 func ChangesOnlyMasked(rows []Row) (masked bool) {
 	for _, r := range rows {
 		isBracket := r.Text != "" && strings.ContainsAny(r.Text[len(r.Text)-1:], "{}[]")

@@ -12,10 +12,10 @@ import (
 
 // Limits in bytes, except for contextLines.
 const (
-	longText     = 160     // a longer changed value is cut down to the parts that differ
-	contextText  = 40      // kept on each side of such a part
-	valueMax     = 4000    // of any other value
-	foldedMax    = 100_000 // of a value in a fold
+	longText     = 160     // a changed value that is longer is shortened to the parts that differ
+	contextText  = 40      // unchanged text that is kept on each side of a part that differs
+	valueMax     = 4000    // the length at which a value outside a fold is cut
+	foldedMax    = 100_000 // the length at which a value inside a fold is cut
 	contextLines = 3
 )
 
@@ -25,8 +25,8 @@ const (
 	cutText       = "more character"
 )
 
-// textLines writes two texts line by line, with a few unchanged lines around each change.
-// It masks the lines that secrets marks.
+// textLines writes the diff of two texts line by line, with a few unchanged lines around each change. It masks the lines
+// that are in the set secrets.
 func (d *differ) textLines(at position, op, prefix string, before, after side, secrets map[string]bool) {
 	old, oldEnds := splitLines(before)
 	next, nextEnds := splitLines(after)
@@ -75,7 +75,7 @@ func splitLines(s side) (lines []string, finalNewline bool) {
 	return strings.Split(text, "\n"), finalNewline
 }
 
-// unchangedLines folds the lines that are not near a change.
+// unchangedLines writes a run of unchanged lines, and folds away the lines that are not near a change.
 func (d *differ) unchangedLines(at position, lines []string, secrets map[string]bool, first, last bool) {
 	write := func(d *differ, lines []string) {
 		for _, line := range lines {
@@ -83,7 +83,8 @@ func (d *differ) unchangedLines(at position, lines []string, secrets map[string]
 		}
 	}
 	head, tail := contextLines, contextLines
-	// Not every password in a script can be recognised, and the tool prints no decoded line.
+	// The tool never prints decoded base64, and not every password in a script can be recognised. So a suspect line of a
+	// decoded text is not shown as context.
 	withheld := func(line string) bool { return at.decoded && !secrets[line] && mayHoldCredential(line) }
 	if first || slices.ContainsFunc(lines[:min(head, len(lines))], withheld) {
 		head = 0
@@ -101,7 +102,8 @@ func (d *differ) unchangedLines(at position, lines []string, secrets map[string]
 	write(d, lines[len(lines)-tail:])
 }
 
-// changedLines writes one hunk. If it replaces line for line, the words that differ stand out.
+// changedLines writes one hunk of removed and added lines. If their numbers are equal, it marks the words that differ in
+// each pair of lines.
 func (d *differ) changedLines(at position, removed, added []string) {
 	old, next := displayLines(removed, added), displayLines(added, removed)
 	var full []Line
@@ -125,7 +127,8 @@ func (d *differ) changedLines(at position, removed, added []string) {
 	d.omitText(at, cut, unchangedText, full...)
 }
 
-// displayLines quotes the lines that would look like a different one among others.
+// displayLines converts lines of text to diff lines. It quotes a line that would look the same as a different line in
+// others, for example because of trailing spaces.
 func displayLines(lines, others []string) (out []Line) {
 	look := func(line string) string { return strings.TrimRight(page.Visible(line), " ") }
 	alike := map[string]string{}
@@ -142,14 +145,15 @@ func displayLines(lines, others []string) (out []Line) {
 	return out
 }
 
-// changedScalar writes a value that another one replaces.
+// changedScalar writes an old value and the new value that replaces it as one line, and shortens long values.
 func (d *differ) changedScalar(at position, before, after side) {
 	l := Line{Op: OpChange, Old: formatInline(before), New: formatInline(after)}
 	full := []Line{{Op: OpRemove, New: l.Old}, {Op: OpAdd, New: l.New}}
 	cut, noun := 0, unchangedText
 	switch {
 	case after.unknown == true && !d.inFold:
-		// There is nothing to compare it with, and it is often a whole computed block.
+		// The new value is unknown, so there is nothing to compare the old value with. Shorten the old value, which is often
+		// a whole computed block.
 		if len(l.Old.Text) > longText+contextText {
 			l.Old, cut = clipValue(l.Old, longText)
 		}
@@ -179,7 +183,7 @@ func (d *differ) writeLine(at position, l Line) {
 	d.omitText(at.nested(), oldCut+newCut, cutText, full)
 }
 
-// omitText counts n characters that the previous lines leave out.
+// omitText writes a line that counts the n characters which the previous lines leave out. Its fold holds the full lines.
 func (d *differ) omitText(at position, n int, noun string, full ...Line) {
 	if n == 0 {
 		return
@@ -241,7 +245,7 @@ func (d *differ) diffWords(oldText, newText string) (old, next Value, cut int) {
 	}
 	old.Text, next.Text = oldOut.String(), newOut.String()
 	if common <= 2 || 4*common < min(len(oldText), len(newText)) {
-		old.Changed, next.Changed = nil, nil // nearly everything differs
+		old.Changed, next.Changed = nil, nil // nearly everything differs, so highlighting would not help
 	}
 	return old, next, cut
 }
@@ -252,14 +256,14 @@ func appendPart(text *strings.Builder, v *Value, common, changed string) {
 	text.WriteString(changed)
 	switch last := len(v.Changed) - 1; {
 	case changed == "":
-	case last >= 0 && start-v.Changed[last][1] <= 1: // such as the parts of a version
+	case last >= 0 && start-v.Changed[last][1] <= 1: // join changes that are one byte apart, such as the parts of a version
 		v.Changed[last][1] = text.Len()
 	default:
 		v.Changed = append(v.Changed, [2]int{start, text.Len()})
 	}
 }
 
-// A textPart is a common text and the difference that follows it.
+// A textPart is a piece of text that the old and the new string share, and the removed and added text that follows it.
 type textPart struct{ common, removed, added string }
 
 func diffWords(oldText, newText string) (parts []textPart) {
@@ -286,7 +290,8 @@ func diffWords(oldText, newText string) (parts []textPart) {
 	return parts
 }
 
-// wordMax divides long words, such as encoded data, so that their common start is found.
+// wordMax is the length in bytes at which a long word, such as encoded data, is divided, so that a diff finds the common
+// start of two such words.
 const wordMax = 32
 
 // splitWords divides a text into words and single other characters.

@@ -9,11 +9,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ordersMax is how many key orders are compared at one path of a YAML text.
+// ordersMax limits how many different orders of keys are remembered for the mappings at one path of a YAML text.
 const ordersMax = 32
 
-// decodeYAMLChange decodes two YAML texts if their structure shows all that differs in
-// meaning. Comments and the order of keys count, because cloud-init and others act on them.
+// decodeYAMLChange decodes an old and a new YAML text, but only if a diff of their structures shows every difference that
+// matters. Comments and the order of keys matter, because cloud-init and other programs act on them.
 func decodeYAMLChange(before, after side) (old, next side, ok bool) {
 	var readers []yamlReader
 	old, next, ok = decodeBoth(func(text string) (any, bool) {
@@ -32,8 +32,8 @@ func decodeYAMLChange(before, after side) (old, next side, ok bool) {
 		!changesLayout(oldText, newText, countNodes(old.value) == countNodes(next.value))
 }
 
-// anchorComments returns each comment with what it follows: its key, or else the line before.
-// The place can matter, as #cloud-config must come first.
+// anchorComments returns each comment of a YAML text, joined to the key on its line or else to the key of the previous line.
+// A comment's place can matter: #cloud-config must come first.
 func anchorComments(text string) (anchored []string) {
 	previous := ""
 	for line := range strings.Lines(text) {
@@ -48,8 +48,8 @@ func anchorComments(text string) (anchored []string) {
 	return anchored
 }
 
-// changesQuotes reports whether an unchanged text has other quotes, which matters if a shell
-// or a template reads it, or if the document only looks like YAML.
+// changesQuotes reports whether an unchanged YAML scalar is quoted differently in the new text. That matters if a shell or a
+// template reads the text, or if the text only looks like YAML.
 func changesQuotes(old, next yamlReader) bool {
 	for scalar, style := range next.quotes {
 		if was, found := old.quotes[scalar]; found && was != style {
@@ -96,7 +96,7 @@ func (r rawScalar) String() string { return string(r) }
 type yamlReader struct {
 	comments    []string
 	orders      map[string][]string   // the distinct key lists of the mappings at each path
-	quotes      map[string]yaml.Style // of scalars, by path and value
+	quotes      map[string]yaml.Style // the quoting style of scalars, by path and value
 	unsupported bool
 }
 
@@ -118,13 +118,13 @@ func (r *yamlReader) readDocuments(text string) (any, bool) {
 		switch v.(type) {
 		case map[string]any, []any:
 		default:
-			return nil, false // any script is a valid YAML scalar
+			return nil, false // reject a document that is one scalar, because any script parses as such
 		}
 	}
 	if len(documents) == 1 {
 		return documents[0], !r.unsupported
 	}
-	r.comments = append(r.comments, "---") // several documents are not one list
+	r.comments = append(r.comments, "---") // this marker keeps several documents from comparing equal to one list
 	return documents, len(documents) > 0 && !r.unsupported
 }
 
@@ -158,7 +158,7 @@ func (r *yamlReader) convertNode(n *yaml.Node, path string) any {
 			}
 			_, repeated := object[name]
 			r.unsupported = r.unsupported || repeated || key.Kind != yaml.ScalarNode ||
-				key.Style == 0 && strings.Contains(name, " ") // a script, as in "echo start: now"
+				key.Style == 0 && strings.Contains(name, " ") // an unquoted key with a space suggests a script, as in "echo start: now"
 			object[name], keys = children[i+1], append(keys, name)
 		}
 		if order := strings.Join(keys, "\x00"); len(r.orders[path]) < ordersMax && !slices.Contains(r.orders[path], order) {
@@ -166,7 +166,7 @@ func (r *yamlReader) convertNode(n *yaml.Node, path string) any {
 		}
 		return object
 	}
-	if !needsQuotes(n.Value) { // the structure shows the quotes of the others
+	if !needsQuotes(n.Value) { // for scalars that need quotes, the decoded value already shows the quoting
 		r.quotes[path+"\x00"+n.Value] |= n.Style
 	}
 	return yamlScalar(n)
