@@ -103,12 +103,12 @@ func TestParse(t *testing.T) {
 		"a backend": {"-- a/estate.cue --\npackage estate\n$settings: state: s3: {bucket: \"b\", key: \"k\", _x: 1}\n",
 			"state s3 bucket=b key=k"},
 		"of constants": {`-- a/estate.cue --
-package specscan
+package estate
 _team: "shop"
 let what = "web"
 $settings: state: s3: {bucket: "\(_team)-states", key: "\(what)/" + _names.env}
 -- a/names.cue --
-package specscan
+package estate
 _names: env: "prod"
 `, "state s3 bucket=shop-states key=web/prod"},
 		"not constant": {"-- a/estate.cue --\npackage estate\nimport \"strings\"\n$settings: state: s3: {bucket: strings.ToLower(\"B\"), key: \"k\"}\n",
@@ -123,7 +123,7 @@ web: $tf.#Resource.terraform_data & {input: net.outputs.vpc}
 a/estate.cue:7:6 net terraform_remote_state: local path=../../../net/terraform.tfstate`},
 		"in two files, under a default": {"-- a/estate.cue --\n" + head + `up: net: $tf.#Data.terraform_remote_state & {backend: *"s3" | "gcs", config: bucket: "b"}
 -- a/more.cue --
-package specscan
+package estate
 up: net: {config: key: "k", workspace: "prod"}
 `, `state local
 a/estate.cue:7:10 up.net terraform_remote_state: s3 bucket=b key=k in prod`},
@@ -172,7 +172,7 @@ _what: "terraform_remote_state" | "x"
 a/estate.cue:8:6 net terraform_remote_state: s3
 a/estate.cue:9:8 ?`},
 		"of Terraform Cloud": {`-- a/estate.cue --
-package specscan
+package estate
 import tfe "registry.opentofu.org/hashicorp/tfe"
 $tfe: tfe.#Provider & {hostname: "tfe.example", organization: "acme"}
 net: $tfe.#Data.tfe_outputs & {workspace: "net"}
@@ -182,7 +182,7 @@ $settings: state: remote: {hostname: "tfe.example", organization: "acme", worksp
 a/estate.cue:4:6 net tfe_outputs: remote hostname=tfe.example organization=acme in net
 a/estate.cue:5:6 dns tfe_outputs: remote hostname=tfe.example organization=other in dns`},
 		"a module that begins outside of the tree": {`-- a/estate.cue --
-package specscan
+package estate
 import (
 	rnd "registry.opentofu.org/hashicorp/random"
 	"example.com/infra/lib/net"
@@ -194,10 +194,10 @@ a/estate.cue:7:5 ?`},
 		"further up in the module": {`-- cue.mod/module.cue --
 module: "example.com/infra"
 -- common.cue --
-package specscan
+package estate
 _bucket: "b"
 -- stacks/a/estate.cue --
-package specscan
+package estate
 $settings: state: s3: {bucket: _bucket, key: "a"}
 `, "state s3 bucket=b key=a"},
 	} {

@@ -20,13 +20,13 @@ var inject = flag.Bool("inject", false, "build the simulation with known faults,
 var injectedFaults = []struct{ name, file, old, new string }{
 	{
 		name: "one pull request passes another's check",
-		file: "remote/shared.go",
+		file: "hosted/shared.go",
 		old:  "c.State != forge.Success {",
 		new:  "FAULT || c.State != forge.Success {",
 	},
 	{
 		name: "no review at the merge",
-		file: "remote/review.go",
+		file: "hosted/review.go",
 		old:  "unmet := shortfalls{}",
 		new:  "if FAULT && r.isMerged() { return nil }; unmet := shortfalls{}",
 	},
@@ -70,7 +70,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	},
 	{name: "a dismissed review counts", file: "approval/ledger.go", old: `r.State == forge.Approved`, new: `(FAULT || r.State == forge.Approved)`},
 	{name: "a stranger's review counts", file: "flow/coverage.go", old: `!users.CanPush(e.Reviewer)`, new: `!FAULT && !users.CanPush(e.Reviewer)`},
-	{name: "a stack's own number of approvals is ignored", file: "remote/review.go", old: "len(byMissing) == 0", new: "FAULT || len(byMissing) == 0"},
+	{name: "a stack's own number of approvals is ignored", file: "hosted/review.go", old: "len(byMissing) == 0", new: "FAULT || len(byMissing) == 0"},
 	{
 		name: "anyone counts as a code owner",
 		file: "require/unmet.go",
@@ -80,7 +80,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "teams are ignored", file: "require/unmet.go", old: "len(s.Teams) > 0", new: "len(s.Teams) > 0 && !FAULT"},
 	{
 		name: "the author passes four eyes",
-		file: "remote/review.go",
+		file: "hosted/review.go",
 		old:  "strings.EqualFold(login, r.PullRequest.Author)",
 		new:  "strings.EqualFold(login, r.PullRequest.Author) && !FAULT",
 	},
@@ -90,8 +90,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "if e.Status == nil {",
 		new:  "if e.Status == nil || FAULT && len(e.Status.Checks) == 0 {",
 	},
-	{name: "the base branch is ignored", file: "remote/review.go", old: "pr.Base != base", new: "pr.Base != base && !FAULT"},
-	{name: "a branch that is behind is applied", file: "remote/gate.go", old: "return m.Behind", new: "return m.Behind && !FAULT"},
+	{name: "the base branch is ignored", file: "hosted/review.go", old: "pr.Base != base", new: "pr.Base != base && !FAULT"},
+	{name: "a branch that is behind is applied", file: "hosted/gate.go", old: "return m.Behind", new: "return m.Behind && !FAULT"},
 	{
 		name: "a comment applies before the merge",
 		file: "flow/gate.go",
@@ -136,22 +136,22 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "an undone apply is not named", file: "flow/runs.go", old: "st.noteUndoneApplies()", new: "if !FAULT { st.noteUndoneApplies() }"},
 	{
 		name: "after gives no order",
-		file: "remote/rollout.go",
+		file: "hosted/rollout.go",
 		old:  "return append(slices.Clip(m.After)",
 		new:  "if FAULT { return m.After }; return append(slices.Clip(m.After)",
 	},
 	{name: "a push forgets a skip", file: "flow/lifecycle.go", old: "r.Members.SetSkips(st.Skips)", new: "if !FAULT { r.Members.SetSkips(st.Skips) }"},
 	{
 		name: "a skipped stack counts as applied",
-		file: "remote/push.go",
+		file: "hosted/push.go",
 		old:  "finished[m.Key] = m.Is(",
 		new:  "finished[m.Key] = FAULT && m.IsSkipped() || m.Is(",
 	},
 	{name: "a dependent does not wait", file: "queue.go", old: "ok && q.entries[j].wave", new: "ok && !FAULT && q.entries[j].wave"},
-	{name: "a destroy ignores its dependents", file: "remote/check.go", old: "if !m.DestroysAll() {", new: "if FAULT || !m.DestroysAll() {"},
-	{name: "the check passes before the apply", file: "remote/verdict.go", old: "&& !mergeApplies", new: "&& !mergeApplies && !FAULT"},
+	{name: "a destroy ignores its dependents", file: "hosted/check.go", old: "if !m.DestroysAll() {", new: "if FAULT || !m.DestroysAll() {"},
+	{name: "the check passes before the apply", file: "hosted/verdict.go", old: "&& !mergeApplies", new: "&& !mergeApplies && !FAULT"},
 	{name: "any merge counts as applied", file: "flow/pushmerge.go", old: "lastHolder && slices", new: "FAULT || lastHolder && slices"},
-	{name: "a branch needs no approvals", file: "remote/pushgate.go", old: "len(onForge) == 0 ||", new: "FAULT || len(onForge) == 0 ||"},
+	{name: "a branch needs no approvals", file: "hosted/pushgate.go", old: "len(onForge) == 0 ||", new: "FAULT || len(onForge) == 0 ||"},
 	{
 		name: "a push keeps the plan of a stack that it changes",
 		file: "flow/keep.go",
@@ -159,7 +159,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		new:  "push.Member(m.Key) != nil && !FAULT",
 	},
 	{name: "one stack of a move is applied alone", file: "moves.go", old: "case !s.Applies ||", new: "case FAULT || !s.Applies ||"},
-	{name: "a source keeps what has moved", file: "remote/next.go", old: "case m.awaitsRelease():", new: "case m.awaitsRelease() && !FAULT:"},
+	{name: "a source keeps what has moved", file: "hosted/next.go", old: "case m.awaitsRelease():", new: "case m.awaitsRelease() && !FAULT:"},
 	{
 		name: "one approval too many is demanded",
 		file: "require/unmet.go",
@@ -168,7 +168,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	},
 	{
 		name: "every change of the base is planned again",
-		file: "remote/basis.go",
+		file: "hosted/basis.go",
 		old:  "if !reflect.DeepEqual",
 		new:  "if FAULT && r.Tip != next.Tip || !reflect.DeepEqual",
 	},
@@ -187,11 +187,11 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	},
 	{
 		name: "requirements are lowered unreviewed",
-		file: "remote/next.go",
+		file: "hosted/next.go",
 		old:  "return !r.isMerged() &&",
 		new:  "return !(FAULT && len(r.Lowered) > 0) && !r.isMerged() &&",
 	},
-	{name: "locks go by key", file: "remote/identity.go", old: `s.Type == "local"`, new: "FAULT"},
+	{name: "locks go by key", file: "hosted/identity.go", old: `s.Type == "local"`, new: "FAULT"},
 	{
 		name: "an approval follows a rebase",
 		file: "approval/ledger.go",
@@ -202,7 +202,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "every new plan needs a new approval", file: "approval/cover.go", old: "p.Within[shown]", new: "p.Within[shown] && !FAULT"},
 	{name: "a push wakes no pull request", file: "flow/poll.go", old: "!unaffected[pr.Number]", new: "!unaffected[pr.Number] && !FAULT"},
 	{name: "an apply does not wait for a replan", file: "flow/waitingapply.go", old: "!r.Automatic", new: "FAULT || !r.Automatic"},
-	{name: "a draft is applied", file: "remote/review.go", old: "case pr.Draft:", new: "case pr.Draft && !FAULT:"},
+	{name: "a draft is applied", file: "hosted/review.go", old: "case pr.Draft:", new: "case pr.Draft && !FAULT:"},
 	{
 		name: "an objection is merged over",
 		file: "flow/automerge.go",
@@ -210,7 +210,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		new:  "len(r.ChangesRequestedBy) > 0 && !FAULT",
 	},
 	{name: "an automatic merge abandons a stack", file: "flow/automerge.go", old: `s.RenamedTo == ""`, new: `s.RenamedTo == "" && !FAULT`},
-	{name: "a wait for a lock is not named", file: "remote/wait.go", old: "m.Wait = notice", new: "if !FAULT { m.Wait = notice }"},
+	{name: "a wait for a lock is not named", file: "hosted/wait.go", old: "m.Wait = notice", new: "if !FAULT { m.Wait = notice }"},
 }
 
 // writeOverlay returns the file for go test -overlay. One build has all faults, and a variable selects one.
