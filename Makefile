@@ -122,41 +122,38 @@ tools: go-version ## build the pinned tools that demo, test and check run
 FAST_TOOLS := GOGC=400 TF_DISABLE_PLUGIN_TLS=1
 SEEDS := SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30}
 # Without PWD and with tools/set, checkouts share the results that go test caches.
-INTEGRATION = env -u PWD TOOL_SET=$$(tools/set $(TOOLS)) $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 40m
+INTEGRATION = env -u PWD TOOL_SET=$$(tools/set $(TOOLS)) $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 60m
 
-# The scenarios take two fifths of the tests' time, so make test leaves them to make scenarios.
-SCENARIO_PACKAGE := internal/server/pullrequest
-SCENARIO_TESTS := ^Test(Clients|ClientRuns|(Server|Run|Disk|Move|Restore)?Chaos)$$
-SCENARIO_SCRIPTS := ^TestScenarioScript$$
-
-# These are scenarios because they need newer tools than PREBUILT: a recorded plan opens only in the OpenTofu
-# that wrote it, tofu login has a race before 1.12.2, and conftest 0.68 matches namespaces and globs differently.
-COMPAT_PACKAGE := internal/compat
-NEWER_TESTS := ^Test(Login(WithProvider|Invited)?|ConformanceConftest|ConftestAgrees)$$
-NEWER_PACKAGES := $(addprefix ./internal/,server/signin policy policy/regoengine)
+# make test leaves these packages to make scenarios, the slowest first. The others and a few scripts take about five minutes.
+SLOW_PACKAGES := $(addprefix ./internal/,server/pullrequest checkout/modeltest runner worker/job policy/translate convert/migrate \
+	server/tfc server/control server/web server/daemon server/dispatch server/postgres server/httpapi server/artifact \
+	policy/pool cli/canary worker/executor) ./tools/bench
+# These need newer tools than PREBUILT: a recorded plan opens only in the OpenTofu that wrote it, tofu login
+# has a race before 1.12.2, and conftest 0.68 matches namespaces and globs differently.
+NEWER_PACKAGES := $(addprefix ./internal/,compat server/signin policy policy/regoengine)
+SCENARIO_PACKAGES := $(SLOW_PACKAGES) $(NEWER_PACKAGES)
+# These are in cmd/assize.
+SCENARIO_TESTS := ^Test(ScenarioScript|Clients|ClientRuns|(Server|Run|Disk|Move|Restore)?Chaos)$$
 
 # Packages start in the order given, and cmd/assize would otherwise end the run alone.
 test: TOOLS := $(OTHER_TOOLS) $(addprefix prebuilt/,$(LARGE_TOOLS))
-test: go-version ## install the test tools and run the fast and integration tests; a skipped test fails
+test: go-version ## install the test tools, and run most packages' tests and a script for each command; a skipped test fails
 	@tools/prebuilt $(PREBUILT)
 	@tools/build $(OTHER_TOOLS)
 	@tools/mirror
-	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)|$(SCENARIO_SCRIPTS)|$(NEWER_TESTS)' ./cmd/assize $$(go list -tags integration ./... | grep -Ev '/($(SCENARIO_PACKAGE)|$(COMPAT_PACKAGE))$$')
+	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)' ./cmd/assize $$(go list -tags integration ./... | grep -Fxv "$$(go list -tags integration $(SCENARIO_PACKAGES))")
 
 scenarios: TOOLS := $(OTHER_TOOLS) $(LARGE_TOOLS)
-scenarios: go-version ## run the long integration tests: data of releases, pull requests, the tools and scripts as clients of a server, and a few rounds of chaos
+scenarios: go-version ## run the tests that make test leaves out: the server, the data of releases, the other scripts and a few rounds of chaos
 	@tools/build $(TOOLS)
 	@tools/mirror
-	$(INTEGRATION) -parallel 4 ./$(COMPAT_PACKAGE)
-	$(INTEGRATION) -run '$(NEWER_TESTS)' $(NEWER_PACKAGES)
-	$(INTEGRATION) -parallel 6 ./$(SCENARIO_PACKAGE)
-	$(INTEGRATION) -parallel 6 -run '$(SCENARIO_TESTS)' ./cmd/assize
-	$(INTEGRATION) -parallel 4 -run '$(SCENARIO_SCRIPTS)' ./cmd/assize
+	$(INTEGRATION) -p 3 -parallel 4 $(SCENARIO_PACKAGES)
+	$(INTEGRATION) -parallel 4 -run '$(SCENARIO_TESTS)' ./cmd/assize
 
 # These count attempts or round trips, or coordinate or log from inside a transaction.
 COUNTING_TESTS := ^Test(LostCommitResponse|ConnectionLostDuringCommit|HiddenConflictIsRetried|Retried|StackUpdatesOverlap|ChainOfManyWriters|CostOfWrite|SameOnPostgres)$$
 
-retries: TOOLS := $(OTHER_TOOLS) tofu conftest cue
+retries: TOOLS := $(OTHER_TOOLS) $(LARGE_TOOLS)
 retries: go-version ## run the server's tests with every transaction rolled back and repeated once
 	@tools/build $(TOOLS)
 	@tools/mirror
@@ -223,7 +220,7 @@ chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) 
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/checkout/modeltest -histories $(HISTORIES) -pipeline-histories $$(($(HISTORIES) / 10))
 
-SIMULATION := GOGC=2000 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
+SIMULATION := GOGC=2000 go test -v -count=1 -vet=off -timeout 0 ./internal/server/pullrequest/simtest
 
 simulate: go-version ## check SIMULATED (20000) histories of pull requests, with the seeds from SEED on (about 7 minutes)
 	$(SIMULATION) -run '^TestSimulation$$' -first $(SEED) -histories $(SIMULATED)

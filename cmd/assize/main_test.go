@@ -70,7 +70,7 @@ func isToolFree(script string) bool {
 var basicScripts = []string{
 	"apply", "apply_failed", "checks", "ci_pipeline", "cost", "diff", "doctor", "drift", "exceptions", "exec_output", "hook_env", "init",
 	"plan_saved", "plan_violation", "policy_bundle", "policy_compile", "policy_replay", "policy_test", "rollout_deferred", "secrets",
-	"server", "show", "spec_example", "state_local", "status", "tutorial",
+	"server", "show", "spec_example", "state_addresses", "status", "tutorial",
 }
 
 // A scriptKind decides which tests run a script.
