@@ -34,7 +34,7 @@ type Hosting struct {
 	stateRead  bool
 	stateTypes []string // the resource types in the state, when it was last pulled
 
-	required    bool // a minimal refresh needs the host, even for small providers
+	required    bool // use the provider host even where it saves no time, because a minimal refresh needs it
 	unrefreshed int
 	shown       shownPlan
 }

@@ -192,6 +192,6 @@ func (b *Branch) staysWithin(m *hosted.Member) bool {
 		b.Within[m.Key] = true
 		return true
 	}
-	// A deferred stack counts as within, because its first plan stops the apply anyway if that plan has changes.
+	// A deferred stack has no plan to compare yet. It may pass, because the apply stops for a review if its first plan has changes.
 	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning))
 }

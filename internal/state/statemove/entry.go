@@ -103,8 +103,8 @@ func (e Entry) touches(key, address string) bool {
 	return e.Source == key && overlaps(e.From) || e.Destination == key && overlaps(e.To)
 }
 
-// listCorrections allows for new entries that name the wrong source stack. For each unconfirmed entry of another stack in the
-// same environment, it returns a copy with key as the source.
+// listCorrections guards against a moved entry in assize.yaml whose source stack is mistyped. For each such suspect entry
+// whose destination may share an environment with the stack key, it returns a copy that has key as its source.
 func listCorrections(key string, all []Entry) (corrected []Entry) {
 	for _, e := range all {
 		if e.MayBeMisspelt() && !e.Dropped && !e.Names(key) && newSite(key, "").mayShareEnvironment(newSite(e.Destination, "")) {

@@ -86,7 +86,7 @@ func LacksArchiveChecksums(dir string, lock Lock) bool {
 func RemovePackage(dir string) error {
 	removed := strings.TrimSuffix(dir, "~") + "~"
 	if removed != dir {
-		_ = os.RemoveAll(removed) // left by an interrupted removal
+		_ = os.RemoveAll(removed) // an interrupted removal may have left the renamed directory
 		if err := os.Rename(dir, removed); err != nil {
 			return err
 		}

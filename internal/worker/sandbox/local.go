@@ -159,7 +159,7 @@ func (l *Local) lockDir(how int) (unlock func(), err error) {
 
 func (l *Local) startSupervisor(cfg config, stdin *os.File) error {
 	if err := os.MkdirAll(l.opts.Dir, 0o700); err != nil {
-		return fmt.Errorf("%v", err) // not wrapped: ErrExist means that the name is taken
+		return fmt.Errorf("%v", err) // not wrapped, because callers take ErrExist to mean that the sandbox's name is in use
 	}
 	unlock, err := l.lockDir(syscall.LOCK_EX)
 	if err != nil {
