@@ -9,6 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -85,12 +87,12 @@ func (r *Rollout) DiscardStacks(keys []stack.Key) (d Discarded, err error) {
 		if isPending {
 			members = append(members, api.StackResult{Stack: result.Stack, At: r.Driver.timestamp()})
 		}
-		if isPending || hasPlanFile(root, k) {
+		if isPending || hasPlanFile(root, k) || cloudrun.HasWaiting(filepath.Dir(defaultPlanFile(root, k))) {
 			d.Stacks = append(d.Stacks, k)
 		}
 	}
 
-	if d.Warnings, err = r.voidPlans(d.Stacks); err != nil || len(members) == 0 {
+	if d.Warnings, err = r.removePlans(d.Stacks, (*runner.Stack).Discard); err != nil || len(members) == 0 {
 		return d, err
 	}
 	return d, r.record.update(func(all *api.Rollout) {
@@ -113,15 +115,20 @@ func (r *Rollout) AbandonDestroy(keys []stack.Key) (warnings []string, err error
 	})
 }
 
-// voidPlans removes as many saved plans as it can, and returns the first failure. The warnings
-// are about plans that remain on a server.
+// voidPlans is [Rollout.removePlans] for plans that are no longer wanted. A server's run that waits for an override stays.
 func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error) {
+	return r.removePlans(keys, (*runner.Stack).Void)
+}
+
+// removePlans removes as many saved plans as it can, and returns the first failure. The warnings
+// are about plans that remain on a server.
+func (r *Rollout) removePlans(keys []stack.Key, remove func(s *runner.Stack, file string) (bool, error)) (warnings []string, failure error) {
 	root := r.Repository.Config.Root
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
 		if err == nil {
 			j.Warnings = nil // drop the warnings about the stack's settings
-			_, err = j.Stack.Void("")
+			_, err = remove(j.Stack, "")
 			for _, warning := range j.Warnings {
 				warnings = append(warnings, k.String()+": "+warning)
 			}

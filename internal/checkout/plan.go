@@ -143,7 +143,7 @@ func (j *Job) recordLostPlan(p PlanResult, cause error) {
 }
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
-	if r.Voided, err = j.Stack.Void(o.File); err != nil {
+	if r.Voided, err = j.Stack.Discard(o.File); err != nil {
 		return r, err
 	}
 	source, err := o.resolveSource(j.Stack.Dir())

@@ -56,6 +56,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	flush()
 	defer s.Wrapper.Finish(ctx, err) // a unit's after hooks run last, because a hook may end the access to the state
 
+	if err != nil {
+		s.rememberWaitingRun(cloudrun.ReadBookmark(v.File))
+	}
 	if err != nil && ctx.Err() != nil {
 		if id := cloudrun.ID(v.File); id != "" {
 			v.detached = true

@@ -281,6 +281,7 @@ func (c *checkoutSite) OpenStage(context.Context) (stage Stage, err error) {
 		case p.Conditional && cloudrun.WasKeptLocal(c.cloudOutput):
 			return cloudrun.ErrRemotePreview
 		}
+		c.stack.rememberWaitingRun(cloudrun.FindOverridable(c.cloudOutput))
 		return cloudrun.ExplainFailure(note(result), c.cloudOutput)
 	}
 	return stage, nil

@@ -59,6 +59,25 @@ func (s *Stack) Void(file string) (bool, error) {
 	return voided, err
 }
 
+// Discard is like [Stack.Void], but also ends a server's run that the stack's last plan or apply has left waiting.
+func (s *Stack) Discard(file string) (bool, error) {
+	voided, err := s.Void(file)
+	if err != nil || s.EndCloudRun == nil {
+		return voided, err
+	}
+	if b := cloudrun.TakeWaiting(s.Work.Home()); b.Run != "" {
+		s.EndCloudRun(b)
+	}
+	return voided, nil
+}
+
+// rememberWaitingRun records a server's run for [Stack.Discard]. It ignores the zero Bookmark.
+func (s *Stack) rememberWaitingRun(b cloudrun.Bookmark) {
+	if b.Run != "" {
+		_ = cloudrun.RememberWaiting(s.Work.Home(), b) // the command's own error names the run
+	}
+}
+
 // A Saved is a plan that is being verified and applied.
 type Saved struct {
 	*planstore.Taken

@@ -4,6 +4,7 @@ package cloudrun
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -71,7 +72,7 @@ func WasKeptLocal(output *OutputHead) bool {
 var cloudPolicyFailure = lazy.Regexp(`(?im)^\W*Error: \w+ policy check (hard failed|soft failed|errored)\.`)
 
 // cloudRunLink matches the address of a remote run, which the tools print before its log.
-var cloudRunLink = lazy.Regexp(`/runs/(run-[0-9A-Za-z]+)`)
+var cloudRunLink = lazy.Regexp(`https://([^/\s]+)/\S*/runs/(run-[0-9A-Za-z]+)`)
 
 // ExplainFailure returns a [run.PolicyError] in place of err if the output shows that policies
 // stopped the remote plan. The tool's exit code is 1 for a policy failure and for any other error.
@@ -85,10 +86,7 @@ func ExplainFailure(err error, output *OutputHead) error {
 	switch match[1] {
 	case "soft failed":
 		message = "a soft-mandatory policy of the server denies the plan"
-		id := "RUN"
-		if link := cloudRunLink().FindStringSubmatch(output.String()); link != nil {
-			id = link[1]
-		}
+		id := cmp.Or(FindOverridable(output).Run, "RUN")
 		hint = "to apply it on the server: assize run override " + id + " --justification TEXT, then assize run approve " + id +
 			"; afterwards, plan the remaining stacks again"
 	case "errored":

@@ -1,0 +1,41 @@
+package cloudrun
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/internal/runner/disk"
+)
+
+// A run can wait on its server although the checkout has no saved plan for it: a soft-mandatory policy has stopped
+// the plan, or an apply has used up the plan and was interrupted. A stack remembers such a run in its private
+// directory, called home below, so that its next plan can end the run.
+const waitingFile = "waiting-run.json"
+
+// RememberWaiting records a run that may still wait on its server.
+func RememberWaiting(home string, b Bookmark) error {
+	text, _ := json.Marshal(b) // a bookmark has only strings, so it always encodes
+	return disk.WriteFile(filepath.Join(home, waitingFile), text)
+}
+
+// HasWaiting reports whether [RememberWaiting] has recorded a run.
+func HasWaiting(home string) bool { return disk.Exists(filepath.Join(home, waitingFile)) }
+
+// TakeWaiting returns the run that [RememberWaiting] has recorded, or the zero Bookmark, and removes the record.
+func TakeWaiting(home string) Bookmark {
+	file := filepath.Join(home, waitingFile)
+	b := ReadBookmark(file)
+	_ = os.Remove(file) // ending a run a second time does nothing
+	return b
+}
+
+// FindOverridable returns the run of a plan that a soft-mandatory policy has stopped, or else the zero Bookmark.
+func FindOverridable(output *OutputHead) Bookmark {
+	failure := cloudPolicyFailure().FindStringSubmatch(output.lastLines())
+	link := cloudRunLink().FindStringSubmatch(output.String())
+	if failure == nil || failure[1] != "soft failed" || link == nil {
+		return Bookmark{}
+	}
+	return Bookmark{Host: link[1], Run: link[2]}
+}
