@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -138,11 +139,23 @@ func (d *deployment) awaitListener(address string) {
 	})
 }
 
+// portsTaken counts the ports that freeAddress has tried, so that it returns none twice.
+var portsTaken atomic.Int32
+
+// freeAddress returns a loopback address for a program to listen on later. Its port is below the range that the
+// system assigns, because any listener or connection could get a port of that range in the meantime.
 func (d *deployment) freeAddress() string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	d.check(err)
-	defer listener.Close()
-	return listener.Addr().String()
+	const first, count = 20000, 12000
+	for range count {
+		port := first + (os.Getpid()*1000+int(portsTaken.Add(1)))%count // another test process starts elsewhere
+		listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+		if err == nil {
+			d.check(listener.Close())
+			return listener.Addr().String()
+		}
+	}
+	d.t.Fatal("no loopback port is free")
+	return ""
 }
 
 // newDatabase points DATABASE_URL at an empty database behind PgBouncer. As on a managed
