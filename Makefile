@@ -124,7 +124,7 @@ SEEDS := SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHE
 # Without PWD and with tools/set, checkouts share the results that go test caches.
 INTEGRATION = env -u PWD TOOL_SET=$$(tools/set $(TOOLS)) $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 60m
 
-# make test leaves these packages to make scenarios, the slowest first. The others and a few scripts take about five minutes.
+# make test leaves these packages to make scenarios, the slowest first.
 SLOW_PACKAGES := $(addprefix ./internal/,server/pullrequest checkout/modeltest runner worker/job policy/translate convert/migrate \
 	server/tfc server/control server/web server/daemon server/dispatch server/postgres server/httpapi server/artifact \
 	policy/pool cli/canary worker/executor) ./tools/bench
