@@ -128,13 +128,12 @@ func (st *State) awaitsGoodPlans() bool {
 
 func (st *State) announceGoodPlans() {
 	r := st.Rollout
-	doc := forgeDocument(r)
 	n := notification{
 		event:    "ready " + rollout.ShortDigest(st.Repository.ID, r.Head, st.Published.GoodResults),
-		headline: report.Headline(doc),
-		next:     cmp.Or(doc.NextStep, "Nothing is left to apply."),
+		headline: report.Headline(forgeDocument(r)),
+		next:     cmp.Or(r.NextStep, "Nothing is left to apply."),
 	}
-	if !r.AwaitsReview() { // otherwise the next step lists the blockers
+	if !r.AwaitsReview() { // a count of missing approvals would soon be wrong in a comment that is never edited
 		n.refusals = r.Blockers
 	}
 	st.Published.queueReply(n.render(r))

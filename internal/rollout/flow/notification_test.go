@@ -160,7 +160,7 @@ func TestNotificationsSayWhatHappenedAndWhatToDo(t *testing.T) {
 		{name: "a first result that awaits a review", given: setup{firstPlans, showsPlanning, func(st *State) {
 			st.Rollout.Reviews = []problem.Notice{{Code: hosted.ApprovalsMissing, What: hosted.LayerReview, Message: "need 1 approval"}}
 		}},
-			headline: "Changes in 1 stack, ready for review · 2 to create", details: []string{"need 1 approval"}, next: "Review and approve"},
+			headline: "Changes in 1 stack, ready for review · 2 to create", next: "Review and approve"},
 		{name: "a fix of a failed plan", given: setup{firstPlans, failed, replannedWell},
 			headline: "Ready to apply 1 stack · 2 to create", next: "Review the plans"},
 		{name: "a fix of a failure in a new sticky comment", given: setup{failed, func(st *State) { st.Settle(); st.ObserveComment("Failed") }, replannedWell},
@@ -188,7 +188,7 @@ func TestNotificationsSayWhatHappenedAndWhatToDo(t *testing.T) {
 		for _, part := range append(tc.details, "-->\n**"+tc.headline+".**\n", "\n**Next:** "+tc.next) {
 			expectText(t, tc.name, texts, part)
 		}
-		for _, noise := range []string{"last run failed", "last apply failed", "Deprecated", "carl"} {
+		for _, noise := range []string{"last run failed", "last apply failed", "Deprecated", "carl", "need 1 approval"} {
 			expectEqual(t, tc.name+": has "+noise, strings.Contains(fmt.Sprint(texts), noise), false)
 		}
 		expectText(t, tc.name+": the next pass", listNewComments(st), "")
