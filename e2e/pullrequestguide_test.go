@@ -58,6 +58,7 @@ func savePicture(t *testing.T) {
 		assize plan --all --quiet
 		assize apply --quiet
 		git add -A
+		git add -f stacks/*/.terraform.lock.hcl
 		git commit -qm "Deploy the shop"
 		git push -q origin main`)
 	j.connectGitea(g, cloud.URL())
