@@ -117,6 +117,19 @@ func (v Variables) ExceptPlain(possible secret.Catalog, modules iter.Seq[*rootmo
 	})
 }
 
+// StoredSecrets returns the withheld texts that a login has exported from the CI service's secrets, and their members.
+// Assize masks them in the job's log itself, because GitLab masks only whole values, and only those of one word.
+func (v Variables) StoredSecrets(withheld secret.Catalog) []string {
+	stored := map[string]bool{}
+	for name, members := range v.members {
+		stored[v.values[name]] = true
+		for _, member := range members {
+			stored[member] = true
+		}
+	}
+	return slices.DeleteFunc(withheld.Texts(), func(text string) bool { return !stored[text] })
+}
+
 // isCredential reports whether a variable is named as a credential, or spells one out.
 func isCredential(name, value string) bool {
 	return redact.Attribute.IsSecret(name) || strings.Contains(value, "PRIVATE KEY-----") || secret.AssignsCredential(value)

@@ -84,5 +84,8 @@ func TestMembersOfStoredSecretsAreMasked(t *testing.T) {
 		if got := ExceptStackNames(withheld, []string{"app"}).ForDiff()("id-" + member); strings.Contains(got, member) == c.masked {
 			t.Errorf("%s: got %q", name, got)
 		}
+		if inLog := v.StoredSecrets(withheld); slices.Contains(inLog, member) != c.masked {
+			t.Errorf("%s: the log masks %q", name, inLog)
+		}
 	}
 }

@@ -165,6 +165,7 @@ func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *r
 		c.withheld = c.variables.ExceptPlain(c.withheld, ci.RootModules(r.Repository))
 		c.withheld = ci.ExceptStackNames(c.withheld, keyNames(r.Repository.Keys()))
 		r.overview.withheld = c.withheld
+		r.secrets = c.variables.StoredSecrets(c.withheld)
 		r.Driver.InPipeline = true
 		r.overview.inPipeline = true
 		return do(ctx, r)

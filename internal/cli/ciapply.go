@@ -154,7 +154,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 	c.withheld = c.withheld.With(secret.Given(lacking...))
 
 	err := c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error {
-		r.secrets = lacking
+		r.secrets = append(r.secrets, lacking...)
 		if err := r.lockForPolicies(options.policies); err != nil {
 			return err
 		}

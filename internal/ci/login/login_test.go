@@ -228,8 +228,10 @@ func TestMembers(t *testing.T) {
 		"[\n{a = [\"first-one\"]},\n\"second-one\", oops]":                   "first-one second-one",
 		`{"a":"slash\/${kept}","b":null}`:                                    "slash/${kept}",
 		`{a="[\"embedded\"]"}`:                                               `["embedded"] embedded`,
-		"pass{word[":                                                         "",
-		"swordfish":                                                          "",
+		"host: db.example.com\npassword: Kq83vv71zz\n":                       "Kq83vv71zz",
+		"postgres://app:Kq83vv71zz@db.example.com/shop":                      "Kq83vv71zz",
+		"pass{word[": "",
+		"swordfish":  "",
 	} {
 		if got := strings.Join(Members(text), " "); got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)

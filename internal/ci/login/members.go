@@ -8,12 +8,19 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
-// Members returns the strings in a map, list or object that are long enough to mask, in sorted order.
-// A configuration can copy a member alone, and the mask of the whole value does not match that copy.
+// Members returns the parts of a secret that are long enough to mask, in sorted order: the strings in a map, list or object,
+// or the passwords in other text, such as YAML or a URL. A configuration can copy a member alone, and the mask of the whole
+// value does not match that copy.
 func Members(text string) (members []string) {
-	_ = cty.Walk(parseCollection(text), func(_ cty.Path, v cty.Value) (bool, error) { // the callback never fails
+	collection := parseCollection(text)
+	if !collection.IsKnown() {
+		return listPasswords(text)
+	}
+	_ = cty.Walk(collection, func(_ cty.Path, v cty.Value) (bool, error) { // the callback never fails
 		if !v.IsKnown() || v.IsNull() || v.Type() != cty.String {
 			return true, nil
 		}
@@ -24,6 +31,22 @@ func Members(text string) (members []string) {
 		return true, nil
 	})
 	return slices.Compact(slices.Sorted(slices.Values(members)))
+}
+
+// listPasswords omits whole lines, which the mask of the text already has.
+func listPasswords(text string) (passwords []string) {
+	lines := map[string]bool{text: true, strings.TrimSpace(text): true}
+	for line := range strings.Lines(text) {
+		lines[strings.TrimSpace(line)] = true
+	}
+	parts := secret.Given(text).Collect().Without(lines)
+	for part := range parts {
+		if len(part) >= MaskedMin && !parts.IsPlain(part) {
+			passwords = append(passwords, part)
+		}
+	}
+	slices.Sort(passwords)
+	return passwords
 }
 
 // parseCollection reads JSON or HCL. It returns an unknown value for any other text.
