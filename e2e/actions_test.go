@@ -165,7 +165,7 @@ func (a *actionsSite) runWorkflow(dispatch string, want ...string) {
 	out, err := cmd.CombinedOutput()
 	out = regexp.MustCompile("\x1b\\[[0-9;]*m").ReplaceAll(out, nil)
 	r.Complete(map[bool]string{true: "success", false: "failure"}[err == nil])
-	if strings.Contains(strings.ReplaceAll(string(out), localExecNote, ""), "provider host") {
+	if strings.Contains(string(out), "provider host") {
 		a.t.Errorf("%s did not use the provider host:\n%s", dispatch, out)
 	}
 	for _, text := range want {

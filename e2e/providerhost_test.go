@@ -28,9 +28,6 @@ import (
 // hostedSuffix names the variant of a path that forces the provider host on.
 const hostedSuffix = "-hosted"
 
-// localExecNote is expected wherever a configuration has that provisioner.
-const localExecNote = "provider host: the configuration has a local-exec provisioner"
-
 const hostVariable = "ASSIZE_PROVIDER_HOST"
 
 // executionPaths returns the paths on which a configuration runs, given the bare tool's results.
@@ -146,7 +143,7 @@ func checkHostNotes(w *checkout, results []result) {
 			if !strings.Contains(output, s.HostNote) {
 				w.t.Errorf("step %d: the output lacks %q:\n%s", i+1, s.HostNote, output)
 			}
-		case (!w.hosted || s.Fails == "") && strings.Contains(strings.ReplaceAll(output, localExecNote, ""), "provider host"):
+		case (!w.hosted || s.Fails == "") && strings.Contains(output, "provider host"):
 			w.t.Errorf("step %d: the output mentions the provider host:\n%s", i+1, output)
 		}
 	}

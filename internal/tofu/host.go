@@ -201,9 +201,8 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 	} else if s.host.stateRead && modules != nil {
 		request.Types = &providerhost.TypeSources{Modules: modules, State: s.host.stateTypes}
 	}
-	// A provisioner inherits the tool's environment. If it ran another tofu or terraform, that process would use this host too.
-	if c.survives && (modules == nil || (&providerhost.TypeSources{Modules: modules}).Mentions("local-exec")) {
-		return nil, nil, errors.New("the configuration has a local-exec provisioner")
+	if request.DataDir, err = s.provisionerDataDir(c); err != nil {
+		return nil, nil, err
 	}
 	if s.host.Shared != nil {
 		for _, pkg := range packages {
@@ -212,6 +211,19 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 	}
 	host, err := providerhost.Start(ctx, request, s.dir, s.environFor(c))
 	return host, packages, err
+}
+
+// provisionerDataDir returns the data directory for the host's local-exec plugin, or "" if the command does not need it.
+// A plan runs no provisioner, but validates it. If the plugin lacks an argument of a newer tool, the plan is
+// therefore repeated without the host, and the apply does without it too.
+func (s Session) provisionerDataDir(c call) (string, error) {
+	switch command := c.args[0]; {
+	case command == "apply" && s.usesPluginDir(nil):
+		return "", errors.New("after an init with -plugin-dir, provisioners would inherit its address")
+	case command == "apply", command == "plan":
+		return filepath.Abs(s.DataDir())
+	}
+	return "", nil
 }
 
 // locateModules returns the absolute directories of all modules, by key.

@@ -20,8 +20,14 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// Argument is the command-line argument that starts this program as a provider host. main must then call [Main].
-const Argument = "-assize-provider-host"
+// argument is the command-line argument that starts this program as a provider host.
+const argument = "-assize-provider-host"
+
+// IsRequested reports whether this program was started as a provider host, or as a host's provisioner plugin.
+// main must then call [Main].
+func IsRequested() bool { return isProvisioner() || len(os.Args) > 1 && os.Args[1] == argument }
+
+func isProvisioner() bool { return len(os.Args) == 1 && filepath.Base(os.Args[0]) == provisionerName }
 
 // A Request describes the providers that a host serves.
 type Request struct {
@@ -32,6 +38,10 @@ type Request struct {
 	TwoPasses bool            // the command is a destroy plan, which refreshes in a pass of its own
 	Wrapped   bool            // a wrapper may change the environment before it starts the tool
 	Minimal   *MinimalRefresh // postpones reads; if nil, every read is forwarded to the provider
+
+	// DataDir is the absolute path of the tool's data directory, in which the host installs its local-exec plugin for
+	// as long as it runs. It is empty for a command that neither validates nor runs provisioners.
+	DataDir string
 }
 
 // A greeting is the host process's first reply to Assize. It says where the providers listen, or why they could not start.
@@ -54,7 +64,8 @@ type Report struct {
 type Host struct {
 	Endpoints map[string]providerrpc.Endpoint // by provider address
 
-	cmd *exec.Cmd
+	cmd     *exec.Cmd
+	dataDir string
 	// control is the pipe to the host. It carries the request, the tool's PID and the keys for Confirm, and closes
 	// when this process ends.
 	control *os.File
@@ -67,7 +78,7 @@ func Start(ctx context.Context, request Request, dir string, env []string) (*Hos
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(ownProgram(), Argument)
+	cmd := exec.Command(ownProgram(), argument)
 	cmd.Args[0], cmd.Dir, cmd.Env, cmd.ExtraFiles, cmd.SysProcAttr = os.Args[0], dir, env, []*os.File{reader}, hostAttributes()
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {
@@ -78,7 +89,7 @@ func Start(ctx context.Context, request Request, dir string, env []string) (*Hos
 		control.Close()
 		return nil, err
 	}
-	h := &Host{cmd: cmd, control: control, replies: json.NewDecoder(stdout)}
+	h := &Host{cmd: cmd, dataDir: request.DataDir, control: control, replies: json.NewDecoder(stdout)}
 	defer context.AfterFunc(ctx, func() { control.Close() })()
 	var g greeting
 	if err = json.NewEncoder(control).Encode(request); err == nil {
@@ -126,7 +137,9 @@ func (h *Host) Close(kill bool) (r Report) {
 		killGroup(h.cmd.Process.Pid)
 	}
 	_ = h.cmd.Wait()
-	for _, e := range h.Endpoints { // a host that was killed leaves its sockets behind
+	// A host that was killed leaves its plugin and its sockets behind.
+	unlinkProvisioner(h.dataDir)
+	for _, e := range h.Endpoints {
 		_, _ = os.Remove(e.Socket), os.Remove(filepath.Dir(e.Socket))
 	}
 	return r

@@ -27,7 +27,7 @@ import (
 
 func TestMain(m *testing.M) {
 	providerhosttest.ServeIfRequested()
-	if len(os.Args) > 1 && os.Args[1] == Argument {
+	if IsRequested() {
 		os.Exit(Main())
 	}
 	os.Exit(m.Run())
@@ -314,11 +314,26 @@ func TestHostOutlivesAssize(t *testing.T) {
 	h, tool := f.startHost(), exec.Command("sleep", "600")
 	f.check(tool.Start())
 	defer tool.Wait() // until then it is a zombie
+	conn := f.dialHost(h)
+	f.mustCall(conn, methodsOf(6).schema) // connects while the host still admits this process
 	h.Follow(tool.Process.Pid)
 	h.control.Close()
-	_, err := f.callMethod(f.dialHost(h), methodsOf(6).configure)
+	_, err := f.callMethod(conn, methodsOf(6).configure)
 	f.check(errors.Join(err, tool.Process.Kill()))
 	f.awaitNoProvider()
+}
+
+func TestRefusesOtherProcessesThanTheTool(t *testing.T) {
+	f := newFixture(t)
+	f.request.Minimal = &MinimalRefresh{}
+	h, tool := f.startHost(), exec.Command("true")
+	f.check(tool.Run())
+	h.Follow(tool.Process.Pid)
+	_, err := h.Confirm(t.Context(), []string{}) // the reply shows that the host has read the PID
+	f.check(err)
+	if _, err := f.callMethod(f.dialHost(h), methodsOf(6).schema); err == nil {
+		t.Error("the host served this process")
+	}
 }
 
 func TestChangedPackage(t *testing.T) {

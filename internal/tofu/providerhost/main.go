@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"os/signal"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,8 +24,16 @@ const (
 	followTick = 50 * time.Millisecond
 )
 
-// Main runs the host process and returns its exit code.
+// Main runs the process that [IsRequested] has recognised, and returns its exit code.
 func Main() int {
+	if isProvisioner() {
+		serveProvisioner()
+		return 0
+	}
+	return serveHost()
+}
+
+func serveHost() int {
 	// Only the tool decides when providers stop, so catch and drop these signals. If they were ignored instead,
 	// the providers would inherit that.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
@@ -33,19 +43,24 @@ func Main() int {
 		return 1
 	}
 	defer startWatchdog()()
-
-	ctx, cancel := context.WithCancel(context.Background())
-	confirmations := make(chan []string, 1)
-	go func() {
-		defer close(confirmations)
-		defer cancel()
-		waitForTool(requests, confirmations)
-	}()
+	defer unlinkProvisioner(request.DataDir)
+	if err := linkProvisioner(request.DataDir); err != nil {
+		_ = replies.Encode(greeting{Error: "its local-exec plugin cannot be installed: " + err.Error()})
+		return 1
+	}
 
 	shared := &service{Request: request, usedTypes: sync.OnceValue(request.Types.readWords), reads: newPostponedReads(request.Minimal)}
 	if request.Wrapped {
 		shared.tool = &wrappedTool{}
 	}
+	ctx, cancel := context.WithCancel(context.Background())
+	confirmations := make(chan []string, 1)
+	go func() {
+		defer close(confirmations)
+		defer cancel()
+		shared.waitForTool(requests, confirmations)
+	}()
+
 	proxies, g := startProxies(ctx, shared)
 	_ = replies.Encode(g) // if Assize has gone, this write fails and ctx ends
 	for unneeded := range confirmations {
@@ -67,6 +82,18 @@ type service struct {
 	usedTypes func() map[string]bool
 	reads     *postponedReads // nil unless the request asks for a minimal refresh
 	tool      *wrappedTool    // nil unless the tool runs behind a wrapper
+	toolPID   atomic.Int64    // 0 until Assize has started the tool
+}
+
+// refuseStranger closes a connection from any process but the tool. Another program that the tool starts, such as
+// a third-party provisioner, inherits the host's addresses, and must not get this stack's providers.
+func (s *service) refuseStranger(conn *net.UnixConn) {
+	tool := int(s.toolPID.Load())
+	peer, err := inspectSocket(conn, peerPID)
+	// gVisor reports the caller as the peer of every socket.
+	if err == nil && tool != 0 && peer != tool && peer != os.Getpid() {
+		conn.Close()
+	}
 }
 
 // startWatchdog starts a shell that kills the host's process group, and so its providers, if the host dies
@@ -85,11 +112,12 @@ func startWatchdog() (dismiss func()) {
 }
 
 // waitForTool returns when Assize has closed the pipe or died, and the tool has ended.
-func waitForTool(requests *json.Decoder, confirmations chan<- []string) {
+func (s *service) waitForTool(requests *json.Decoder, confirmations chan<- []string) {
 	var pid int
 	if requests.Decode(&pid) != nil {
 		return
 	}
+	s.toolPID.Store(int64(pid))
 	started := startTime(pid) // the start time tells the tool apart from a later process with the same PID
 	for keys := []string(nil); requests.Decode(&keys) == nil; keys = nil {
 		confirmations <- keys

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"os"
 	"strings"
 	"sync"
@@ -49,7 +48,7 @@ type proxy struct {
 
 func (p *proxy) start(ctx context.Context) (err error) {
 	p.prepare = sync.OnceValue(func() error { return p.loadSchema(ctx) })
-	var accepted func(*net.UnixConn)
+	accepted := p.refuseStranger
 	if p.Wrapped {
 		accepted = p.tool.inspectPeer
 		p.protocol, err = p.Cache.protocolOf(ctx, p.pool.pkg)

@@ -25,9 +25,12 @@ func startTime(pid int) string {
 	return fmt.Sprint(info.Proc.P_starttime.Nano())
 }
 
+// peerPID returns the ID of the process at the other end of a socket.
+func peerPID(fd int) (int, error) { return unix.GetsockoptInt(fd, unix.SOL_LOCAL, unix.LOCAL_PEERPID) }
+
 // peerEnviron returns the environment of the process at the other end of a socket.
 func peerEnviron(fd int) ([]string, error) {
-	pid, err := unix.GetsockoptInt(fd, unix.SOL_LOCAL, unix.LOCAL_PEERPID)
+	pid, err := peerPID(fd)
 	if err != nil {
 		return nil, err
 	}

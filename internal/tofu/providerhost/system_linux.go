@@ -16,6 +16,15 @@ import (
 // replaced the binary, and gives the process a name that "killall assize" does not match.
 func ownProgram() string { return "/proc/self/exe" }
 
+// peerPID returns the ID of the process at the other end of a socket.
+func peerPID(fd int) (int, error) {
+	peer, err := syscall.GetsockoptUcred(fd, syscall.SOL_SOCKET, syscall.SO_PEERCRED)
+	if err != nil {
+		return 0, err
+	}
+	return int(peer.Pid), nil
+}
+
 // peerEnviron returns the environment of the process at the other end of a socket. It fails unless that
 // process sees the same files and network as the host, and has the same user, groups and umask.
 func peerEnviron(fd int) ([]string, error) {

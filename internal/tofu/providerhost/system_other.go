@@ -15,6 +15,7 @@ const Supported = false
 
 func hostAttributes() *syscall.SysProcAttr { return nil }
 func ownProgram() string                   { return "" }
+func peerPID(int) (int, error)             { return 0, errElsewhere }
 func peerEnviron(int) ([]string, error)    { return nil, errElsewhere }
 func killGroup(int)                        {}
 func controlFile() *os.File                { return nil }

@@ -49,12 +49,6 @@ func (t *TypeSources) readWords() map[string]bool {
 	return words
 }
 
-// Mentions reports whether a source has the word, or cannot be read.
-func (t *TypeSources) Mentions(word string) bool {
-	words := t.readWords()
-	return words == nil || words[word]
-}
-
 // ReadModule calls use for each configuration file in dir.
 func ReadModule(dir string, use func(name string, text []byte) error) error {
 	entries, err := os.ReadDir(dir)

@@ -31,7 +31,7 @@ var selectingVariables = []string{"TF_DATA_DIR", "TF_CLI_CONFIG_FILE", "TERRAFOR
 // inspectPeer reads and checks the environment of the tool's process. It is called for each connection, before
 // the connection's first call.
 func (w *wrappedTool) inspectPeer(conn *net.UnixConn) {
-	environ, err := readPeerEnviron(conn)
+	environ, err := inspectSocket(conn, peerEnviron)
 	for _, name := range selectingVariables {
 		if err == nil && lookupVariable(environ, name) != os.Getenv(name) {
 			err = fmt.Errorf("the tool's wrapper changes %s; give Assize the same value", name)
@@ -68,14 +68,15 @@ func (w *wrappedTool) currentEnviron() ([]string, error) {
 	return w.environ, w.err
 }
 
-func readPeerEnviron(conn *net.UnixConn) (environ []string, err error) {
+// inspectSocket returns the result of read for the file descriptor of a connection.
+func inspectSocket[T any](conn *net.UnixConn, read func(fd int) (T, error)) (result T, err error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
-		return nil, err
+		return result, err
 	}
 	var errRead error
-	err = raw.Control(func(fd uintptr) { environ, errRead = peerEnviron(int(fd)) })
-	return environ, cmp.Or(err, errRead)
+	err = raw.Control(func(fd uintptr) { result, errRead = read(int(fd)) })
+	return result, cmp.Or(err, errRead)
 }
 
 func lookupVariable(environ []string, name string) string {

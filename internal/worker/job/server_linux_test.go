@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 		os.Exit(Main())
 	}
 	providerhosttest.ServeIfRequested()
-	if len(os.Args) > 1 && os.Args[1] == providerhost.Argument {
+	if providerhost.IsRequested() {
 		os.Exit(providerhost.Main())
 	}
 	bin, _ := tooltest.Dir()
