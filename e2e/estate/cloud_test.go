@@ -5,15 +5,8 @@
 package estate
 
 import (
-	"bytes"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/tools/moto"
@@ -33,9 +26,7 @@ func startCloud(t *testing.T) *cloud {
 	t.Cleanup(server.Stop)
 	check(t, server.CreateBucket(stateBucket))
 
-	target, err := url.Parse(server.URL())
-	check(t, err)
-	relay := httptest.NewServer(keepBucketTags(httputil.NewSingleHostReverseProxy(target)))
+	relay := server.StartTagRelay()
 	t.Cleanup(relay.Close)
 	return &cloud{Server: server, endpoint: relay.URL}
 }
@@ -43,33 +34,6 @@ func startCloud(t *testing.T) *cloud {
 // env points AWS clients at the cloud. S3 Control prefixes the host with the account, so it needs the proxy.
 func (c *cloud) env() []string {
 	return append(moto.Env(c.endpoint), "HTTP_PROXY="+c.URL(), "HTTPS_PROXY=http://127.0.0.1:1")
-}
-
-var bucketTags = regexp.MustCompile(`(?s)<CreateBucketConfiguration.*<Tags>(.*)</Tags>`)
-
-// keepBucketTags sets the tags of a new bucket in a second call, because moto drops those of CreateBucket.
-func keepBucketTags(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, err := io.ReadAll(r.Body)
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		tags := bucketTags.FindSubmatch(body)
-		if tags == nil {
-			next.ServeHTTP(w, r)
-			return
-		}
-
-		next.ServeHTTP(httptest.NewRecorder(), r)
-		tagging := fmt.Sprintf("<Tagging><TagSet>%s</TagSet></Tagging>", tags[1])
-		second := httptest.NewRequest(http.MethodPut, r.URL.Path+"?tagging", strings.NewReader(tagging))
-		second.Host = r.Host
-		second.Header.Set("Authorization", r.Header.Get("Authorization"))
-		second.Header.Set("Content-Type", "application/xml")
-		next.ServeHTTP(w, second)
-	})
 }
 
 // tagVPC tags dev's VPC, as a person would in the console.

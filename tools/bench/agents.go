@@ -36,7 +36,6 @@ type scaleTest struct {
 	sandboxes sync.Map // attempt -> channel that closes when its runner ends
 	serials   sync.Map // stack -> *atomic.Int64
 	applies   atomic.Int64
-	perRun    cost
 }
 
 // measureAgents drives n runs through n/20 agents. Its baseline has a twenty-fifth of both.
@@ -51,36 +50,6 @@ func measureAgents(dir, bin string, n, _ int) (string, error) {
 		}
 	}
 	return b.String(), nil
-}
-
-// measureThroughput alternates the same workload between this build and an earlier release.
-func measureThroughput(dir, bin string, n, runs int) (string, error) {
-	const release = "a8da9d8"
-	baseline, err := buildBaseline(dir, bin, release)
-	if err != nil {
-		return "", err
-	}
-
-	var perRun [2][]cost
-	for range runs {
-		for i, program := range []string{baseline, filepath.Join(bin, "assize")} {
-			err := withReplicas(filepath.Join(dir, "agents"), program, func(t *scaleTest) error {
-				err := t.measureScale(io.Discard, n)
-				perRun[i] = append(perRun[i], t.perRun)
-				return err
-			})
-			if err != nil {
-				return "", err
-			}
-		}
-	}
-
-	text := fmt.Sprintf("\n| %d runs | runs/s | CPU ms/run, with Postgres |\n|---|---:|---:|\n", n)
-	for i, name := range []string{"assize at " + release, "assize"} {
-		c := medianCost(perRun[i])
-		text += fmt.Sprintf("| %s | %.1f | %.1f |\n", name, 1/c.wall.Seconds(), milliseconds(c.cpu))
-	}
-	return text, nil
 }
 
 func withReplicas(dir, program string, do func(*scaleTest) error) (err error) {
@@ -205,8 +174,6 @@ func (t *scaleTest) measureScale(out io.Writer, n int) error {
 	t.agents.Wait()
 	wall, total := time.Since(start).Seconds(), float64(n+len(took))
 	after, errUsage := t.readUsage()
-	t.perRun.wall = time.Duration(wall / total * float64(time.Second))
-	t.perRun.cpu = (after.servers - before.servers + after.postgres - before.postgres) / time.Duration(total)
 	median, errVerify := t.verifyRuns(n + len(took))
 	first, errFirst := peakMemory(t.replicas[0].cmd.Process.Pid)
 	second, errSecond := peakMemory(t.replicas[1].cmd.Process.Pid)

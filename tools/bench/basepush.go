@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -20,33 +19,20 @@ const localBackend = "terraform {\n  backend \"local\" {}\n}\n"
 
 // measureBasePush measures the work that follows one push to the default branch, with n open pull requests.
 func measureBasePush(dir, bin string, n, _ int) (string, error) {
-	versions, err := listVersions(dir, bin)
+	text := fmt.Sprintf("\n### %d open pull requests, %d of them affected\n\n", n, affectedPulls) +
+		"| | their plans | the branch's plans | fetches | forge requests | CPU s | peak MB, server | peak MB, all |\n|---|---:|---:|---:|---:|---:|---:|---:|\n"
+	gh, stop, err := startForge(dir)
 	if err != nil {
 		return "", err
 	}
-	if n > plannedPulls { // this size is compared with the smaller one
-		versions = versions[:1]
-	}
-	text := fmt.Sprintf("\n### %d open pull requests, %d of them affected\n\n", n, affectedPulls) +
-		"| | their plans | the branch's plans | fetches | forge requests | CPU s | peak MB, server | peak MB, all |\n|---|---:|---:|---:|---:|---:|---:|---:|\n"
-	for _, v := range versions {
-		gh, stop, err := startForge(dir)
-		if err != nil {
-			return "", err
-		}
-		gh.DisableRateLimits()
-		err = v.withServer(dir, bin, gh.Host, func(s watchedServer) error {
-			cells, err := s.pushToBase(gh, s.openPulls(gh, n))
-			fmt.Fprint(os.Stderr, v.name, cells) // each takes minutes
-			text += "| " + v.name + cells
-			return err
-		})
-		stop()
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", v.name, err)
-		}
-	}
-	return text, nil
+	defer stop()
+	gh.DisableRateLimits()
+	err = withWatchedServer(dir, bin, gh.Host, func(s watchedServer) error {
+		cells, err := s.pushToBase(gh, s.openPulls(gh, n))
+		text += "| assize" + cells
+		return err
+	})
+	return text, err
 }
 
 func (s watchedServer) openPulls(gh *githubtest.Server, n int) *githubtest.Repository {

@@ -23,27 +23,18 @@ const (
 
 // measureBumps counts what it takes to apply and merge n pull requests that are open at once.
 func measureBumps(dir, bin string, n, _ int) (string, error) {
-	versions, err := listVersions(dir, bin)
-	if err != nil {
-		return "", err
-	}
 	text := fmt.Sprintf("\n### %d bumps on %d stacks\n\n| | `apply.mode` | approvals | branch updates | plans |\n|---|---|---:|---:|---:|\n", n, bumpedStacks)
 	workloads := []struct {
-		version
-		note      string
+		name      string
 		addsQueue bool
-	}{
-		{version: versions[0]},
-		{version: versions[0], note: ", each adding a queue and a policy with its ID", addsQueue: true},
-		{version: versions[1]},
-	}
+	}{{"assize", false}, {"assize, each adding a queue and a policy with its ID", true}}
 	for _, w := range workloads {
 		for _, mode := range []string{"before_merge", "on_merge"} {
 			t := &bumpTeam{mode: mode, addsQueue: w.addsQueue}
-			if err := t.work(w.version, dir, bin, n); err != nil {
-				return "", fmt.Errorf("%s%s, %s: %w", w.name, w.note, mode, err)
+			if err := t.work(dir, bin, n); err != nil {
+				return "", fmt.Errorf("%s, %s: %w", w.name, mode, err)
 			}
-			row := fmt.Sprintf("| %s%s | `%s` | %d | %d | %d |\n", w.name, w.note, mode, t.approvals, t.updates, t.plans.ofPulls+t.plans.ofBranch)
+			row := fmt.Sprintf("| %s | `%s` | %d | %d | %d |\n", w.name, mode, t.approvals, t.updates, t.plans.ofPulls+t.plans.ofBranch)
 			fmt.Fprint(os.Stderr, row) // each takes minutes
 			text += row
 		}
@@ -73,7 +64,7 @@ type bumpTeam struct {
 	plans              planCounts
 }
 
-func (t *bumpTeam) work(v version, dir, bin string, n int) error {
+func (t *bumpTeam) work(dir, bin string, n int) error {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -81,7 +72,7 @@ func (t *bumpTeam) work(v version, dir, bin string, n int) error {
 	defer free.Close()
 	address := free.Addr().String()
 
-	return v.withServer(dir, bin, address, func(s watchedServer) error {
+	return withWatchedServer(dir, bin, address, func(s watchedServer) error {
 		ca, err := os.ReadFile(s.authorityFile())
 		if err := cmp.Or(err, free.Close()); err != nil {
 			return err

@@ -4,6 +4,7 @@ package main
 
 import (
 	"embed"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -33,15 +34,15 @@ func main() {
 	runs := flag.Int("runs", 3, "number of runs per measurement")
 	while := flag.Duration("while", 8*time.Second, "duration of each server load test")
 	page := flag.String("page", "", "write the tables into `FILE`, between its two marks")
+	summary := flag.Bool("summary", false, "measure nothing, and only rewrite the summary of -page from its tables")
 	path := flag.String("decode", "", "only decode `PLAN`: the baseline, in a process of its own")
 	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
-	baseline := flag.String("baseline", "", "assize `BINARY` of commit "+baselineCommit+" (default: build it from Git history)")
 	var aws awsOptions
 	aws.addFlags()
 	sections := []section{
+		{"estate", "The estate", new("1"), 1, aws.forEachTool(measureEstate)},
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
-		{"aws-release", "Beside the last release", flag.String("aws-release", "2", "numbers of AWS stacks to compare with the last release"), 2, aws.forEachTool(measureAgainstRelease)},
 		{"clouds", "Azure and Google Cloud", flag.String("clouds", "", "numbers of resources in a stack; needs tools/loopback-only"), 1, aws.measureClouds},
 		{"aws-ci", "CI jobs", flag.String("aws-ci", "4", "numbers of AWS stacks in a pipeline"), 1, aws.forEachTool(measureCI)},
 		{"unit-runs", "Plan and apply Terragrunt units", flag.String("unit-runs", "2", "numbers of AWS units"), 2, aws.forEachTool(measureUnitRuns)},
@@ -67,7 +68,7 @@ func main() {
 			}},
 		{"writes", "Concurrent writes", flag.String("writes", "64", "numbers of clients writing in one organisation"), 1,
 			func(dir, bin string, n, runs int) (string, error) {
-				return measureWrites(dir, bin, *baseline, n, runs, *while)
+				return measureWrites(dir, bin, n, runs, *while)
 			}},
 		{"pull-requests", "Pull requests", flag.String("pull-requests", "1000", "numbers of stacks of a connected repository"), 20, measurePullRequests},
 		{"bumps", "Version bumps", flag.String("bumps", "10", "numbers of pull requests on three stacks"), 1, measureBumps},
@@ -82,7 +83,6 @@ func main() {
 		{"runs", "Remote runs", flag.String("runners", "200", "numbers of simulated runners"), 1,
 			func(dir, bin string, n, runs int) (string, error) { return measureRuns(dir, bin, n, runs, *while) }},
 		{"agents", "Agents at scale", flag.String("agent-runs", "10000", "numbers of runs, with one simulated agent per 20"), runsPerAgent, measureAgents},
-		{"throughput", "Runs per second", flag.String("throughput", "400", "numbers of such runs, beside an earlier release"), runsPerAgent, measureThroughput},
 		{"migrate", "Migration", flag.String("migrate", "1000", "numbers of workspaces to move"), 3, measureMigration},
 		{"restore", "Search after a restore", flag.String("restore", "100000", "numbers of artifacts to search"), statesPerStack, measureRestoreSearch},
 		{"web", "Web UI", flag.String("web", "5000", "numbers of changes on the run page"), 1000,
@@ -92,8 +92,11 @@ func main() {
 	var err error
 	if *path != "" {
 		err = decodePlan(*path)
-	} else if err = selectSections(sections, *only); err == nil {
+	} else if err = selectSections(sections, *only); err == nil && !*summary {
 		err = run(*bin, sections, *runs, *page)
+	}
+	if *page != "" { // also after a failure, because earlier sections may have changed
+		err = errors.Join(err, writeSummary(*page))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)

@@ -15,7 +15,7 @@ func measureUnitRuns(a *awsBench, n, runs int) (text string, err error) {
 		if chain {
 			title = fmt.Sprint(n, " units in a chain")
 		}
-		table, err := p.compareTable(title, n, []program{p.runAll(), p.assizeOnUnits("assize", assizeHome, oneStackAtOnce)}, runs)
+		table, err := p.compareTable(title, n, []program{p.runAll(), p.assizeOnUnits()}, runs)
 		if err != nil {
 			return "", err
 		}
@@ -24,10 +24,10 @@ func measureUnitRuns(a *awsBench, n, runs int) (text string, err error) {
 	return text, nil
 }
 
-func (p pipeline) assizeOnUnits(name, home, script string) program {
-	out := p.newProgram(name, home, `export ASSIZE_TERRAGRUNT_BIN="$BIN/e2e/terragrunt-1.0"; `+script, true)
+func (p pipeline) assizeOnUnits() program {
+	out := p.newProgram("assize", assizeHome, `export ASSIZE_TERRAGRUNT_BIN="$BIN/e2e/terragrunt-1.0"; `+oneStackAtOnce, true)
 	files, _ := p.repositoryFiles(true)
 	files["assize.yaml"] += "terragrunt:\n  enabled: true\n"
-	out.before = func() error { return p.checkOut(home, files) }
+	out.before = func() error { return p.checkOut(assizeHome, files) }
 	return out
 }

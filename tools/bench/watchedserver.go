@@ -12,17 +12,6 @@ import (
 	apiclient "github.com/assize-iac/assize/api/client"
 )
 
-// headOnlyCommit is the last release that planned a pull request's head instead of its merge.
-const headOnlyCommit = "82f10ccc"
-
-// A version is a build of assize.
-type version struct{ name, program string }
-
-func listVersions(dir, bin string) ([]version, error) {
-	earlier, err := buildBaseline(dir, bin, headOnlyCommit)
-	return []version{{name: "assize", program: filepath.Join(bin, "assize")}, {name: headOnlyCommit, program: earlier}}, err
-}
-
 // A watchedServer is a server whose database tells what it is doing.
 type watchedServer struct {
 	*server
@@ -30,9 +19,9 @@ type watchedServer struct {
 	db  *pgx.Conn
 }
 
-// withServer calls use with a new server that can reach a forge.
-func (v version) withServer(dir, bin, forgeAddress string, use func(watchedServer) error) (err error) {
-	s, api, err := startForgeServer(v.program, dir, bin, forgeAddress)
+// withWatchedServer calls use with a new server that can reach a forge.
+func withWatchedServer(dir, bin, forgeAddress string, use func(watchedServer) error) (err error) {
+	s, api, err := startForgeServer(filepath.Join(bin, "assize"), dir, bin, forgeAddress)
 	if err != nil {
 		return err
 	}

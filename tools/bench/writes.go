@@ -13,8 +13,6 @@ import (
 	"time"
 )
 
-const baselineCommit = "8b3c132"
-
 // A storage is where a server under test stores artifacts.
 type storage struct {
 	name    string
@@ -24,34 +22,24 @@ type storage struct {
 
 var storages = []storage{{name: "directory"}, {"bucket", true, 0}, {"bucket, 30 ms latency", true, 30 * time.Millisecond}}
 
-// measureWrites compares the write throughput of one organisation with that of the baseline
-// binary, which is built from Git history if it is "".
-func measureWrites(dir, bin, baseline string, clients, runs int, while time.Duration) (_ string, err error) {
-	if baseline == "" {
-		if baseline, err = buildBaseline(dir, bin, baselineCommit); err != nil {
-			return "", err
-		}
-	}
+// measureWrites measures the write throughput of one organisation on each storage.
+func measureWrites(dir, bin string, clients, runs int, while time.Duration) (string, error) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n### %s, states of 10 KB\n\n", plural(clients, "client"))
-	fmt.Fprintf(&b, "| Artifacts | writes/s | p99 ms | %[1]s writes/s | p99 ms | throughput / %[1]s |\n|---|---:|---:|---:|---:|---:|\n", baselineCommit)
+	fmt.Fprintf(&b, "\n### %s, states of 10 KB\n\n| Artifacts | writes/s | p99 ms |\n|---|---:|---:|\n", plural(clients, "client"))
 	var rates []float64
 	for _, store := range storages {
-		var loads [2][]load
+		var loads []load
 		for range runs {
-			for i, program := range []string{filepath.Join(bin, "assize"), baseline} {
-				l, err := store.driveWrites(program, filepath.Join(dir, "writes"), clients, while)
-				if err != nil {
-					return "", fmt.Errorf("%s, %s: %w", program, store.name, err)
-				}
-				loads[i] = append(loads[i], l)
-				slices.SortFunc(loads[i], func(a, b load) int { return cmp.Compare(a.rate, b.rate) })
+			l, err := store.driveWrites(filepath.Join(bin, "assize"), filepath.Join(dir, "writes"), clients, while)
+			if err != nil {
+				return "", fmt.Errorf("%s: %w", store.name, err)
 			}
+			loads = append(loads, l)
 		}
-		now, then := loads[0][runs/2], loads[1][runs/2]
-		rates = append(rates, now.rate)
-		fmt.Fprintf(&b, "| %s | %.0f | %.0f | %.0f | %.0f | %.2f |\n", store.name,
-			now.rate, milliseconds(now.p99), then.rate, milliseconds(then.p99), now.rate/then.rate)
+		slices.SortFunc(loads, func(a, b load) int { return cmp.Compare(a.rate, b.rate) })
+		median := loads[runs/2]
+		rates = append(rates, median.rate)
+		fmt.Fprintf(&b, "| %s | %.0f | %.0f |\n", store.name, median.rate, milliseconds(median.p99))
 	}
 	fmt.Fprintf(&b, "\nWith latency, throughput is %.0f%% of that with the fast bucket and %.0f%% of that with the directory.\n",
 		100*rates[2]/rates[1], 100*rates[2]/rates[0])
@@ -83,17 +71,4 @@ func (store storage) driveWrites(program, data string, clients int, while time.D
 	}
 	cell, err := k.measureLoad(clients, make([]int64, clients), while, 0)
 	return cell[0], err
-}
-
-// buildBaseline builds the baseline beside assize, where it finds the same Postgres.
-func buildBaseline(dir, bin, commit string) (string, error) {
-	program := filepath.Join(bin, "assize-"+commit)
-	if _, err := os.Stat(program); err == nil {
-		return program, nil
-	}
-	const script = `mkdir "$2" && git archive "$1" | tar -xC "$2" && CGO_ENABLED=0 go build -C "$2" -trimpath -o "$3" ./cmd/assize`
-	if out, err := exec.Command("sh", "-c", script, "sh", commit, filepath.Join(dir, commit), program).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build commit %s; fetch the full history: %w\n%s", commit, err, out)
-	}
-	return program, nil
 }
