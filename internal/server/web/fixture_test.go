@@ -59,7 +59,8 @@ func newFixture(t testing.TB) *fixture {
 	f.Control = control.New(f.store, artifacts, keys)
 	f.ConfigureRuns(control.RunOptions{URL: "https://example.com", DefaultExecutionMode: run.ModeRemote, Engines: []policy.Engine{regotest.New()},
 		Forges: &control.Forges{Find: kinds.Find}})
-	pages := fstest.MapFS{"README.md": {Data: []byte("# Manual\n")}, "reference/refusals.md": {Data: []byte("# Refusals\n\n### local_state\n")}}
+	pages := fstest.MapFS{"README.md": {Data: []byte("# Manual\n")}, "reference/refusals.md": {Data: []byte("# Refusals\n\n### local_state\n")},
+		"moved.txt": {Data: []byte("refusals.md reference/refusals.md\n")}}
 	Register(f.mux, f.Control, Options{URL: "https://example.com", Manual: pages, Failed: func(r *http.Request, err error) {
 		if statusOf(err) == http.StatusInternalServerError {
 			t.Errorf("%s %s: %v", r.Method, r.URL, err)

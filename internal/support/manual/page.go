@@ -14,6 +14,9 @@ import (
 // Index is the page that lists all others.
 const Index = "README.md"
 
+// movedTable is the file that lists a former and a current address on each line.
+const movedTable = "moved.txt"
+
 // An Address names a page of the manual, or one of its sections.
 type Address struct {
 	Page   string // its path in the manual's files, such as "reference/refusals.md"
@@ -38,14 +41,17 @@ func ParseAddress(text string) Address {
 	return Address{Page: strings.TrimSuffix(page, ".md") + ".md", Anchor: anchor}
 }
 
-// Locate returns the address at which the manual has a page. The server redirects to the result, and the command
-// line prints it. files may be nil, as in a program that does not embed the manual.
+// Locate returns the address at which the manual has a page, which may have moved. The server redirects to the result,
+// and the command line prints it. files may be nil, as in a program that does not embed the manual.
 func Locate(files fs.FS, a Address) (Address, error) {
 	if files == nil {
 		return a, problem.New(api.NotFound, "this program has no manual")
 	}
 	if info, err := fs.Stat(files, a.Page); err == nil && !info.IsDir() {
 		return a, nil
+	}
+	if current := findMovedPage(files, a.Page); current != "" {
+		return Address{Page: current, Anchor: a.Anchor}, nil
 	}
 
 	var similar []string
@@ -59,6 +65,17 @@ func Locate(files fs.FS, a Address) (Address, error) {
 		return a, missing.WithHint("did you mean %s?", strings.Join(similar, " or "))
 	}
 	return a, missing.WithHint("to list the pages, run: assize manual")
+}
+
+// findMovedPage returns the current address of a page that has moved, or "".
+func findMovedPage(files fs.FS, former string) string {
+	table, _ := fs.ReadFile(files, movedTable) // without the table, no page has moved
+	for line := range strings.Lines(string(table)) {
+		if row := strings.Fields(line); len(row) == 2 && row[0] == former {
+			return row[1]
+		}
+	}
+	return ""
 }
 
 // Read returns the Markdown of a page, or only the section that the address names.
