@@ -40,10 +40,7 @@ func (c *config) Function(name string) partial.Function {
 			return cty.StringVal(name)
 		})
 	case "mark_glob_as_read":
-		return withPath(func(_ partial.Scope, glob string, _ []cty.Value, at hcl.Range) cty.Value {
-			c.recordGlob(c.dir(), glob, at)
-			return unknown
-		})
+		return withPath(c.markGlobAsRead)
 	case "get_env":
 		return withPath(func(s partial.Scope, variable string, rest []cty.Value, _ hcl.Range) cty.Value {
 			return c.getEnv(variable, append(rest, s.Failure())[0])
