@@ -53,3 +53,26 @@ func (j *Job) findCloudToken(b cloudrun.Bookmark) string {
 	}
 	return j.driver.FindToken(b.Host, j.Stack.Work.Tool().Getenv)
 }
+
+// reportPhases passes the activities of a rollout's stack to phase, including the waits of its run on a server.
+func (j *Job) reportPhases(phase func(string)) {
+	var activity string
+	j.Stack.Step = func(doing string) {
+		if doing != "" {
+			activity = doing
+			phase(doing)
+		}
+	}
+	j.Stack.ReportWait = func(w cloudrun.Wait) {
+		switch {
+		case w.Reason == "":
+			phase(activity)
+			return
+		case w.ForApproval:
+			phase("waiting for approval")
+		default:
+			phase("waiting on the server")
+		}
+		_ = j.Emit(Waiting(w)) // a notice that cannot be printed must not stop the run
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
@@ -41,6 +42,9 @@ type (
 	// Applying is emitted just before the tool's apply command starts.
 	Applying struct{}
 
+	// Waiting reports that a stack of a rollout waits on its server, as for an approval.
+	Waiting cloudrun.Wait
+
 	// Applied is emitted after a successful apply, before the post-apply hook.
 	Applied struct {
 		Warrant api.Warrant
@@ -54,4 +58,5 @@ func (Evaluated) event()    {}
 func (NotEvaluated) event() {}
 func (Compared) event()     {}
 func (Applying) event()     {}
+func (Waiting) event()      {}
 func (Applied) event()      {}

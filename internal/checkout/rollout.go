@@ -209,11 +209,7 @@ func (r *Rollout) openJob(t task, k stack.Key, phase func(string)) (*Job, error)
 	j.formerDir = r.Repository.FormerDirs[k.Path]
 	j.Stack.Variables.DropUndeclared() // variables that this stack does not declare are meant for other stacks
 	j.warn(j.freshness.Warning(k.String()))
-	j.Stack.Step = func(doing string) {
-		if doing != "" {
-			phase(doing)
-		}
-	}
+	j.reportPhases(phase)
 	r.Observer.Attach(j, &j.output)
 	return j, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -109,7 +110,12 @@ func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
 	console.Force = r.force
 	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
-	j.Emit = printer.printEvent
+	j.Emit = func(event checkout.Event) error {
+		if w, ok := event.(checkout.Waiting); ok && r.board != nil {
+			printWait(r.board.lineWriter(), j.Key.String(), w)
+		}
+		return printer.printEvent(event)
+	}
 	if len(r.secrets) > 0 {
 		j.Stack.Secrets.Mask(r.secrets...)
 	}
@@ -247,6 +253,15 @@ func worthReading(r api.StackResult, quiet bool) bool {
 		return !r.Status.Good()
 	}
 	return r.Status != api.StackUnchanged || r.Denied+r.Warned > 0
+}
+
+// printWait says at once why a stack waits, because the stack's own output is held until it ends.
+func printWait(w io.Writer, key string, wait checkout.Waiting) {
+	line := key + ": " + wait.Reason
+	if wait.URL != "" {
+		line += "; the run is at " + wait.URL
+	}
+	fmt.Fprintf(w, "%s\n", page.Disarm([]byte(page.Visible(line))))
 }
 
 // printStackOutput prints a stack's output as one block, which is collapsible in GitHub Actions.

@@ -50,6 +50,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	s.log.discardIfEncrypted()
 	session = session.WithRelay(s.log.relaySettings())
 	session, note := s.Spec.AnnotateDiagnostics(session)
+	if v.IsCloudRun() {
+		session = cloudrun.WatchWaits(session, s.ReportWait)
+	}
 	stopWatching := s.watchErroredState()
 	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary))
 	stopWatching()

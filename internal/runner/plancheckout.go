@@ -272,7 +272,7 @@ func (c *checkoutSite) OpenStage(context.Context) (stage Stage, err error) {
 	}
 
 	annotated, note := c.stack.Spec.AnnotateDiagnostics(c.session)
-	c.session, c.cloudOutput = cloudrun.Watch(c.stack.Work, annotated)
+	c.session, c.cloudOutput = cloudrun.Watch(c.stack.Work, annotated, c.stack.ReportWait)
 	stage.Session = c.session
 	stage.Close = func(result error) error {
 		switch {

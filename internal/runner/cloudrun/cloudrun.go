@@ -129,11 +129,12 @@ func ExplainInterrupt(id string) error {
 var remoteBanner = lazy.Regexp(`(?m)^(OpenTofu|Terraform) v(\d\S*)\r?\non \w+`)
 
 // Watch returns a session that keeps the start and end of a plan's output, if the stack has a cloud block.
-func Watch(work *workdir.Dir, session tofu.Session) (tofu.Session, *OutputHead) {
+// It also passes the waits of a remote run to report, as [WatchWaits] does.
+func Watch(work *workdir.Dir, session tofu.Session, report func(Wait)) (tofu.Session, *OutputHead) {
 	head := &OutputHead{}
 	if kind, _, _ := work.Backend(); kind == "cloud" {
 		out, errs := head.Watch(session.Out(), session.Err())
-		session = session.WithOut(out).WithErr(errs)
+		session = WatchWaits(session.WithOut(out).WithErr(errs), report)
 	}
 	return session, head
 }
