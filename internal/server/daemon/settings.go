@@ -113,7 +113,7 @@ func (s *Settings) Table() []Setting {
 		{Flag: "restore-id", Variable: "ASSIZE_RESTORE_ID", Value: text(&s.RestoreID, "ID"), Meaning: "start paused after a restore with other tools, once for each new ID"},
 		{Flag: "organisation", Variable: "ASSIZE_ORGANISATION", Value: text(&s.Organisation, "NAME"), Meaning: "organisation to create in a new database, and to which --forge and --repositories belong"},
 		{Flag: "new-admin-token", Variable: "ASSIZE_NEW_ADMIN_TOKEN", Value: boolValue{&s.NewAdminToken}, Meaning: "replace DIR/admin-token and revoke the old token"},
-		{Flag: "shorten-old-ids", Variable: "ASSIZE_SHORTEN_OLD_IDS", Value: boolValue{&s.ShortenOldIDs}, Meaning: "show ws-, varset- and polset- IDs in /api/v2 for objects from earlier releases too"},
+		{Flag: "shorten-old-ids", Variable: "ASSIZE_SHORTEN_OLD_IDS", Value: boolValue{&s.ShortenOldIDs}, Meaning: "show ws-, varset- and polset- IDs in /api/v2 also for objects that were created with a long ID"},
 		{Flag: "oidc-issuer", Variable: "ASSIZE_OIDC_ISSUER", Value: text(&s.OIDCIssuer, "URL"), Meaning: "OpenID Connect issuer for single sign-on", Default: "sign in with a token"},
 		{Flag: "oidc-client-id", Variable: "ASSIZE_OIDC_CLIENT_ID", Value: text(&s.OIDCClient, "ID"), Meaning: "OpenID Connect client ID"},
 		{Variable: "ASSIZE_OIDC_CLIENT_SECRET", Value: text(&s.OIDCSecret, "SECRET"), secret: true, Meaning: "OpenID Connect client secret"},

@@ -7,7 +7,7 @@ import (
 
 const (
 	noVCS          = "use assize repo connect for VCS integration"
-	notLinked      = "the repository is not connected, or an earlier release stored the value; see assize repo links"
+	notLinked      = "the repository is not connected, or the stored link has not been activated; see assize repo links"
 	noAutoDestroy  = "nothing is destroyed automatically"
 	noSentinel     = "Sentinel is not supported"
 	sentinelBlocks = "Sentinel is never evaluated, so a mandatory policy blocks remote runs"
