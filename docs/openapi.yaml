@@ -1084,6 +1084,27 @@ paths:
           schema:
             maxLength: 255
             type: string
+        - description: id of a project
+          in: query
+          name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV
+          in: query
+          name: tags
+          required: false
+          schema:
+            maxLength: 10240
+            type: string
+        - description: glob for the stack's name or its key in a repository
+          in: query
+          name: pattern
+          required: false
+          schema:
+            maxLength: 255
+            type: string
         - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
@@ -1118,6 +1139,27 @@ paths:
           in: path
           name: organisation
           required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: id of a project
+          in: query
+          name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV
+          in: query
+          name: tags
+          required: false
+          schema:
+            maxLength: 10240
+            type: string
+        - description: glob for the stack's name or its key in a repository
+          in: query
+          name: pattern
+          required: false
           schema:
             maxLength: 255
             type: string
@@ -1168,6 +1210,27 @@ paths:
         - description: id of the only stack to search
           in: query
           name: stack
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: id of a project
+          in: query
+          name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV
+          in: query
+          name: tags
+          required: false
+          schema:
+            maxLength: 10240
+            type: string
+        - description: glob for the stack's name or its key in a repository
+          in: query
+          name: pattern
           required: false
           schema:
             maxLength: 255
@@ -1261,6 +1324,27 @@ paths:
         - description: id of the only stack to search
           in: query
           name: stack
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: id of a project
+          in: query
+          name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV
+          in: query
+          name: tags
+          required: false
+          schema:
+            maxLength: 10240
+            type: string
+        - description: glob for the stack's name or its key in a repository
+          in: query
+          name: pattern
           required: false
           schema:
             maxLength: 255
@@ -2476,6 +2560,27 @@ paths:
           schema:
             maxLength: 255
             type: string
+        - description: id of a project
+          in: query
+          name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV
+          in: query
+          name: tags
+          required: false
+          schema:
+            maxLength: 10240
+            type: string
+        - description: glob for the stack's name or its key in a repository
+          in: query
+          name: pattern
+          required: false
+          schema:
+            maxLength: 255
+            type: string
         - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
@@ -2599,6 +2704,20 @@ paths:
         - description: id of a project
           in: query
           name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV
+          in: query
+          name: tags
+          required: false
+          schema:
+            maxLength: 10240
+            type: string
+        - description: glob for the stack's name or its key in a repository
+          in: query
+          name: pattern
           required: false
           schema:
             maxLength: 255
@@ -2980,6 +3099,9 @@ paths:
                 reason:
                   maxLength: 255
                   type: string
+                selection:
+                  $ref: '#/components/schemas/PauseSelection'
+                  description: limits pause_runs and pause_applies to these stacks
                 suspended:
                   description: ids of paused organisations
                   items:
@@ -7150,7 +7272,7 @@ components:
             type: string
           type: array
         layout:
-          description: one for each row; absent if an earlier release stored the rows
+          description: one for each row; absent if the rows were stored without a layout
           items:
             $ref: '#/components/schemas/RowLayout'
           type: array
@@ -8179,11 +8301,14 @@ components:
           type: boolean
         reason:
           type: string
+        selection:
+          $ref: '#/components/schemas/PauseSelection'
+          description: absent if the pause is for the whole server
         set_at:
           format: date-time
           type: string
         set_by:
-          description: user name; absent after a restore, or if an earlier release set it
+          description: user name; absent after a restore, or if the author was not recorded
           type: string
         suspended:
           description: ids of paused organisations
@@ -8192,6 +8317,32 @@ components:
           type: array
       required:
         - id
+      type: object
+    PauseSelection:
+      additionalProperties: false
+      properties:
+        organisation:
+          description: id
+          type: string
+        pattern:
+          description: glob for the stack's name or its key in a repository
+          type: string
+        project:
+          description: id of a project
+          type: string
+        project_name:
+          description: 'in responses: the project''s name when the pause was set'
+          type: string
+        stacks:
+          description: 'in responses: how many stacks matched when the pause was set'
+          type: integer
+        tags:
+          description: KEY or KEY=VALUE, of the stack or its project; at most 25
+          items:
+            type: string
+          type: array
+      required:
+        - organisation
       type: object
     Pauses:
       additionalProperties: false
@@ -9177,7 +9328,7 @@ components:
         error:
           type: string
         finding_layout:
-          description: one for each of findings; absent if an earlier release stored them
+          description: one for each of findings; absent if the findings were stored without a layout
           items:
             $ref: '#/components/schemas/FindingLayout'
           type: array
@@ -9189,6 +9340,9 @@ components:
         findings_omitted:
           description: beyond the limit; the run has all
           type: integer
+        gate_refused:
+          description: 'in the report of a CI job: it has failed because the gate refused it'
+          type: boolean
         kept:
           $ref: '#/components/schemas/KeptPlan'
           description: set if its plan was made for an earlier commit
@@ -9228,6 +9382,9 @@ components:
         run:
           description: id of its latest run
           type: string
+        run_cancelled:
+          description: it has failed because a user cancelled its run
+          type: boolean
         run_url:
           type: string
         sections:

@@ -53,6 +53,7 @@ type SearchResources struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Query        string `query:"q" json:"-" max:"2048" doc:"terms that must all occur in the address, ID, ARN, name or tags"`
 	Stack        string `query:"stack" json:"-" doc:"id of the only stack to search"`
+	StackFilter
 	Paging
 }
 
@@ -78,6 +79,7 @@ type SearchVersions struct {
 	Version        string `query:"version" json:"-" doc:"a version, or its first components such as 5 or 5.31"`
 	UnknownVersion bool   `query:"unknown_version" json:"-" doc:"instead of the matches, list the uses whose version is unknown or cannot be compared"`
 	Stack          string `query:"stack" json:"-" doc:"id of the only stack to search"`
+	StackFilter
 	Paging
 }
 
@@ -142,6 +144,7 @@ type SearchChanges struct {
 	Address      string `query:"address" json:"-" max:"2048" doc:"exact address of one resource"`
 	Since        string `query:"since" json:"-" doc:"a date in UTC, an RFC 3339 time, or an age such as 12h or 7d"`
 	Until        string `query:"until" json:"-" doc:"like since; a date includes that day"`
+	StackFilter
 	Paging
 }
 
@@ -159,6 +162,7 @@ type Duplicate struct {
 // ListDuplicates lists the cloud objects that several stacks manage.
 type ListDuplicates struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	StackFilter
 	Paging
 }
 

@@ -12,8 +12,19 @@ const (
 type Pause struct {
 	ID string `json:"id"`
 	LaunchControls
-	SetBy string    `json:"set_by,omitempty" doc:"user name; absent after a restore, or if an earlier release set it"`
+	SetBy string    `json:"set_by,omitempty" doc:"user name; absent after a restore, or if the author was not recorded"`
 	SetAt time.Time `json:"set_at,omitzero"`
+
+	Selection *PauseSelection `json:"selection,omitempty" doc:"absent if the pause is for the whole server"`
+}
+
+// A PauseSelection limits a pause to some stacks of one organisation. A stack that joins the selection is paused too,
+// and a stack that leaves it stays paused.
+type PauseSelection struct {
+	Organisation string `json:"organisation" doc:"id"`
+	StackSelection
+	ProjectName string `json:"project_name,omitempty" doc:"in responses: the project's name when the pause was set"`
+	Stacks      int    `json:"stacks,omitzero" doc:"in responses: how many stacks matched when the pause was set"`
 }
 
 // Pauses are the pauses in force, oldest first.
@@ -27,10 +38,11 @@ type ListPauses struct{}
 // Route returns the method and path.
 func (ListPauses) Route() string { return "GET /v1/pauses" }
 
-// CreatePause adds a pause, or replaces the caller's pause that has the same reason. It can also replace
-// the caller's pause without a reason (docs/reference/runs.md#launch-controls). There can be 50.
+// CreatePause adds a pause, or replaces the caller's pause that has the same reason and selection. It can also
+// replace the caller's pause without a reason (docs/reference/runs.md#launch-controls). There can be 50.
 type CreatePause struct {
 	LaunchControls
+	Selection *PauseSelection `json:"selection,omitempty" doc:"limits pause_runs and pause_applies to these stacks"`
 }
 
 // Route returns the method and path.

@@ -83,7 +83,7 @@ type Diff struct {
 	Rows        []string `json:"rows,omitempty" doc:"each starts with +, -, ! for a changed value, # for a note, or a space"`
 	RowsOmitted int      `json:"rows_omitted,omitempty" doc:"beyond the limit; the run has all"`
 
-	Layout []RowLayout `json:"layout,omitempty" doc:"one for each row; absent if an earlier release stored the rows"`
+	Layout []RowLayout `json:"layout,omitempty" doc:"one for each row; absent if the rows were stored without a layout"`
 }
 
 // A RowLayout locates the parts of a row of a [Diff], so that no reader has to search its text.
@@ -160,7 +160,9 @@ type RolloutStack struct {
 	RunURL      string          `json:"run_url,omitempty"`
 	Error       string          `json:"error,omitempty"`
 
-	SkipReason string `json:"skip_reason,omitempty" doc:"why an unchanged stack was not planned"`
+	SkipReason   string `json:"skip_reason,omitempty" doc:"why an unchanged stack was not planned"`
+	RunCancelled bool   `json:"run_cancelled,omitempty" doc:"it has failed because a user cancelled its run"`
+	GateRefused  bool   `json:"gate_refused,omitempty" doc:"in the report of a CI job: it has failed because the gate refused it"`
 
 	Skip *StackSkip `json:"skip,omitempty" doc:"set if the pull request leaves it unapplied"`
 	Kept *KeptPlan  `json:"kept,omitempty" doc:"set if its plan was made for an earlier commit"`
@@ -184,7 +186,7 @@ type RolloutStack struct {
 	ChangesOmitted  int          `json:"changes_omitted,omitempty" doc:"beyond the limit of changes"`
 	FindingsOmitted int          `json:"findings_omitted,omitempty" doc:"beyond the limit; the run has all"`
 
-	FindingLayout []FindingLayout `json:"finding_layout,omitempty" doc:"one for each of findings; absent if an earlier release stored them"`
+	FindingLayout []FindingLayout `json:"finding_layout,omitempty" doc:"one for each of findings; absent if the findings were stored without a layout"`
 
 	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"errors first"`
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; the log has all"`

@@ -114,6 +114,7 @@ func (ListRuns) Route() string { return "GET /v1/stacks/{stack}/runs" }
 type ListOrganisationRuns struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Status       string `query:"status" json:"-" doc:"comma-separated statuses"`
+	StackFilter
 	Paging
 }
 

@@ -53,14 +53,14 @@ type ChangeRunSettings struct {
 // Route returns the method and path.
 func (ChangeRunSettings) Route() string { return "PATCH /v1/stacks/{stack}/run-settings" }
 
-// ShowLaunchControls gets the combined effect of all pauses.
+// ShowLaunchControls gets the combined effect of the pauses that have no selection.
 type ShowLaunchControls struct{}
 
 // Route returns the method and path.
 func (ShowLaunchControls) Route() string { return "GET /v1/launch-controls" }
 
 // SetLaunchControls replaces the pause [DefaultPause]. Empty controls end it and [RestorePause],
-// or else the only other pause.
+// or else the only other pause, unless that pause has a selection.
 type SetLaunchControls struct {
 	LaunchControls
 }

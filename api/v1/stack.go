@@ -16,6 +16,8 @@ type ListStacks struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Search       string `query:"search" json:"-" doc:"case-insensitive substring of the name"`
 	Project      string `query:"project" json:"-" doc:"id of a project"`
+	Tags         string `query:"tags" json:"-" max:"10240" doc:"comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV"`
+	Pattern      string `query:"pattern" json:"-" doc:"glob for the stack's name or its key in a repository"`
 	Paging
 }
 

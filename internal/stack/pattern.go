@@ -1,11 +1,14 @@
 package stack
 
 import (
+	"errors"
+	"regexp"
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -71,3 +74,46 @@ func ExactPattern(key string) string {
 	}
 	return "{" + pattern.String() + "}"
 }
+
+// PatternRegexp returns a regular expression, valid in Go and in PostgreSQL, for the keys and names that a glob selects.
+// A glob that matches a directory selects its instances too.
+func PatternRegexp(pattern string) (string, error) {
+	if strings.ContainsAny(pattern, `[]\`) {
+		return "", invalidPattern(pattern, errors.New("a server supports only *, **, ? and {a,b}"))
+	}
+	if err := CheckPattern(pattern); err != nil {
+		return "", err
+	}
+
+	var expr strings.Builder
+	depth := 0 // of braces
+	for _, token := range patternTokens().FindAllString(pattern, -1) {
+		switch {
+		case token == "/**/":
+			expr.WriteString("/(.*/)?")
+		case token == "/**":
+			expr.WriteString("(/.*)?")
+		case token == "**/":
+			expr.WriteString("(.*/)?")
+		case token == "**":
+			expr.WriteString(".*")
+		case token == "*":
+			expr.WriteString("[^/]*")
+		case token == "?":
+			expr.WriteString("[^/]")
+		case token == "{":
+			depth++
+			expr.WriteString("(")
+		case token == "}" && depth > 0:
+			depth--
+			expr.WriteString(")")
+		case token == "," && depth > 0:
+			expr.WriteString("|")
+		default:
+			expr.WriteString(regexp.QuoteMeta(token))
+		}
+	}
+	return "^" + expr.String() + "(:.*)?$", nil
+}
+
+var patternTokens = lazy.Regexp(`(?s)/?\*\*/?|.`)

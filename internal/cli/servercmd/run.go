@@ -52,11 +52,15 @@ func (g *globals) runCommand(a commandSpec, do func(context.Context, *connection
 func newRunListCmd(g *globals) *cobra.Command {
 	var statuses []string
 	var limit uint16
+	var flags selectionFlags
 	cmd := g.newCommand(commandSpec{use: "list [STACK]", short: "List runs, newest first", args: cobra.MaximumNArgs(1),
 		example: "  assize run list --status needs_approval\n  assize run list network-prod",
 		do: func(ctx context.Context, r *connection, args []string) (err error) {
 			var s v1.Stack
 			var in string
+			if len(args) == 1 && flags.isGiven() {
+				return problem.New(api.Invalid, "--project, --tag and --pattern cannot be combined with a stack").WithHint("omit the stack, or the flags")
+			}
 			if len(args) == 1 {
 				s, err = r.findStack(ctx, args[0])
 			} else {
@@ -65,10 +69,14 @@ func newRunListCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			selection, err := flags.resolve(ctx, r)
+			if err != nil {
+				return err
+			}
 			status := strings.Join(statuses, ",")
 			runs, err := listItems[v1.Run](ctx, r, int(limit), func(p v1.Paging) httpbind.Request {
 				if in != "" {
-					return v1.ListOrganisationRuns{Organisation: in, Status: status, Paging: p}
+					return v1.ListOrganisationRuns{Organisation: in, Status: status, StackFilter: selection.Filter(), Paging: p}
 				}
 				return v1.ListRuns{Stack: s.ID, Status: status, Paging: p}
 			})
@@ -81,6 +89,7 @@ func newRunListCmd(g *globals) *cobra.Command {
 		}})
 	cmd.Flags().StringSliceVar(&statuses, "status", nil, "list only runs with one of these comma-separated `STATUSES`")
 	cmd.Flags().Uint16Var(&limit, "limit", 20, "list at most `N` runs; 0 lists all")
+	flags.addTo(cmd)
 	return cmd
 }
 

@@ -18,14 +18,20 @@ import (
 const runPauseHelp = `Running plans and applies continue. Requires a site administrator. Other pauses
 stay in force, but this one replaces your own with the same --reason, and may
 replace your own without one.
-Flags add up: --except does not override the others.`
+Flags add up: --except does not override the others.
+
+--project, --tag and --pattern limit the pause to some stacks of the organisation.
+Stacks that match later are paused too, and a stack that stops matching stays
+paused. See docs/reference/selection.md#pauses.`
 
 func newRunPauseCmd(g *globals) *cobra.Command {
 	var l v1.LaunchControls
 	var except []string
-	cmd := g.newCommand(commandSpec{use: "pause", short: "Stop runs from starting on the whole server", args: cobra.NoArgs,
-		long:    runPauseHelp,
-		example: `  assize run pause --applies --reason "Change freeze"`,
+	var flags selectionFlags
+	cmd := g.newCommand(commandSpec{use: "pause", short: "Stop runs from starting, for all stacks or some", args: cobra.NoArgs,
+		long: runPauseHelp,
+		example: `  assize run pause --applies --project production --reason "Change freeze"
+  assize run pause --reason Upgrade`,
 		do: func(ctx context.Context, r *connection, _ []string) error {
 			for _, name := range except {
 				s, err := r.findStack(ctx, name)
@@ -37,14 +43,34 @@ func newRunPauseCmd(g *globals) *cobra.Command {
 			if !l.PauseRuns && !l.PauseApplies && len(except)+len(l.Suspended) == 0 {
 				l.PauseRuns, l.PauseApplies = true, true
 			}
-			return g.pauseServer(ctx, r, l)
+			selection, err := r.resolvePauseSelection(ctx, flags)
+			if err != nil {
+				return err
+			}
+			return g.pauseServer(ctx, r, v1.CreatePause{LaunchControls: l, Selection: selection})
 		}})
 	cmd.Flags().BoolVar(&l.PauseRuns, "new-runs", false, "pause only new runs")
 	cmd.Flags().BoolVar(&l.PauseApplies, "applies", false, "pause only applies")
 	cmd.Flags().StringSliceVar(&except, "except", nil, "pause every stack but these `STACKS`")
 	cmd.Flags().StringSliceVar(&l.Suspended, "suspend", nil, "pause only the organisations with these `IDS`")
 	cmd.Flags().StringVar(&l.Reason, "reason", "", "show `TEXT` to users whose run waits or is refused")
+	flags.addTo(cmd)
 	return cmd
+}
+
+// resolvePauseSelection returns the stacks that the flags select in the current organisation, or nil for the whole server.
+func (r *connection) resolvePauseSelection(ctx context.Context, flags selectionFlags) (*v1.PauseSelection, error) {
+	selection, err := flags.resolve(ctx, r)
+	if err != nil || selection.IsZero() {
+		return nil, err
+	}
+	name, err := r.ResolveOrganisation(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var organisation v1.Organisation
+	err = r.Ask(ctx, v1.ShowOrganisation{Organisation: name}, &organisation)
+	return &v1.PauseSelection{Organisation: organisation.ID, StackSelection: selection}, err
 }
 
 // listPauses returns the server's pauses that are in force. separate is false for an older server, which
@@ -61,7 +87,7 @@ func (r *connection) listPauses(ctx context.Context) (_ []v1.Pause, separate boo
 	return []v1.Pause{only}, false, nil
 }
 
-func (g *globals) pauseServer(ctx context.Context, r *connection, l v1.LaunchControls) error {
+func (g *globals) pauseServer(ctx context.Context, r *connection, wanted v1.CreatePause) error {
 	earlier, separate, err := r.listPauses(ctx)
 	if err != nil {
 		return err
@@ -69,12 +95,14 @@ func (g *globals) pauseServer(ctx context.Context, r *connection, l v1.LaunchCon
 	created := v1.Pause{ID: v1.DefaultPause}
 	switch {
 	case separate:
-		err = r.Ask(ctx, v1.CreatePause{LaunchControls: l}, &created)
-	case len(earlier) > 0 && earlier[0].Reason != l.Reason:
+		err = r.Ask(ctx, wanted, &created)
+	case wanted.Selection != nil:
+		return problem.New(api.Refused, "this server's release cannot pause selected stacks").WithHint("upgrade the server, or lock the stacks")
+	case len(earlier) > 0 && earlier[0].Reason != wanted.Reason:
 		return problem.New(api.Refused, "this server's release keeps only one pause, and %s", wait.DescribePause(earlier[0])).
 			WithHint("leave that pause in force, or repeat its --reason to replace it")
 	default:
-		err = r.Ask(ctx, v1.SetLaunchControls{LaunchControls: l}, &created.LaunchControls)
+		err = r.Ask(ctx, v1.SetLaunchControls{LaunchControls: wanted.LaunchControls}, &created.LaunchControls)
 	}
 	if err != nil {
 		return err
@@ -89,6 +117,9 @@ func (g *globals) pauseServer(ctx context.Context, r *connection, l v1.LaunchCon
 		} else {
 			g.printPause(r, "Also in force", p)
 		}
+	}
+	if s := created.Selection; s != nil {
+		return printResult(g, r, created, "Paused %s, and any stack that matches later. To continue: assize run resume %s", page.Plural(s.Stacks, "stack"), created.ID)
 	}
 	return printResult(g, r, created, "Paused. To continue: assize run resume %s", created.ID)
 }

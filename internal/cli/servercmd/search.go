@@ -22,6 +22,7 @@ import (
 type search struct {
 	*connection
 	text, stack string // the search terms, and --stack, which is replaced by its ID once found
+	filter      v1.StackFilter
 	limit       int
 	readsState  bool
 	searchesIDs bool     // the search matches IDs and names, not only addresses
@@ -37,6 +38,8 @@ func newSearchCommand(g *globals, cmd *cobra.Command, do func(context.Context, *
 	s.AddFlags(cmd)
 	s.AddJSONFlag(cmd)
 	cmd.Flags().IntVar(&s.limit, "limit", 50, "maximum number of results; 0 for all")
+	var flags selectionFlags
+	flags.addTo(cmd)
 	if cmd.Args == nil {
 		cmd.Args = cobra.ArbitraryArgs
 		cmd.Flags().StringVar(&s.stack, "stack", "", "search only this `STACK`")
@@ -60,6 +63,11 @@ func newSearchCommand(g *globals, cmd *cobra.Command, do func(context.Context, *
 		if _, err := s.ResolveOrganisation(cmd.Context()); err != nil {
 			return err
 		}
+		selection, err := flags.resolve(cmd.Context(), s.connection)
+		if err != nil {
+			return err
+		}
+		s.filter = selection.Filter()
 		return do(cmd.Context(), s)
 	}
 	return cmd
@@ -85,7 +93,7 @@ To search for the name of a subcommand, put -- before it.`,
 func searchResources(ctx context.Context, s *search) error {
 	s.readsState = true
 	request := func(p v1.Paging) httpbind.Request {
-		return v1.SearchResources{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Paging: p}
+		return v1.SearchResources{Organisation: s.Organisation, Query: s.text, Stack: s.stack, StackFilter: s.filter, Paging: p}
 	}
 	return showResults(ctx, s, request, "STACK,ADDRESS,ID,NAME,AS OF,TAGS", func(r v1.IndexedResource) []string {
 		return []string{r.Stack.Label(), r.Address, r.ID, cmp.Or(r.Name, r.Tags["Name"]), command.FormatTime(r.Observed.At), describeTags(r.Tags, s.text)}
@@ -123,11 +131,11 @@ ran on the server has no modules and no provider versions.`,
   assize search versions --kind tool`,
 	}, func(ctx context.Context, s *search) error {
 		request := func(p v1.Paging) httpbind.Request {
-			return v1.SearchVersions{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Kind: kind, Version: version, Paging: p}
+			return v1.SearchVersions{Organisation: s.Organisation, Query: s.text, Stack: s.stack, StackFilter: s.filter, Kind: kind, Version: version, Paging: p}
 		}
 		if version != "" {
 			unknown, err := listItems[v1.VersionUse](ctx, s.connection, 1, func(p v1.Paging) httpbind.Request {
-				return v1.SearchVersions{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Kind: kind, Version: version, UnknownVersion: true, Paging: p}
+				return v1.SearchVersions{Organisation: s.Organisation, Query: s.text, Stack: s.stack, StackFilter: s.filter, Kind: kind, Version: version, UnknownVersion: true, Paging: p}
 			})
 			if err != nil {
 				return err
@@ -153,11 +161,11 @@ func newSearchChangesCmd(g *globals) *cobra.Command {
 		Long: `List the changes that applies and state writes made, newest first. A TIME is a
 date in UTC, an RFC 3339 time, or an age such as 12h or 7d. The changes of
 deleted stacks are kept.`,
-		Example: `  assize search changes --since 7d
+		Example: `  assize search changes --project production --since 7d
   assize search changes --stack network --address aws_vpc.main`,
 	}, func(ctx context.Context, s *search) error {
 		request := func(p v1.Paging) httpbind.Request {
-			return v1.SearchChanges{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Address: address, Since: since, Until: until, Paging: p}
+			return v1.SearchChanges{Organisation: s.Organisation, Query: s.text, Stack: s.stack, StackFilter: s.filter, Address: address, Since: since, Until: until, Paging: p}
 		}
 		s.searchesIDs = s.text != ""
 		if s.stackMissing != nil {
@@ -196,7 +204,9 @@ not read are only counted. AS OF is the time of the oldest source.`,
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, s *search) error {
 		s.readsState = true
-		request := func(p v1.Paging) httpbind.Request { return v1.ListDuplicates{Organisation: s.Organisation, Paging: p} }
+		request := func(p v1.Paging) httpbind.Request {
+			return v1.ListDuplicates{Organisation: s.Organisation, StackFilter: s.filter, Paging: p}
+		}
 		return showResults(ctx, s, request, "TYPE,ID,MANAGED BY,AS OF", describeDuplicate)
 	})
 }

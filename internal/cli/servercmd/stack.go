@@ -25,28 +25,36 @@ func newStackCmd(g *globals) *cobra.Command {
 func newStackListCmd(g *globals) *cobra.Command {
 	r := newConnection(g)
 	var search string
+	var selection selectionFlags
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the stacks of an organisation",
 		Long: `List the stacks that you can view on the server, sorted by name. For the stacks
 in your repository, use "assize stacks".`,
-		Example: `  assize stack list --search prod`,
-		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return g.stackList(cmd.Context(), r, search) },
+		Example: `  assize stack list --search prod
+  assize stack list --project production --tag team=payments`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return g.stackList(cmd.Context(), r, search, selection) },
 	}
 	r.AddFlags(cmd)
 	r.AddJSONFlag(cmd)
 	cmd.Flags().StringVar(&search, "search", "", "list only stacks with `TEXT` in their name")
+	selection.addTo(cmd)
 	return cmd
 }
 
-func (g *globals) stackList(ctx context.Context, r *connection, search string) error {
+func (g *globals) stackList(ctx context.Context, r *connection, search string, flags selectionFlags) error {
 	in, err := r.ResolveOrganisation(ctx)
 	if err != nil {
 		return err
 	}
+	selection, err := flags.resolve(ctx, r)
+	if err != nil {
+		return err
+	}
+	filter := selection.Filter()
 	stacks, err := listItems[v1.Stack](ctx, r, 0, func(p v1.Paging) httpbind.Request {
-		return v1.ListStacks{Organisation: in, Search: search, Paging: p}
+		return v1.ListStacks{Organisation: in, Search: search, Project: filter.Project, Tags: filter.Tags, Pattern: filter.Pattern, Paging: p}
 	})
 	if err != nil {
 		return err

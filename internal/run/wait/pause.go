@@ -1,6 +1,7 @@
 package wait
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +17,15 @@ const (
 	RestoredHint  = "a site administrator must review `assize run resume --dry-run`, then run `assize run resume`"
 )
 
-// PauseScope names the work that a pause stops.
+// PauseScope names the work that a pause stops, but no project or stack.
 func PauseScope(p v1.Pause) string {
+	if p.Selection != nil {
+		return describeWork(p.LaunchControls) + " of selected stacks"
+	}
+	return describeWork(p.LaunchControls)
+}
+
+func describeWork(p v1.LaunchControls) string {
 	var parts []string
 	if p.PauseRuns {
 		parts = append(parts, "new runs")
@@ -34,14 +42,33 @@ func PauseScope(p v1.Pause) string {
 	return strings.Join(parts, " and ")
 }
 
+// DescribeSelection returns the words that follow "stacks", such as "in project production".
+func DescribeSelection(s v1.PauseSelection) string {
+	var parts []string
+	if s.Project != "" {
+		parts = append(parts, "in project "+cmp.Or(s.ProjectName, s.Project))
+	}
+	for _, tag := range s.Tags {
+		parts = append(parts, "with the tag "+strconv.Quote(tag))
+	}
+	if s.Pattern != "" {
+		parts = append(parts, "matching "+strconv.Quote(s.Pattern))
+	}
+	return strings.Join(parts, ", ")
+}
+
 // DescribePause says who paused what, when and why.
 func DescribePause(p v1.Pause) string {
 	if p.ID == v1.RestorePause {
 		return RestoredCause
 	}
-	text := "the server's operator paused " + PauseScope(p)
+	scope := describeWork(p.LaunchControls)
+	if p.Selection != nil {
+		scope += " of the stacks " + DescribeSelection(*p.Selection)
+	}
+	text := "the server's operator paused " + scope
 	if p.SetBy != "" {
-		text = "user " + p.SetBy + " paused " + PauseScope(p) + " at " + p.SetAt.UTC().Format(time.RFC3339)
+		text = "user " + p.SetBy + " paused " + scope + " at " + p.SetAt.UTC().Format(time.RFC3339)
 	}
 	return text + quoteReason(p.Reason)
 }
@@ -53,6 +80,9 @@ func describePauses(pauses []v1.Pause) (message, hint string) {
 		causes, ids = append(causes, DescribePause(p)), append(ids, p.ID)
 	}
 	hint = "a site administrator can run `assize run resume " + strings.Join(ids, " ") + "`"
+	if slices.ContainsFunc(pauses, func(p v1.Pause) bool { return p.Selection != nil }) {
+		hint += "; a stack that leaves the selection stays paused"
+	}
 	if slices.Contains(ids, v1.RestorePause) {
 		hint = RestoredHint
 	}

@@ -89,7 +89,11 @@ func (s *server) listOrganisationRuns(ctx context.Context, who identity.Principa
 	if err != nil {
 		return v1.Page[v1.Run]{}, err
 	}
-	return s.runPage(ctx, who, postgres.RunQuery{Organisation: id}, in.Status, in.Paging)
+	selection, err := parseSelection(in.StackFilter)
+	if err != nil {
+		return v1.Page[v1.Run]{}, err
+	}
+	return s.runPage(ctx, who, postgres.RunQuery{Organisation: id, Selection: selection}, in.Status, in.Paging)
 }
 
 func (s *server) runPage(ctx context.Context, who identity.Principal, q postgres.RunQuery, statuses string, p v1.Paging) (none v1.Page[v1.Run], err error) {

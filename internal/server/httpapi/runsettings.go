@@ -85,7 +85,7 @@ func (s *server) listPauses(ctx context.Context, who identity.Principal, _ v1.Li
 
 func (s *server) createPause(ctx context.Context, who identity.Principal, in v1.CreatePause) (created v1.Pause, err error) {
 	err = s.control.Update(ctx, func(u *postgres.Update) (err error) {
-		created, err = u.CreatePause(ctx, who, postgres.LaunchControls(in.LaunchControls))
+		created, err = u.CreatePause(ctx, who, in)
 		return err
 	})
 	return created, err

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func (s *server) stackEndpoints() []endpoint {
@@ -27,8 +29,20 @@ func stackDocument(s postgres.Stack) v1.Stack {
 	return v1.Stack{ID: s.ID, Name: s.Name, Project: s.Project, Created: s.Created, Updated: s.Updated}
 }
 
+func parseSelection(f v1.StackFilter) (v1.StackSelection, error) {
+	selection, ok := f.Selection()
+	if !ok {
+		return selection, problem.New(api.Invalid, "invalid tags: must be one comma-separated line").WithHint(`write a tag that has a comma or a quote as in CSV: "a=b,c"`)
+	}
+	return selection, nil
+}
+
 func (s *server) listStacks(ctx context.Context, who identity.Principal, in v1.ListStacks) (v1.Page[v1.Stack], error) {
 	c, err := parsePaging(in.Paging)
+	if err != nil {
+		return v1.Page[v1.Stack]{}, err
+	}
+	selection, err := parseSelection(v1.StackFilter{Project: in.Project, Tags: in.Tags, Pattern: in.Pattern})
 	if err != nil {
 		return v1.Page[v1.Stack]{}, err
 	}
@@ -38,7 +52,7 @@ func (s *server) listStacks(ctx context.Context, who identity.Principal, in v1.L
 		if err != nil {
 			return err
 		}
-		found, err = v.StacksAfter(ctx, who, postgres.StackPage{Organisation: o.ID, Project: in.Project, Search: in.Search, After: c.after, Limit: c.fetchLimit()})
+		found, err = v.StacksAfter(ctx, who, postgres.StackPage{Organisation: o.ID, StackSelection: selection, Search: in.Search, After: c.after, Limit: c.fetchLimit()})
 		return err
 	})
 	return buildPage(c, found, func(s postgres.Stack) string { return s.Name }, stackDocument), err

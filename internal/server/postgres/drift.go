@@ -51,9 +51,7 @@ const sqlDrift = `
 			AND (@stack::text IS NULL OR s.id = @stack) AND (@project::text IS NULL OR s.project = @project)
 			AND (@repository::text IS NULL OR @repository = ANY (@repositories) AND s.id IN (
 				SELECT stack FROM repository_stacks WHERE repository = @repository UNION ALL SELECT stack FROM vcs_links WHERE repository = @repository))
-			AND (@tags::text[] IS NULL OR s.id IN (SELECT stack FROM stack_tags, unnest(@tags::text[]) AS wanted WHERE organisation = @organisation
-				AND lower(wanted) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))
-				GROUP BY stack HAVING count(DISTINCT wanted) = cardinality(@tags))))
+			AND (@selection::jsonb IS NULL OR s.id IN (SELECT id FROM selected_stacks(@selection))))
 	SELECT f.cause, f.type, f.attribute, f.action, c.id, c.project, c.name, coalesce(l.key, ''), coalesce(p.name, ''), r.id, r.created_at,
 		f.addresses, f.ignored, coalesce(i.reason, ''), coalesce(i.created_by, ''), coalesce(i.expires_at, '0001-01-01Z')
 	FROM checks c JOIN runs r ON r.id = c.last_check
@@ -64,7 +62,7 @@ const sqlDrift = `
 	ORDER BY lower(coalesce(l.key, c.name)), lower(c.name), f.cause DESC, f.type, f.attribute, f.action, f.ignored LIMIT @limit`
 
 // Drift returns the current drift of the stacks whose runs who may read, by stack name.
-// Of q it takes the IDs, the tags and the limit.
+// Of q it takes the IDs, the selection and the limit.
 func (v *View) Drift(ctx context.Context, who identity.Principal, q ListQuery) ([]StackDrift, error) {
 	if _, err := v.HomeOf(ctx, who, q.Organisation); err != nil {
 		return nil, err

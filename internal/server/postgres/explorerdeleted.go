@@ -9,8 +9,9 @@ import (
 )
 
 const sqlKeepStackChanges = `
-	INSERT INTO explorer_deleted_stacks (stack, organisation, project, name, key)
-	SELECT id, organisation, project, name, coalesce((SELECT key FROM repository_stacks WHERE stack = id), '') FROM stacks WHERE id = @id`
+	INSERT INTO explorer_deleted_stacks (stack, organisation, project, name, key, tags)
+	SELECT id, organisation, project, name, coalesce((SELECT key FROM repository_stacks WHERE stack = id), ''),
+		(SELECT coalesce(jsonb_object_agg(key, value), '{}') FROM stack_tags WHERE stack = @id) FROM stacks WHERE id = @id`
 
 const sqlDeletedStacksByName = `
 	SELECT stack FROM explorer_deleted_stacks

@@ -25,6 +25,7 @@ type ExplorerQuery struct {
 	Text         string // see [inventory.ParseQuery]
 	After        string // the Cursor of the previous page's last entry
 	Limit        int
+	Selection    v1.StackSelection
 
 	Kind, Name, Version string // of versions
 	UnknownVersion      bool   // instead of the matches, the versions that cannot be compared with Version
@@ -58,6 +59,9 @@ func (v *View) permitExplorer(ctx context.Context, who identity.Principal, q Exp
 	}
 	args := pgx.NamedArgs{"organisation": q.Organisation, "stack": q.Stack, "patterns": text.Patterns, "keys": text.Keys, "tags": text.Tags,
 		"phrase": text.Phrase, "limit": q.Limit}
+	if args["selection"], err = encodeSelection(q.Organisation, q.Selection); err != nil {
+		return nil, err
+	}
 	// Internal roles lack run:read, so a run's token finds nothing.
 	for _, needs := range []identity.Permission{identity.RunRead, identity.StateRead} {
 		grants = slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(needs) })
@@ -94,6 +98,7 @@ const sqlSearchResources = `
 			SELECT s.id FROM stacks s LEFT JOIN repository_stacks l ON l.stack = s.id
 			WHERE s.organisation = @organisation AND (@state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks))
 				AND (@stack = '' OR s.id = @stack) AND lower(coalesce(l.key || ' ', '') || s.name) COLLATE "C" >= @after_name
+				AND (@selection::jsonb IS NULL OR s.id IN (SELECT id FROM selected_stacks(@selection)))
 				AND (cardinality(@keys::int[]) = 0 OR s.id IN (SELECT unnest(array(SELECT stack FROM explorer_keys WHERE keys @> @keys))))
 			ORDER BY lower(coalesce(l.key || ' ', '') || s.name) COLLATE "C")) WITH ORDINALITY AS c (stack, n),
 		LATERAL (SELECT position, resource FROM explorer_resources
@@ -144,6 +149,7 @@ const sqlSearchVersions = `
 	SELECT s.id, s.name, coalesce(l.key, ''), x.kind, x.name, x.version, x.observed
 	FROM explorer_versions x JOIN stacks s ON s.id = x.stack LEFT JOIN repository_stacks l ON l.stack = x.stack
 	WHERE x.organisation = @organisation AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
+		AND (@selection::jsonb IS NULL OR x.stack IN (SELECT id FROM selected_stacks(@selection)))
 		AND (@stack = '' OR x.stack = @stack) AND (@kind = '' OR x.kind = @kind) AND x.search LIKE ALL (@patterns::text[])
 		AND (@name = '' OR x.name = @name AND x.version = @version)
 		AND CASE WHEN @unknown THEN x.version = '' OR @from::int[] IS NOT NULL AND x.version !~ '^v?\d{1,9}(\.\d{1,9}){0,2}([-+]|$)'
@@ -156,6 +162,7 @@ const sqlCountVersions = `
 	SELECT x.kind, x.name, x.version, count(*) FROM explorer_versions x
 	WHERE x.organisation = @organisation
 		AND (@whole OR x.stack IN (SELECT id FROM stacks WHERE project = ANY (@projects) OR id = ANY (@stacks)))
+		AND (@selection::jsonb IS NULL OR x.stack IN (SELECT id FROM selected_stacks(@selection)))
 		AND (@stack = '' OR x.stack = @stack) AND (@kind = '' OR x.kind = @kind) AND x.search LIKE ALL (@patterns::text[])
 		AND CASE WHEN @unknown THEN x.version = '' OR @from::int[] IS NOT NULL AND x.version !~ '^v?\d{1,9}(\.\d{1,9}){0,2}([-+]|$)'
 		ELSE (@version = '' OR starts_with(ltrim(x.version, 'v') || '.', ltrim(@version, 'v') || '.'))
@@ -253,6 +260,7 @@ const sqlSearchChanges = `
 			UNION ALL SELECT stack, organisation, project, name, key, true FROM explorer_deleted_stacks) s ON s.id = e.stack
 		WHERE e.organisation = @organisation AND s.organisation = @organisation AND e.changes > 0 AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
 			AND (@changed::text[] IS NULL OR e.stack = ANY (@changed)) AND e.at >= @since AND (@until::timestamptz IS NULL OR e.at < @until)
+			AND (@selection::jsonb IS NULL OR e.stack IN (SELECT id FROM selected_stacks(@selection)))
 			AND (@after_event = '' OR (e.at, e.id) <= (@after_time, @after_event))
 			AND (@events::text[] IS NULL OR e.id = ANY (@events))) e,
 	LATERAL (SELECT * FROM explorer_changes

@@ -13,13 +13,15 @@ const sqlListDuplicates = `
 	SELECT d.object, m.stacks, m.resources FROM explorer_duplicates d, LATERAL (
 		SELECT count(DISTINCT s.id) AS stacks, (array_agg(r.resource::jsonb || jsonb_build_object('observed', x.observed, 'stack',
 				jsonb_build_object('id', s.id, 'name', s.name, 'key', (SELECT key FROM repository_stacks WHERE stack = s.id))) ORDER BY lower(s.name), r.position)
-			FILTER (WHERE @state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks)))[:20] AS resources
+			FILTER (WHERE @state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks)))[:20] AS resources,
+			bool_or((@state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks))
+				AND (@selection::jsonb IS NULL OR s.id IN (SELECT id FROM selected_stacks(@selection)))) AS selected
 		FROM explorer_resources r JOIN stacks s ON s.id = r.stack JOIN explorer_stacks x ON x.stack = r.stack
 		WHERE r.object = d.object AND s.organisation = d.organisation) m
-	WHERE d.organisation = @organisation AND d.object > @after AND m.stacks > 1 AND m.resources IS NOT NULL
+	WHERE d.organisation = @organisation AND d.object > @after AND m.stacks > 1 AND m.selected
 	ORDER BY d.object LIMIT @limit`
 
-// Duplicates lists the cloud objects that several stacks manage, if the caller may read the state of one.
+// Duplicates lists the cloud objects that several stacks manage, if the caller may read the state of a selected one.
 func (v *View) Duplicates(ctx context.Context, who identity.Principal, q ExplorerQuery) ([]Found[v1.Duplicate], error) {
 	args, err := v.permitExplorer(ctx, who, q)
 	if err != nil {

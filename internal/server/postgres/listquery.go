@@ -8,16 +8,17 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 )
 
 // A ListQuery filters, sorts and pages an organisation's stacks or runs. Empty filters match all.
 type ListQuery struct {
-	Organisation, Project, Repository, Stack string // IDs
+	Organisation, Repository, Stack string // IDs
+	v1.StackSelection
 
 	Search   []string  // words; all must match
 	Statuses []string  // one must match
-	Tags     []string  // all must match: KEY, KEY=VALUE or KEY:VALUE in any case, of the stack or its project
 	From, To time.Time // To is exclusive
 
 	Sort          string
@@ -35,6 +36,10 @@ func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery
 	if err != nil {
 		return nil, err
 	}
+	selection, err := encodeSelection(q.Organisation, q.StackSelection)
+	if err != nil {
+		return nil, err
+	}
 	ids := []string{}
 	for _, r := range repositories {
 		ids = append(ids, r.ID)
@@ -47,8 +52,9 @@ func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery
 	if q.Descending {
 		direction = -1
 	}
+	// The selection has the project too, but only a condition of the query itself can use the indexes.
 	args := pgx.NamedArgs{"organisation": q.Organisation, "project": nullIfEmpty(q.Project), "repository": nullIfEmpty(q.Repository), "stack": nullIfEmpty(q.Stack),
-		"repositories": ids, "patterns": patterns, "status": nilIfEmpty(q.Statuses), "tags": slices.Compact(slices.Sorted(slices.Values(q.Tags))), "from": nullTime(q.From), "to": nullTime(q.To),
+		"repositories": ids, "patterns": patterns, "status": nilIfEmpty(q.Statuses), "selection": selection, "from": nullTime(q.From), "to": nullTime(q.To),
 		"sort": q.Sort, "direction": direction, "statuses": StatusWords(), "offset": q.Offset, "limit": q.Limit}
 	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(identity.RunRead) }), q.Organisation, args)
 	return args, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/state"
@@ -165,10 +166,14 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 	var setting partialSetting
 	var team string
 	var held bool
+	var pauses []v1.Pause
 	d, err := u.readWriteContextWith(ctx, who, stack, func(b *pgx.Batch, _ *writeContext) {
 		setting.queueQuery(b, stack)
 		if r.Purpose != LockToHold {
 			b.Queue(sqlStackHeld, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&held))
+		}
+		if r.Purpose != LockToHold && who.Kind != identity.Runner { // a run has met the pauses at its grant
+			b.Queue(sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&pauses))
 		}
 		if who.Kind == identity.Bearer {
 			b.Queue(sqlHolderTeam, pgx.NamedArgs{"id": who.ID}).Query(intoOptional(&team))
@@ -195,6 +200,9 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		}
 		if held {
 			return launchError(wait.Facts{Stack: d.stack.Name, Held: true})
+		}
+		if len(pauses) > 0 {
+			return pausedLockError(pauses, r.Purpose)
 		}
 		if d.lock.blocksPrincipal(who) {
 			return lockedBy(d.lock)

@@ -12,6 +12,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -32,7 +33,7 @@ func (v *View) readPauses(ctx context.Context) ([]v1.Pause, error) {
 }
 
 // Pauses returns the pauses in force, oldest first. Only a site administrator learns that another
-// organisation is suspended.
+// organisation is suspended, or has a pause of its own.
 func (v *View) Pauses(ctx context.Context, who identity.Principal) ([]v1.Pause, error) {
 	all, err := v.readPauses(ctx)
 	if err != nil || len(all) == 0 {
@@ -45,7 +46,10 @@ func (v *View) Pauses(ctx context.Context, who identity.Principal) ([]v1.Pause, 
 	for i, p := range all {
 		all[i].Suspended = slices.DeleteFunc(p.Suspended, func(id string) bool { return !identity.Member(grants, id) })
 	}
-	return slices.DeleteFunc(all, func(p v1.Pause) bool { return LaunchControls(p.LaunchControls).isEmpty() }), err
+	return slices.DeleteFunc(all, func(p v1.Pause) bool {
+		isForeign := p.Selection != nil && !identity.Member(grants, p.Selection.Organisation)
+		return isForeign || LaunchControls(p.LaunchControls).isEmpty()
+	}), err
 }
 
 // Pauses returns all pauses, for monitoring.
@@ -86,20 +90,22 @@ func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
 }
 
 // Scripts for earlier releases narrow a pause by setting another, so one without a reason gives way to its
-// author's next. A freeze of applies, or a suspension, gives way only to its like.
+// author's next. A freeze of applies, or a suspension, gives way only to its like. No pause gives way to a pause of other stacks.
 const sqlCreatePause = `
 	WITH replaced AS (
 		DELETE FROM pauses WHERE set_by = @by AND reason IN (@reason, '')
+			AND selection - '{project_name,stacks}'::text[] IS NOT DISTINCT FROM @selection::jsonb - '{project_name,stacks}'::text[]
 			AND (reason <> '' OR suspended = @suspended AND (pause_applies AND NOT pause_runs) = (@applies AND NOT @runs)) RETURNING id)
-	INSERT INTO pauses SELECT @id, @runs, @applies, @stacks, @suspended, @reason, @by, @at
+	INSERT INTO pauses SELECT @id, @runs, @applies, @stacks, @suspended, @reason, @by, @at, @selection
 	WHERE (SELECT count(*) FROM pauses) - (SELECT count(*) FROM replaced) < @most`
 
 // CreatePause implements [v1.CreatePause].
-func (u *Update) CreatePause(ctx context.Context, who identity.Principal, l LaunchControls) (v1.Pause, error) {
-	p := v1.Pause{ID: newID(pauseID), LaunchControls: v1.LaunchControls(l), SetBy: who.Name, SetAt: u.at}
+func (u *Update) CreatePause(ctx context.Context, who identity.Principal, in v1.CreatePause) (v1.Pause, error) {
+	l := LaunchControls(in.LaunchControls)
+	p := v1.Pause{ID: newID(pauseID), LaunchControls: in.LaunchControls, SetBy: who.Name, SetAt: u.at}
 	c := l.call(who, "run:launch_controls")
 	c.object = p.ID
-	return p, u.guardSite(ctx, c, func() error {
+	err := u.guardSite(ctx, c, func() error {
 		if l.isEmpty() {
 			return problem.New(api.Invalid, "invalid pause: it stops nothing").WithHint("set pause_runs, pause_applies, only_stacks or suspended")
 		}
@@ -108,12 +114,73 @@ func (u *Update) CreatePause(ctx context.Context, who identity.Principal, l Laun
 		}
 		args := l.args(who)
 		args["id"], args["at"], args["most"] = p.ID, p.SetAt, pausesMax
+		if in.Selection != nil {
+			selection, err := u.resolvePauseSelection(ctx, l, *in.Selection)
+			if err != nil {
+				return err
+			}
+			p.Selection, args["selection"] = &selection.PauseSelection, selection
+			c.detail["organisation"], c.detail["selection"] = selection.Organisation, wait.DescribeSelection(*p.Selection)
+		}
 		tag, err := u.tx.Exec(ctx, sqlCreatePause, args)
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Refused, "%d pauses are in force, which is the limit", pausesMax).WithHint("end one with assize run resume ID")
 		}
 		return err
 	})
+	return p, err
+}
+
+const sqlCountSelected = `
+	SELECT count(*) FROM selected_stacks(@selection) JOIN stacks USING (id)`
+
+const sqlSelectedProject = `
+	SELECT coalesce((SELECT name FROM projects WHERE id = @project AND organisation = @organisation), '')`
+
+// resolvePauseSelection validates the selection of a new pause, and adds its project's name and its number of stacks.
+// It refuses tags and a pattern that match nothing, because a mistyped freeze would look as if it held.
+func (u *Update) resolvePauseSelection(ctx context.Context, l LaunchControls, in v1.PauseSelection) (s storedSelection, err error) {
+	switch {
+	case len(l.OnlyStacks)+len(l.Suspended) > 0:
+		return s, problem.New(api.Invalid, "invalid pause: a selection cannot be combined with excepted stacks or suspended organisations").WithHint("set two pauses")
+	case in.IsZero():
+		return s, problem.New(api.Invalid, "invalid pause: its selection has no project, tag or pattern").WithHint("add one of them, or omit the selection to pause the whole server")
+	case !identity.IsID(identity.OrganisationID, in.Organisation) || in.Project != "" && !identity.IsID(identity.ProjectID, in.Project):
+		return s, problem.New(api.Invalid, "invalid pause: its organisation and project must be IDs").WithHint("assize organisation list and assize project list show the IDs")
+	}
+	if s, err = compileSelection(in.Organisation, in.StackSelection); err != nil {
+		return s, err
+	}
+
+	args := pgx.NamedArgs{"selection": s, "project": s.Project, "organisation": s.Organisation}
+	if err := u.tx.QueryRow(ctx, sqlSelectedProject, args).Scan(&s.ProjectName); err != nil {
+		return s, err
+	}
+	if s.Project != "" && s.ProjectName == "" {
+		return s, problem.New(api.Invalid, "invalid pause: its organisation has no project %s", s.Project).WithHint("assize project list shows the IDs")
+	}
+	if err := u.tx.QueryRow(ctx, sqlCountSelected, planned, args).Scan(&s.Stacks); err != nil {
+		return s, err
+	}
+	if s.Stacks == 0 && (len(s.Tags) > 0 || s.Pattern != "") {
+		return s, problem.New(api.Invalid, "invalid pause: there is no stack %s", wait.DescribeSelection(s.PauseSelection)).
+			WithHint("check the spelling; assize stack list takes the same selection")
+	}
+	return s, nil
+}
+
+// A pause of the whole server holds only runs, so that an upgrade does not stop the stacks in local mode.
+const sqlPausesOfLock = `
+	SELECT array(SELECT to_jsonb(p) FROM all_pauses p WHERE pause_applies AND pause_covers(id, selection, @stack) ORDER BY set_at)`
+
+// pausedLockError returns the refusal of a lock for a tool's command that may write a paused stack's state. The lock is the only
+// point at which the server can stop an apply that runs elsewhere: a refused write would lose the state of what was applied.
+func pausedLockError(pauses []v1.Pause, purpose LockPurpose) error {
+	w := wait.Explain(wait.Facts{Pauses: pauses})
+	if purpose == LockForAnyCommand {
+		w.Hint = "a plan or another command that only reads needs -lock=false; " + w.Hint
+	}
+	return pausedError(w)
 }
 
 const sqlEndPause = `

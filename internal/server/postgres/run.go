@@ -9,6 +9,7 @@ import (
 	fastjson "github.com/go-json-experiment/json/v1"
 	"github.com/jackc/pgx/v5"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
@@ -130,6 +131,7 @@ type RunQuery struct {
 	Sources    []run.Source
 	Operations []string // of [run.Request.Operation]
 	StackNames []string
+	Selection  v1.StackSelection
 	Search     string // substring of the ID, message, commit, creator or stack
 	Before     int64  // position
 	Applied    bool   // only those whose apply has started
@@ -146,6 +148,7 @@ const sqlFindRuns = `
 			AND (coalesce(cardinality(@sources::text[]), 0) = 0 OR r.source = ANY (@sources))
 			AND (coalesce(cardinality(@operations::text[]), 0) = 0 OR r.operation = ANY (@operations))
 			AND (coalesce(cardinality(@names::text[]), 0) = 0 OR s.name = ANY (@names))
+			AND (@selection::jsonb IS NULL OR s.id IN (SELECT id FROM selected_stacks(@selection)))
 			AND (NOT @applied::boolean OR r.record->>'granted' IS NOT NULL)
 			AND (@search = '' OR strpos(lower(concat_ws(' ', r.id, r.record #>> '{request,message}', r.record #>> '{request,commit}',
 				r.record #>> '{creator,name}', r.record #>> '{rollout,key}', CASE WHEN @stack = '' THEN s.name END)), lower(@search)) > 0))
@@ -169,6 +172,9 @@ func (v *View) Runs(ctx context.Context, who identity.Principal, q RunQuery) (ru
 	}
 	args := pgx.NamedArgs{"organisation": q.Organisation, "stack": q.Stack, "before": q.Before, "stages": toStrings(q.Stages), "sources": toStrings(q.Sources),
 		"operations": q.Operations, "names": q.StackNames, "search": q.Search, "applied": q.Applied, "offset": q.Offset, "limit": q.Limit}
+	if args["selection"], err = encodeSelection(q.Organisation, q.Selection); err != nil {
+		return nil, 0, err
+	}
 	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(identity.RunRead) }), q.Organisation, args)
 	var ids []string
 	if err := v.tx.QueryRow(ctx, sqlFindRuns, args).Scan(&ids, &total); err != nil {

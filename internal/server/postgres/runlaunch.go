@@ -29,13 +29,13 @@ func (l LaunchControls) isEmpty() bool {
 	return !l.PauseRuns && !l.PauseApplies && len(l.OnlyStacks)+len(l.Suspended) == 0
 }
 
-// LaunchControls returns the combined effect of all pauses to a site administrator.
+// LaunchControls returns the combined effect of the pauses without a selection to a site administrator.
 func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l LaunchControls, err error) {
 	if err := v.permitSite(ctx, call{who: who, action: "run:read_launch_controls"}); err != nil {
 		return l, err
 	}
 	pauses, err := v.readPauses(ctx)
-	for _, p := range pauses {
+	for _, p := range slices.DeleteFunc(pauses, hasSelection) {
 		l.PauseRuns, l.PauseApplies = l.PauseRuns || p.PauseRuns, l.PauseApplies || p.PauseApplies
 		l.Suspended = append(l.Suspended, p.Suspended...)
 		l.Reason = cmp.Or(p.Reason, l.Reason)
@@ -50,6 +50,8 @@ func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l La
 	}
 	return l, err
 }
+
+func hasSelection(p v1.Pause) bool { return p.Selection != nil }
 
 const sqlSetLaunchControls = `
 	UPDATE launch_controls SET pause_runs = @runs, pause_applies = @applies, only_stacks = @stacks, suspended = @suspended,
@@ -76,6 +78,9 @@ func (u *Update) clearLaunchControls(ctx context.Context, who identity.Principal
 		return err
 	}
 	meant := slices.DeleteFunc(slices.Clone(all), func(p v1.Pause) bool { return identity.IsID(pauseID, p.ID) })
+	if len(meant) == 0 && len(all) == 1 && hasSelection(all[0]) { // such a client has not been shown that pause
+		return problem.New(api.Refused, "the pause in force is for selected stacks").WithHint("end it with DELETE /v1/pauses/%s", all[0].ID)
+	}
 	if len(meant) == 0 && len(all) > 1 {
 		return problem.New(api.Refused, "%d pauses are in force", len(all)).WithHint("end one with assize run resume ID, or DELETE /v1/pauses/ID")
 	}
@@ -105,6 +110,10 @@ func launchError(f wait.Facts) error {
 	if w.Cause == "" {
 		return nil
 	}
+	return pausedError(w)
+}
+
+func pausedError(w wait.Wait) error {
 	return withCause(problem.New(api.Refused, "%s", w.Message).WithHint("%s", w.Hint), ErrRunsPaused)
 }
 

@@ -16,9 +16,7 @@ const sqlListRuns = `
 			AND (@stack::text IS NULL OR r.stack = @stack) AND (@project::text IS NULL OR s.project = @project)
 			AND (@repository::text IS NULL OR @repository = ANY (@repositories) AND s.id IN (
 				SELECT stack FROM repository_stacks WHERE repository = @repository UNION ALL SELECT stack FROM vcs_links WHERE repository = @repository))
-			AND (@tags::text[] IS NULL OR s.id IN (SELECT stack FROM stack_tags, unnest(@tags::text[]) AS wanted WHERE organisation = @organisation
-				AND lower(wanted) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))
-				GROUP BY stack HAVING count(DISTINCT wanted) = cardinality(@tags)))
+			AND (@selection::jsonb IS NULL OR s.id IN (SELECT id FROM selected_stacks(@selection)))
 			AND (@status::text[] IS NULL OR r.status = ANY (@status) OR 'finished' = ANY (@status) AND r.stage = 'finished')
 			AND (@from::timestamptz IS NULL OR r.created_at >= @from) AND (@to::timestamptz IS NULL OR r.created_at < @to)
 			AND (@patterns::text[] IS NULL OR lower(concat_ws(' ', r.id, r.record #>> '{request,message}', r.record #>> '{request,commit}',

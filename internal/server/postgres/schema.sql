@@ -341,6 +341,7 @@ TABLE explorer_deleted_stacks
   project text NOT NULL
   name text NOT NULL
   key text NOT NULL
+  tags jsonb NOT NULL DEFAULT '{}'::jsonb
   CONSTRAINT explorer_deleted_stacks_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
   CONSTRAINT explorer_deleted_stacks_pkey PRIMARY KEY (stack)
   CREATE INDEX explorer_deleted_stacks_by_project ON public.explorer_deleted_stacks USING btree (organisation, project)
@@ -581,6 +582,11 @@ TABLE organisations
   CONSTRAINT organisations_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CREATE UNIQUE INDEX organisations_name ON public.organisations USING btree (lower(name))
   CREATE INDEX organisations_of_project ON public.organisations USING btree (project)
+TABLE pause_members
+  pause text NOT NULL
+  identity text NOT NULL
+  CONSTRAINT pause_members_pause_fkey FOREIGN KEY (pause) REFERENCES pauses(id) ON DELETE CASCADE
+  CONSTRAINT pause_members_pkey PRIMARY KEY (pause, identity)
 TABLE pauses
   id text NOT NULL
   pause_runs boolean NOT NULL
@@ -590,6 +596,7 @@ TABLE pauses
   reason text NOT NULL
   set_by text NOT NULL
   set_at timestamp with time zone NOT NULL
+  selection jsonb
   CONSTRAINT pauses_id_check CHECK ((id ~ '^pau_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT pauses_pkey PRIMARY KEY (id)
 TABLE policy_attachments
@@ -719,6 +726,7 @@ TABLE repository_stacks
   CONSTRAINT repository_stacks_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CONSTRAINT repository_stacks_stack_key UNIQUE (stack)
   CREATE INDEX repository_stacks_state ON public.repository_stacks USING hash (state)
+  CREATE TRIGGER record_pause_members BEFORE INSERT OR DELETE OR UPDATE OF key, state ON public.repository_stacks FOR EACH ROW EXECUTE FUNCTION record_pause_members()
 TABLE rollout_subjects
   repository text NOT NULL
   name text NOT NULL
@@ -935,6 +943,8 @@ TABLE stacks
   CREATE INDEX stacks_sharing_state ON public.stacks USING btree (organisation) WHERE ((settings @> '{"global-remote-state": true}'::jsonb) OR (settings @> '{"project-remote-state": true}'::jsonb))
   CREATE TRIGGER count_stacks AFTER INSERT OR DELETE OR UPDATE OF project ON public.stacks FOR EACH ROW EXECUTE FUNCTION count_stacks()
   CREATE TRIGGER keep_former_stack_name AFTER UPDATE OF name ON public.stacks FOR EACH ROW WHEN ((lower(new.name) <> lower(old.name))) EXECUTE FUNCTION keep_former_stack_name()
+  CREATE TRIGGER record_deleted_pause_members BEFORE DELETE ON public.stacks FOR EACH ROW EXECUTE FUNCTION record_pause_members()
+  CREATE TRIGGER record_pause_members BEFORE UPDATE OF name, project ON public.stacks FOR EACH ROW WHEN (((new.name <> old.name) OR (new.project <> old.project))) EXECUTE FUNCTION record_pause_members()
   CREATE TRIGGER state_bury BEFORE DELETE ON public.stacks FOR EACH ROW EXECUTE FUNCTION state_bury()
 TABLE state_broken_locks
   stack text NOT NULL
@@ -1124,6 +1134,7 @@ TABLE tagged
   CONSTRAINT tagged_value_check CHECK ((length(value) <= 256))
   CREATE INDEX tagged_by_project ON public.tagged USING btree (project, "position")
   CREATE INDEX tagged_by_stack ON public.tagged USING btree (stack, "position")
+  CREATE TRIGGER record_pause_members BEFORE INSERT OR DELETE OR UPDATE ON public.tagged FOR EACH ROW EXECUTE FUNCTION record_pause_members()
 TABLE tags
   id text NOT NULL
   organisation text NOT NULL
@@ -1135,6 +1146,7 @@ TABLE tags
   CONSTRAINT tags_key_check CHECK (((length(key) >= 1) AND (length(key) <= 128)))
   CONSTRAINT tags_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
   CONSTRAINT tags_pkey PRIMARY KEY (id)
+  CREATE TRIGGER record_pause_members BEFORE DELETE ON public.tags FOR EACH ROW EXECUTE FUNCTION record_pause_members()
 TABLE takeovers
   stack text NOT NULL
   origin text NOT NULL
@@ -1373,8 +1385,9 @@ CREATE OR REPLACE FUNCTION public.blocking_pauses(organisation text, stack text,
  LANGUAGE sql
  STABLE
 AS $function$
-	SELECT * FROM all_pauses WHERE pause_runs AND phase = 'plan' OR pause_applies AND phase = 'apply'
-		OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks)
+	SELECT * FROM all_pauses WHERE (pause_runs AND phase = 'plan' OR pause_applies AND phase = 'apply'
+			OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks))
+		AND (selection IS NULL OR pause_covers(id, selection, stack))
 $function$
 
 CREATE OR REPLACE FUNCTION public.clear_permissions()
@@ -1390,7 +1403,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 61, '[]') $function$
+AS $function$ SELECT int8range(46, 62, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
@@ -1460,12 +1473,41 @@ BEGIN
 	RETURN stack_held(stack) OR EXISTS (SELECT FROM blocking_pauses(organisation, stack, phase));
 END $function$
 
+CREATE OR REPLACE FUNCTION public.pause_covers(pause_id text, chosen jsonb, stack_id text)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE STRICT
+AS $function$
+BEGIN
+	RETURN EXISTS (SELECT FROM pause_members WHERE pause = pause_id AND identity = ANY (array(SELECT * FROM stack_identities(stack_id))))
+		OR EXISTS (SELECT FROM selected_stacks(chosen) WHERE id = stack_id);
+END $function$
+
 CREATE OR REPLACE FUNCTION public.policy_version_is_immutable()
  RETURNS trigger
  LANGUAGE plpgsql
 AS $function$
 BEGIN
 	RAISE EXCEPTION 'a built policy version cannot be changed';
+END $function$
+
+CREATE OR REPLACE FUNCTION public.record_pause_members()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+DECLARE
+	pause_id text;
+	chosen jsonb;
+BEGIN
+	IF current_setting('assize.pause_members_recorded', true) IS DISTINCT FROM 'on' THEN
+		PERFORM set_config('assize.pause_members_recorded', 'on', true);
+		FOR pause_id, chosen IN SELECT id, selection FROM pauses WHERE selection IS NOT NULL ORDER BY id FOR KEY SHARE LOOP
+			INSERT INTO pause_members SELECT pause_id, i.identity FROM selected_stacks(chosen) s JOIN stacks USING (id), stack_identities(s.id) i
+			EXCEPT SELECT pause, identity FROM pause_members WHERE pause = pause_id
+			ORDER BY 2 ON CONFLICT DO NOTHING;
+		END LOOP;
+	END IF;
+	RETURN coalesce(NEW, OLD);
 END $function$
 
 CREATE OR REPLACE FUNCTION public.repository_origin(repository text)
@@ -1502,6 +1544,22 @@ BEGIN
 	RETURN NULL;
 END $function$
 
+CREATE OR REPLACE FUNCTION public.selected_stacks(selection jsonb)
+ RETURNS TABLE(id text)
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT s.id FROM selectable_stacks s
+	WHERE s.organisation = selection->>'organisation'
+		AND (selection->>'project' IS NULL OR s.project = selection->>'project')
+		AND (selection->>'regexp' IS NULL OR s.name ~* (selection->>'regexp') OR s.key ~* (selection->>'regexp'))
+		AND (selection->'tags' IS NULL OR EXISTS (SELECT FROM (
+			SELECT t.stack FROM selectable_tags t, jsonb_array_elements_text(selection->'tags') AS wanted
+			WHERE t.organisation = selection->>'organisation'
+				AND lower(wanted) IN (lower(t.key), lower(t.key || '=' || t.value), lower(t.key || ':' || t.value), lower(t.key || ': ' || t.value))
+			GROUP BY t.stack HAVING count(DISTINCT wanted) = jsonb_array_length(selection->'tags')) matching WHERE matching.stack = s.id))
+$function$
+
 CREATE OR REPLACE FUNCTION public.stack_held(stack_id text)
  RETURNS boolean
  LANGUAGE plpgsql
@@ -1513,6 +1571,16 @@ BEGIN
 	END IF;
 	RETURN EXISTS (SELECT FROM state_holds WHERE stack = stack_id);
 END $function$
+
+CREATE OR REPLACE FUNCTION public.stack_identities(stack_id text)
+ RETURNS TABLE(identity text)
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT stack_id
+	UNION ALL SELECT repository || '//' || key FROM repository_stacks WHERE stack = stack_id
+	UNION ALL SELECT repository || ' ' || encode(sha256(convert_to(state::text, 'UTF8')), 'hex') FROM repository_stacks WHERE stack = stack_id AND state IS NOT NULL
+$function$
 
 CREATE OR REPLACE FUNCTION public.state_append_only()
  RETURNS trigger

@@ -155,10 +155,10 @@ func TestCursorPagesOfStacks(t *testing.T) {
 		who := rapid.SampledFrom(s.viewers()).Draw(t, "who")
 		p := postgres.StackPage{
 			Organisation: s.org,
-			Project:      rapid.SampledFrom([]string{"", "", s.stacks[0].Project, "prj_nothing"}).Draw(t, "project"),
 			Search:       rapid.SampledFrom(searches).Draw(t, "search"),
 			Limit:        rapid.IntRange(5, 25).Draw(t, "limit"),
 		}
+		p.Project = rapid.SampledFrom([]string{"", "", s.stacks[0].Project, "prj_nothing"}).Draw(t, "project")
 		var want, got []string
 		for _, stack := range s.stacks {
 			if s.sees[who](stack) && matchesQuery(postgres.StackQuery{Project: p.Project, Name: p.Search}, stack) {

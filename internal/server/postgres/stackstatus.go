@@ -94,9 +94,7 @@ const sqlListStacks = `
 					AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(word), '/:._ ', '-----')) > 0)))
 			AND (@repository::text IS NULL OR @repository = ANY (@repositories) AND id IN (
 				SELECT stack FROM repository_stacks WHERE repository = @repository UNION ALL SELECT stack FROM vcs_links WHERE repository = @repository))
-			AND (@tags::text[] IS NULL OR id IN (SELECT stack FROM stack_tags, unnest(@tags::text[]) AS wanted WHERE organisation = @organisation
-				AND lower(wanted) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))
-				GROUP BY stack HAVING count(DISTINCT wanted) = cardinality(@tags)))
+			AND (@selection::jsonb IS NULL OR id IN (SELECT id FROM selected_stacks(@selection)))
 			AND (@status::text[] IS NULL OR @abandoned AND id IN (SELECT stack FROM abandoned_stacks) OR (
 				SELECT @drift::text[] IS NOT NULL AND drift = ANY (@drift) OR @run_status::text[] IS NOT NULL AND status = ANY (@run_status)
 					OR 'failed_or_denied' = ANY (@status) AND failure IS NOT NULL
@@ -127,7 +125,7 @@ const sqlStacksByLabel = `
 // selectStacks returns the IDs on a page, and the total. The list as it first opens, of all stacks
 // or a project's, needs neither to count nor to sort every stack.
 func (v *View) selectStacks(ctx context.Context, q ListQuery, args pgx.NamedArgs) (ids []string, total int, err error) {
-	filtered := q.Repository != "" || q.Stack != "" || len(q.Search)+len(q.Statuses)+len(q.Tags) > 0 || !q.From.IsZero() || !q.To.IsZero()
+	filtered := q.Repository != "" || q.Stack != "" || q.Pattern != "" || len(q.Search)+len(q.Statuses)+len(q.Tags) > 0 || !q.From.IsZero() || !q.To.IsZero()
 	if filtered || q.Sort != "name" {
 		err = v.tx.QueryRow(ctx, sqlListStacks, planned, args).Scan(&total, &ids)
 		return ids, total, err

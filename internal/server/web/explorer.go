@@ -35,6 +35,8 @@ type explorerPage struct {
 	Status v1.IndexStatus
 	Export string // URL
 
+	Controls listControls // has only the projects
+
 	Unknown excerpt[postgres.Found[postgres.VersionCount]] // which the version filter cannot compare
 }
 
@@ -79,6 +81,9 @@ func explorerHandler[T any](s *server, list string,
 		query.Set("format", "csv")
 		d := explorerPage{List: list, Status: status, Export: "?" + query.Encode(), Found: paginateRows(r, found, func(f postgres.Found[T]) any { return f.Cursor })}
 		d.Unknown = excerptOf(unknown, 20)
+		if d.Controls.Projects, err = s.readProjects(r); err != nil {
+			return err
+		}
 		return r.renderPage("explorer", page{Title: "Explorer", Section: "Explorer", Data: d})
 	}
 }
@@ -87,7 +92,10 @@ func (s *server) explorerQuery(r *request, list string) (postgres.ExplorerQuery,
 	q := postgres.ExplorerQuery{Organisation: r.org.ID, Text: r.formField("q"), After: r.formField("after"), Limit: rowsPerPage + 1,
 		Kind: r.formField("kind"), Name: r.formField("name"), Version: r.formField("version"),
 		Address: r.formField("address"), Since: r.formField("since"), Until: r.formField("until")}
-	err := cmp.Or(r.checkFilterNames(strings.Fields(explorerFilters[list])...), r.checkChoices("format", []string{"csv"}))
+	err := cmp.Or(r.checkFilterNames(strings.Fields(explorerFilters[list]+" project tag pattern")...), r.checkChoices("format", []string{"csv"}))
+	if err == nil {
+		q.Selection, err = s.readSelection(r)
+	}
 	if err != nil || r.queryValue("stack") == "" {
 		return q, err
 	}

@@ -1,10 +1,13 @@
 package web
 
 import (
+	"html/template"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -44,11 +47,11 @@ func (r *request) parseDay(name string) (time.Time, error) {
 
 // scopeQuery returns the filters that select stacks by where they are. more names the list's other filters.
 func (s *server) scopeQuery(r *request, more ...string) (q postgres.ListQuery, err error) {
-	q = postgres.ListQuery{Organisation: r.org.ID, Tags: r.queryValues("tag")}
-	if err := r.checkQuery(append([]string{"project", "repository", "tag", "stack"}, more...)...); err != nil {
+	q = postgres.ListQuery{Organisation: r.org.ID}
+	if err := r.checkQuery(append([]string{"project", "repository", "tag", "pattern", "stack"}, more...)...); err != nil {
 		return q, err
 	}
-	if q.Project, err = s.readProjectFilter(r); err != nil {
+	if q.StackSelection, err = s.readSelection(r); err != nil {
 		return q, err
 	}
 	if q.Repository, err = s.readRepositoryFilter(r); err != nil {
@@ -56,6 +59,24 @@ func (s *server) scopeQuery(r *request, more ...string) (q postgres.ListQuery, e
 	}
 	q.Stack, err = s.readStackFilter(r)
 	return q, err
+}
+
+// readSelection returns the stacks that the URL selects by project, tag and pattern.
+func (s *server) readSelection(r *request) (v1.StackSelection, error) {
+	project, err := s.readProjectFilter(r)
+	return v1.StackSelection{Project: project, Tags: r.queryValues("tag"), Pattern: r.queryValue("pattern")}, err
+}
+
+// SelectionQuery returns "&" and the URL's selection, for a link that keeps it, or "".
+func (v view) SelectionQuery() template.URL {
+	query := v.r.currentFilters()
+	maps.DeleteFunc(query, func(name string, values []string) bool {
+		return len(values) == 0 || !slices.Contains([]string{"project", "tag", "pattern"}, name)
+	})
+	if len(query) == 0 {
+		return ""
+	}
+	return template.URL("&" + query.Encode())
 }
 
 func (s *server) readProjectFilter(r *request) (string, error) {
@@ -116,7 +137,7 @@ func (s *server) listControls(r *request, kind listKind) (c listControls, err er
 
 // MoreFilters reports whether one of the folded filters is in use.
 func (c listControls) MoreFilters() bool {
-	return slices.ContainsFunc([]string{"project", "repository", "tag", "from", "to"}, func(name string) bool { return c.r.queryValue(name) != "" })
+	return slices.ContainsFunc([]string{"project", "repository", "tag", "pattern", "from", "to"}, func(name string) bool { return c.r.queryValue(name) != "" })
 }
 
 // A sortHeader is a column's link, which sorts by it or reverses the order.

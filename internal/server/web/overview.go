@@ -1,10 +1,7 @@
 package web
 
 import (
-	"slices"
-
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -20,6 +17,7 @@ func (s *server) showOverview(r *request) (err error) {
 	d := struct {
 		postgres.Overview
 		Checklist    *checklist
+		MayResume    bool
 		Limit, Locks int
 		FirstFailed  []*postgres.Run
 		Rollouts     []v1.Rollout
@@ -43,16 +41,10 @@ func (s *server) showOverview(r *request) (err error) {
 	if d.Checklist, err = s.openChecklist(r); err != nil {
 		return err
 	}
-	return r.renderPage("overview", page{Title: "Overview", Section: "Overview", Data: d})
-}
-
-// PauseNotices describes the pauses of the page's organisation. The layout shows that of a restore.
-func (v view) PauseNotices() (notices []string) {
-	for _, p := range v.Pauses {
-		siteWide := p.PauseRuns || p.PauseApplies || len(p.OnlyStacks) > 0
-		if p.ID != v1.RestorePause && (siteWide || slices.Contains(p.Suspended, v.Org.ID)) {
-			notices = append(notices, wait.DescribePause(p))
+	if len(r.session.Pauses) > 0 {
+		if d.MayResume, err = s.mayPause(r); err != nil {
+			return err
 		}
 	}
-	return notices
+	return r.renderPage("overview", page{Title: "Overview", Section: "Overview", Data: d})
 }

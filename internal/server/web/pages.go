@@ -39,7 +39,7 @@ func (s *server) pageRoutes() []route {
 		s.policySetRoutes(), s.attachmentRoutes(), s.adminRoutes(), s.agentPoolRoutes(), s.memberRoutes(), s.teamRoutes(), s.roleRoutes(),
 		s.tokenRoutes(), s.repositoryRoutes(), s.rolloutRoutes(), s.credentialRoutes(),
 		s.runStartRoutes(), s.rolloutApplyRoutes(), s.projectRoutes(), s.variableSetRoutes(), s.notificationRoutes(), s.sharingRoutes(),
-		s.sshKeyRoutes(), s.forgeRoutes(), s.moduleRoutes())
+		s.sshKeyRoutes(), s.forgeRoutes(), s.moduleRoutes(), s.pauseRoutes())
 }
 
 func pageFuncs() template.FuncMap {

@@ -43,6 +43,7 @@ func (s *server) listStacks(r *request) error {
 		listing[postgres.StackStatus]
 		Controls listControls
 		Managed  []postgres.Project
+		MayPause bool
 	}{listing: countedPage(r, stacks, total)}
 	if d.Controls, err = s.listControls(r, stackListKind()); err != nil {
 		return err
@@ -50,6 +51,11 @@ func (s *server) listStacks(r *request) error {
 	for _, p := range d.Controls.Projects {
 		if r.can(identity.StackCreate, identity.Scope{Organisation: r.org.ID, Project: p.ID}) {
 			d.Managed = append(d.Managed, p)
+		}
+	}
+	if isPausable(q) {
+		if d.MayPause, err = s.mayPause(r); err != nil {
+			return err
 		}
 	}
 	return r.renderPage("stacks", page{Title: "Stacks", Section: "Stacks", Data: d})

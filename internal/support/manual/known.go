@@ -18,7 +18,7 @@ var knownPages = map[string]string{
 	"reference": `api bundle checkout checks ci cli cloud-credentials comment-commands comparison compile configuration conformance cost
 		decision default-branch exceptions exit-codes explorer forges init large-stacks limits mcp migrate moves notifications plans
 		policy-input policy-sets protocol pull-request-settings pull-requests refusals rego report rollouts rules runs scanners
-		secrets settings spec state terragrunt testing tool-options tools unsupported vcs web`,
+		secrets selection settings spec state terragrunt testing tool-options tools unsupported vcs web`,
 }
 
 func isKnownPage(page string) bool {

@@ -1,0 +1,50 @@
+package servercmd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// selectionFlags are the flags with which every command selects a server's stacks (docs/reference/selection.md).
+type selectionFlags struct {
+	cmd   *cobra.Command
+	given v1.StackSelection // has the project's name or ID
+}
+
+func (f *selectionFlags) addTo(cmd *cobra.Command) {
+	f.cmd = cmd
+	cmd.Flags().StringVar(&f.given.Project, "project", "", "only the stacks in `PROJECT`")
+	cmd.Flags().StringArrayVar(&f.given.Tags, "tag", nil, "only the stacks with the tag `KEY[=VALUE]`; repeatable")
+	cmd.Flags().StringVar(&f.given.Pattern, "pattern", "", "only the stacks whose name or key matches `GLOB`, such as 'prod-*'")
+}
+
+// isGiven reports whether the command has any of the flags.
+func (f *selectionFlags) isGiven() bool {
+	return slices.ContainsFunc([]string{"project", "tag", "pattern"}, f.cmd.Flags().Changed)
+}
+
+// resolve returns the selection with the ID of its project. It refuses an empty value, as from an unset
+// variable of a script, which would select every stack.
+func (f *selectionFlags) resolve(ctx context.Context, r *connection) (v1.StackSelection, error) {
+	s := f.given
+	changed := f.cmd.Flags().Changed
+	if changed("project") && s.Project == "" || changed("pattern") && s.Pattern == "" || slices.Contains(s.Tags, "") {
+		return s, problem.New(api.Invalid, "--project, --tag and --pattern cannot be empty").WithHint("give a value, or omit the flag to select every stack")
+	}
+	if s.Project == "" {
+		return s, nil
+	}
+	organisation, err := r.ResolveOrganisation(ctx)
+	if err != nil {
+		return s, err
+	}
+	project, err := r.findProject(ctx, organisation, s.Project)
+	s.Project = project.ID
+	return s, err
+}
