@@ -15,11 +15,11 @@ say "This repository has twelve stacks across three environments. Assize finds t
 run 0 "assize graph"
 
 say "Plan every stack from scratch. A stack that reads remote state is planned against the planned outputs of
-# its dependencies. These conditional plans are previews and are never applied directly."
+# its dependencies. These plans are previews and are never applied directly."
 run 0 "export TF_CLI_ARGS_plan=-concise"
 run 0 "assize plan --all"
 
-say "Apply in waves. Each conditional stack is replanned, checked against the policies again, and applied
+say "Apply in waves. Each previewed stack is replanned, checked against the policies again, and applied
 # only if its changes match the preview. A post-apply hook logs each apply."
 run 0 "assize apply"
 run 0 "cat .cloud/log .cloud/teahouse.example.zone"

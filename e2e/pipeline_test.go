@@ -254,7 +254,7 @@ func (s *pipelineSite) applyChain() {
 	s.expectPipeline("main", 0, true, "2 applied")
 	s.project.Commit("topic", map[string]string{"net/main.tf": s.stackText("net", `"second"`)})
 	n := s.project.Open("author", "topic")
-	s.expectPipeline("topic", n, true, "1 conditional")
+	s.expectPipeline("topic", n, true, "1 previewed")
 	s.expectState("net", "first")
 	if !strings.Contains(s.comments(), "second") {
 		s.t.Errorf("no comment has the plan:\n%s", s.comments())

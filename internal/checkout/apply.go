@@ -354,7 +354,7 @@ func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 		if j.Key.Instance != "" { // the rollout may hold other environments too
 			command += " '**:" + j.Key.Instance + "'"
 		}
-		return problem.New(api.Stale, "the plan is conditional on the planned outputs of %s", strings.Join(w.Upstream, " and ")).
+		return problem.New(api.Stale, "the plan is a preview, based on the planned outputs of %s", strings.Join(w.Upstream, " and ")).
 			WithRefusal("upstream").
 			WithHint("%s at the root, which replans it after the upstream apply", command)
 	}

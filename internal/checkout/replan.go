@@ -162,7 +162,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p, err := plan.Decode(kept.Plan)
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
-		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").
+		return nil, r.Warrant, problem.New(api.Stale, "the preview does not match its warrant").
 			WithRefusal("plan").
 			WithAction(problem.Plan.Action())
 	}

@@ -227,8 +227,8 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		} else if result.Hint != "" {
 			s.Error = problem.Join(s.Error, result.Hint)
 		}
-		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // a comment would call it denied
-			s.Status = api.StackFailed
+		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // in a report, that status means a policy's denial
+			s.Status, s.GateRefused = api.StackFailed, true
 		}
 		if len(result.MayMoveTo) > 0 && c.job.Branch == "" {
 			r.NextStep = "Declare the move as the warning says, and push. Merge only to destroy the objects and create new ones."

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
@@ -236,7 +237,7 @@ func (c *ciApply) reportLeft(finished []string, failure error) error {
 
 	for _, s := range c.report.Stacks {
 		if !slices.Contains(work.Ready, s.Key) {
-			fmt.Fprintln(c.g.Out, page.Visible("Not applied: "+s.Key+": "+cmp.Or(s.Error, string(s.Status)+" in the plan job")))
+			fmt.Fprintln(c.g.Out, page.Visible("Not applied: "+s.Key+": "+cmp.Or(s.Error, report.StackStatusName(s)+" in the plan job")))
 		}
 	}
 	if work.Incomplete {

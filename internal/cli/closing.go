@@ -105,10 +105,10 @@ func (r *rolloutCommand) printClosing(result api.Rollout) error {
 	return r.board.printResult(result, details)
 }
 
-// explainStatuses says what an apply does with conditional and deferred stacks.
+// explainStatuses says what an apply does with previewed and deferred stacks.
 func explainStatuses(n api.RolloutCounts) (notes []string) {
 	if n.Conditional > 0 {
-		subject := problem.Count(n.Conditional, "conditional stack is", "conditional stacks are")
+		subject := problem.Count(n.Conditional, "previewed stack is", "previewed stacks are")
 		notes = append(notes, subject+" based on planned upstream outputs, and will be replanned during the apply.")
 	}
 	if n.Deferred > 0 {

@@ -133,7 +133,7 @@ func (o overrideOptions) explainMissingPlan(j *checkout.Job, err error) error {
 	case own.Exit == command.ExitPolicy && own.Warrant == "":
 		return explained.WithHint("its last plan was not saved, and only soft-mandatory failures can be overridden: %s", own.Error)
 	case len(own.Upstream) > 0 && rollout.Unfinished(own):
-		return explained.WithHint("its plan is conditional; assize apply --all%s makes the plan to override", inDir(o.at.dir))
+		return explained.WithHint("its plan is a preview; assize apply --all%s makes the plan to override", inDir(o.at.dir))
 	case last.Discarded:
 		return explained.WithHint("assize plan --destroy%s", o.at.commandArgs())
 	}

@@ -35,7 +35,7 @@ path or path:instance from the directory of assize.yaml, or a glob. In a stack,
 :instance is enough. With --base or --affected, STACK narrows the affected stacks.
 
 A stack that reads the outputs of a changing stack is previewed against the planned
-outputs (conditional), or postponed if its for_each or count needs them (deferred).
+outputs, or deferred if its for_each or count needs them.
 
 Without a policy flag, the policies in assize.yaml apply. A denied plan is not
 saved, unless all its failures are soft-mandatory and can be overridden.

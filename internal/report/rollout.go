@@ -246,39 +246,6 @@ func addBlock(items []string, key, text string) []string {
 	return append(items, "\n"+key+"\n\n    "+strings.Join(page.Paragraphs(text), "\n    "))
 }
 
-// StatusName returns the word that comments and web pages use for a stack's status.
-func StatusName(s api.StackStatus) string {
-	switch s {
-	case api.StackConditional:
-		return "previewed"
-	case api.StackRefused:
-		return "denied" // like its run
-	}
-	return string(s)
-}
-
-// StackStatusName is [StatusName] for a stack, which may have been skipped.
-func StackStatusName(s v1.RolloutStack) string {
-	if s.Status == api.StackUnchanged && s.SkipReason != "" || s.Skip != nil {
-		return string(api.StackSkipped)
-	}
-	if s.Status == api.StackApplied && s.Operation != nil && s.Operation.DestroysAll() {
-		return "destroyed"
-	}
-	return cmp.Or(FailureAfterApply(s.Status, s.Apply, s.Diagnostics), StatusName(s.Status))
-}
-
-// FailureAfterApply returns the status of a stack that failed after its plan was applied, or "".
-func FailureAfterApply(s api.StackStatus, apply *api.ApplyResult, diagnostics []api.Diagnostic) string {
-	switch {
-	case s != api.StackFailed || apply == nil || !apply.Complete:
-		return ""
-	case slices.ContainsFunc(diagnostics, func(d api.Diagnostic) bool { return d.Severity == api.SeverityError && d.Step == "post-apply" }):
-		return "applied, hook failed"
-	}
-	return "applied, then failed"
-}
-
 // DriftCheckIssue returns the body of the issue about a drift check that could not start.
 func DriftCheckIssue(r v1.Rollout) string {
 	if r.Error == "" {

@@ -196,7 +196,7 @@ func NoPlan(last api.StackResult) error {
 			WithRefusal("upstream").
 			WithHint("assize apply, without naming stacks")
 	case len(last.Upstream) > 0:
-		return problem.New(api.Stale, "its plan is conditional on upstream stacks that have not been applied").
+		return problem.New(api.Stale, "its plan is a preview, based on upstream stacks that have not been applied").
 			WithRefusal("upstream").
 			WithHint("assize apply, without naming stacks")
 	case last.Status != "" && !last.Status.Good():

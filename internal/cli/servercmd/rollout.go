@@ -150,9 +150,9 @@ func newRolloutShowCmd(g *globals) *cobra.Command {
 			err = printTable(g, r, x.Stacks, "WAVE,STACK,STATUS,CHANGES,RUN,ERROR", func(s v1.RolloutStack) []string {
 				changes := runChanges(v1.Run{Summary: s.Summary, HasChanges: s.Status != api.StackUnchanged})
 				if s.SkipReason != "" {
-					s.Status, changes = api.StackSkipped, s.SkipReason
+					changes = s.SkipReason
 				}
-				return []string{strconv.Itoa(s.Wave + 1), s.Key, string(s.Status), changes, s.Run, s.Error}
+				return []string{strconv.Itoa(s.Wave + 1), s.Key, report.StackStatusName(s), changes, s.Run, s.Error}
 			})
 			if err != nil {
 				return err

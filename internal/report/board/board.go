@@ -88,7 +88,9 @@ func (r *row) displayStatus() api.StackStatus {
 	case r.SkipReason != "":
 		return api.StackSkipped
 	case r.Status == api.StackApplied && r.destroying:
-		return destroyed
+		return report.StackDestroyed
+	case r.Status == api.StackRefused && r.Exit != exitPolicy:
+		return report.StackGated
 	case r.Status != "":
 		return r.Status
 	case r.phase != "":
@@ -97,11 +99,13 @@ func (r *row) displayStatus() api.StackStatus {
 	return waiting
 }
 
-// The statuses that are only displayed.
+// exitPolicy is the exit code of a stack that a policy has denied.
+const exitPolicy = 5
+
+// The statuses of the stacks that have no result yet.
 const (
-	destroyed api.StackStatus = "destroyed"
-	atWork    api.StackStatus = "running"
-	waiting   api.StackStatus = "waiting"
+	atWork  api.StackStatus = "running"
+	waiting api.StackStatus = "waiting"
 )
 
 // A look is the display style of a state.
@@ -124,8 +128,8 @@ const (
 // allStates lists the stack statuses in the order in which they are counted.
 func allStates() []api.StackStatus {
 	return []api.StackStatus{
-		api.StackUnchanged, api.StackPlanned, api.StackConditional, api.StackDeferred, api.StackApplied, destroyed, api.StackDrifted,
-		api.StackApplying, api.StackRefused, api.StackFailed, api.StackBlocked, api.StackSkipped, atWork, waiting,
+		api.StackUnchanged, api.StackPlanned, api.StackConditional, api.StackDeferred, api.StackApplied, report.StackDestroyed, api.StackDrifted,
+		api.StackApplying, api.StackRefused, report.StackGated, api.StackFailed, api.StackBlocked, api.StackSkipped, atWork, waiting,
 	}
 }
 
@@ -134,7 +138,7 @@ func lookOf(s api.StackStatus) look {
 	switch s {
 	case api.StackUnchanged:
 		return look{well, page.Dim}
-	case api.StackPlanned, api.StackConditional, api.StackApplied, destroyed:
+	case api.StackPlanned, api.StackConditional, api.StackApplied, report.StackDestroyed:
 		return look{well, page.Green}
 	case api.StackDrifted, api.StackDeferred:
 		return look{well, page.Yellow}
@@ -157,7 +161,7 @@ func tallyRows(rows []*row) string {
 	var parts []string
 	for _, s := range allStates() {
 		if n[s] > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n[s], s))
+			parts = append(parts, fmt.Sprintf("%d %s", n[s], report.StatusName(s)))
 			delete(n, s)
 		}
 	}
@@ -179,7 +183,7 @@ func (r *row) activityText() string {
 	if status := report.FailureAfterApply(r.Status, r.Apply, r.Diagnostics); status != "" {
 		return status
 	}
-	return displayLine(string(r.displayStatus()))
+	return displayLine(report.StatusName(r.displayStatus()))
 }
 
 // changesText summarises the stack's plan, if it has one.

@@ -72,7 +72,7 @@ func (r *row) resultLine(p *page.Page) string {
 func (r *row) failureText() string {
 	text := r.Error
 	if text == "" {
-		text = string(r.Status)
+		text = r.activityText()
 	}
 	if r.Hint != "" {
 		text += "\nhint: " + r.Hint

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
@@ -51,16 +50,13 @@ func (st *State) observeSticky(comments []forge.Comment) {
 	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
 }
 
-// shownCancelled is the status that a comment shows for a cancelled stack. The API reports such a stack as failed.
-const shownCancelled api.StackStatus = "cancelled"
-
 // forgeDocument returns the rollout as comments and checks show it. What clean plans
 // still need from a review is a part of their next step, and not a list of blockers.
 func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	doc := r.Document()
-	for i, m := range r.Members {
-		if m.EndedByCancel() {
-			doc.Stacks[i].Status = shownCancelled
+	for i, s := range doc.Stacks {
+		if s.RunCancelled { // a comment does not report it as a failure
+			doc.Stacks[i].Status = report.StackCancelled
 		}
 	}
 	if r.AwaitsReview() {

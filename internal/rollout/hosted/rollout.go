@@ -318,6 +318,7 @@ func (r *Rollout) Document() v1.Rollout {
 	for _, m := range r.Members {
 		s := m.RolloutStack
 		s.Operation = withoutImportIDs(s.Operation)
+		s.RunCancelled = m.EndedByCancel()
 		doc.Stacks = append(doc.Stacks, s)
 	}
 	return doc

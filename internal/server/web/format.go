@@ -23,7 +23,7 @@ func formatFuncs() template.FuncMap {
 		"count": problem.Count, "join": strings.Join, "trimPrefix": strings.TrimPrefix, "past": func(t time.Time) bool { return !t.IsZero() && time.Now().After(t) },
 		"policyChangeSummary": report.PolicyChangeSummary, "policyChangeOutcome": report.PolicyChangeOutcome, "policyChangeFindings": report.PolicyChangeFindings,
 		"permissions": identity.Permissions, "groupRuns": groupRuns, "storedLines": review.StoredLines,
-		"stageTimes": report.StageTimes, "runTitle": runTitle, "tagText": tagText, "statusName": report.StatusName, "stackLabel": stackLabel, "inProgress": inProgress, "leadingTone": leadingTone,
+		"stageTimes": report.StageTimes, "runTitle": runTitle, "tagText": tagText, "statusName": report.StackStatusName, "stackLabel": stackLabel, "inProgress": inProgress, "leadingTone": leadingTone,
 	}
 }
 

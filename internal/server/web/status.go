@@ -35,10 +35,10 @@ func leadingTone(text string) string {
 // statusTone returns the CSS class that colours a status or action.
 func statusTone(status any) string {
 	switch fmt.Sprint(status) {
-	case "applied", "finished", "pass", "passed", "ready", "active", "idle", "done", "succeeded", "published", "create", "added":
+	case "applied", "destroyed", "finished", "pass", "passed", "ready", "active", "idle", "done", "succeeded", "published", "create", "added":
 		return "good"
 	case "failed", "fail", "denied", "deny", "error", "errored", "uncertain", "forbidden", "refused", "newly_refused", "newly_errored", "drift_check_failed",
-		"delete", "destroy", "replace", "check":
+		"applied, hook failed", "applied, then failed", "delete", "destroy", "replace", "check":
 		return "bad"
 	case "needs_approval", "needs_override", "warn", "drifted", "locked", "blocked", "draining", "unknown", "overridden", "newly_passed", "update", "forget", "drift", "changed":
 		return "warn"

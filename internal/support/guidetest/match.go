@@ -40,7 +40,7 @@ var omittedCell = regexp.MustCompile(`(\S  )\.\.\.(  |$)`)
 
 // progress matches the progress lines of a rollout. Pages leave these lines out, because their order varies and the
 // closing table repeats them.
-var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|conditional|unchanged|applied|destroyed|drifted|refused|blocked)(  |$)`)
+var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|previewed|unchanged|applied|destroyed|drifted|denied|refused|blocked)(  |$)`)
 
 // noise matches lines that come from the tests' own Git host and provider mirror, or from a slow server.
 var noise = regexp.MustCompile(`^remote:|^assize: note: waiting up to |Incomplete lock file information`)
