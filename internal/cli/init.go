@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -82,6 +83,12 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 	if err != nil {
 		return err
 	}
+	p.UnusedPolicies = slices.DeleteFunc(p.UnusedPolicies, func(folder string) bool {
+		return slices.ContainsFunc(cfg.Settings.Policies, func(used settings.Policy) bool { return strings.HasPrefix(path.Clean(used.Path)+"/", folder+"/") })
+	})
+	if p.Files[0].Exists { // its settings decide which directories are stacks, and assize stacks reports on them
+		p.NoStacks, p.Stateless = false, nil
+	}
 	if f.dryRun {
 		for _, file := range p.Files {
 			fmt.Fprintf(g.Out, "--- # %s\n%s", page.Visible(file.Path), page.Disarm(file.Data))
@@ -146,7 +153,8 @@ func reportExistingSettings(g *globals, p setup.Proposal) error {
 	if slices.ContainsFunc(p.Files, func(f setup.File) bool { return f.Patch != "" }) {
 		hint = "to add the settings above, repeat the command beside assize.yaml with `--diff | git apply`"
 	}
-	return problem.New(api.Invalid, "%s already exists; nothing was written", repo.ConfigName).WithHint("%s", hint)
+	return problem.New(api.Invalid, "%s already exists; nothing was written", repo.ConfigName).
+		WithHint("%s. A stack needs no init of its own, because `assize plan` runs it", hint)
 }
 
 func printPatches(w io.Writer, files []setup.File) {
@@ -169,6 +177,11 @@ func addInitSection(out *page.Page, title string, lines []string) {
 // printInitReport prints the notes, the table of projects and the next steps.
 func printInitReport(w io.Writer, p setup.Proposal, next []string) error {
 	out := page.New(page.Options{})
+	if p.NoStacks {
+		addInitSection(out, "No stacks found:", []string{"A stack is a directory with a backend block, a cloud block or a lock file, or one that stacks.include of " + repo.ConfigName + " names."})
+	}
+	addInitSection(out, "Root modules without a backend:", describeStateless(p.Stateless))
+	addInitSection(out, "Policies that are not enforced:", describeUnusedPolicies(p.UnusedPolicies))
 	addInitSection(out, "Not converted:", p.Unconverted)
 	addInitSection(out, "Left out:", p.LeftOut)
 	addInitSection(out, "To review:", p.Review)
@@ -177,6 +190,22 @@ func printInitReport(w io.Writer, p setup.Proposal, next []string) error {
 	addInitSection(out, "Next:", next)
 	_, err := out.WriteTo(w)
 	return err
+}
+
+// describeStateless names root modules that are not stacks, and the setting that includes them.
+func describeStateless(dirs []string) []string {
+	if len(dirs) == 0 {
+		return nil
+	}
+	return []string{stack.Abbreviate(dirs, 10),
+		fmt.Sprintf("To make such a directory a stack with a local state, list it or a glob in %s: `stacks: {include: [%q]}`", repo.ConfigName, dirs[0])}
+}
+
+func describeUnusedPolicies(folders []string) (lines []string) {
+	for _, folder := range folders {
+		lines = append(lines, fmt.Sprintf("%s/: to check every plan against it, add `- path: %[1]s` under `policies:` in %s", folder, repo.ConfigName))
+	}
+	return lines
 }
 
 // formatAccounts returns a table with two lines for each project.

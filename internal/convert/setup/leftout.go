@@ -40,6 +40,7 @@ func (d *draft) checkResult() error {
 		return d.checkResult()
 	}
 
+	d.result = found
 	reasons, err := cfg.LeftOut(found, configurationDirs(os.DirFS(cfg.Root)))
 	if err != nil {
 		return err

@@ -40,6 +40,10 @@ type Proposal struct {
 	LeftOut     []string // directories that may hold infrastructure and are not stacks
 	Review      []string // assumptions, and gaps that the repository does not fill
 	Accounts    []Account
+
+	NoStacks       bool     // the proposed settings select no stack
+	Stateless      []string // root modules that are not stacks, because they have neither a backend nor a lock file
+	UnusedPolicies []string // folders with policies that the proposed settings do not name
 }
 
 // A File is one proposed file.
@@ -77,6 +81,7 @@ type draft struct {
 	unconverted   notes
 	leftOut       notes
 	review        notes
+	result        scan.Result // of the scan with the proposed settings
 
 	terragrunt                terragruntKeys
 	units                     map[string]stack.Stack // by directory; zero for one that cannot be read
@@ -134,7 +139,7 @@ func Propose(root string, o Options) (Proposal, error) {
 		return Proposal{}, err
 	}
 	return Proposal{Files: files, Accounts: accounts, Unconverted: d.unconverted.formatLines(math.MaxInt), LeftOut: d.leftOut.formatLines(math.MaxInt), Review: d.review.formatLines(5),
-		Uncovered: starter.Uncovered(providers)}, nil
+		Uncovered: starter.Uncovered(providers), NoStacks: len(d.result.Stacks)+len(d.result.Broken) == 0, Stateless: d.result.Stateless, UnusedPolicies: d.findUnusedPolicies()}, nil
 }
 
 // discoverStacks finds the stack directories with the default settings, and the Terragrunt units.
