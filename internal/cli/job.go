@@ -62,6 +62,7 @@ func (g *globals) attachJob(ctx context.Context, j *checkout.Job, json bool) (co
 type heldOutput struct {
 	text      bytes.Buffer
 	out, errs io.Writer
+	verdicts  []api.Verdict // of the last evaluation that blocked nothing
 }
 
 func (p *jobPrinter) holdOutput() {
@@ -70,7 +71,7 @@ func (p *jobPrinter) holdOutput() {
 	console.Out, console.Err = &p.held.text, &p.held.text
 }
 
-// releaseOutput restores the streams, and prints any held output if the job has failed.
+// releaseOutput restores the streams. It prints any held output if the job has failed, and otherwise counts its warnings.
 func (p *jobPrinter) releaseOutput(failure error) {
 	if p.held == nil {
 		return
@@ -79,6 +80,8 @@ func (p *jobPrinter) releaseOutput(failure error) {
 	console.Out, console.Err = p.held.out, p.held.errs
 	if failure != nil {
 		_, _ = p.held.text.WriteTo(console.Out) // the failure itself is reported
+	} else if note := describeHiddenWarnings(p.held.verdicts, p.job.Stack.Report()); note != "" {
+		report.Problem(console.Err, "note", note)
 	}
 }
 
@@ -107,6 +110,7 @@ func (p *jobPrinter) printEvent(event checkout.Event) error {
 			}
 		}
 		if p.held != nil && e.Blocked == "" {
+			p.held.verdicts = e.Verdicts
 			for _, note := range listQuietNotes(e.Verdicts) {
 				report.Problem(p.held.errs, "note", note)
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
@@ -137,12 +138,19 @@ func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.
 	return r
 }
 
-// printChanges shows the changes of all stacks, if grouping them tells more than their plans did.
+// printChanges lists the changes of all stacks, if grouping them tells more than their plans did. It leaves
+// out the values, because the plans above have shown them.
 func (o *overview) printChanges(w io.Writer, look page.Options, results []api.StackResult, dir string) error {
 	grouped := grouping.Rollout(o.recordedRollout(results, false))
 	if !grouped.Shared() && len(grouped.Moves.Sections) == 0 {
 		return nil
 	}
+	for _, section := range slices.Concat(grouped.Destroys.Sections, grouped.Changes.Sections, grouped.Drift.Sections) {
+		for i, e := range section.Entries {
+			section.Entries[i].Diff = v1.Diff{Kinds: e.Kinds}
+		}
+	}
+
 	err := comment.Terminal(w, grouped, comment.TerminalOptions{Options: look, Limit: overviewMax, Elsewhere: func(s *v1.RolloutStack) string {
 		if s == nil || dir != "." || o.inPipeline {
 			return "the plans above"

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // quietNotes collects the policy notes that --quiet would hide, to print each once for
@@ -73,6 +74,34 @@ func listQuietNotes(verdicts []api.Verdict) []string {
 		}
 	}
 	return notes
+}
+
+// describeHiddenWarnings counts the warnings of one stack's policies and tool that --quiet hides, or returns "".
+// A rollout has them in its table instead.
+func describeHiddenWarnings(verdicts []api.Verdict, output diagnostic.Report) string {
+	var ofPolicies int
+	for _, v := range verdicts {
+		if v.Enforcement == api.Advisory && v.Outcome == api.Failed { // listQuietNotes counts its findings
+			continue
+		}
+		for _, f := range v.Findings {
+			if f.Level == api.Warn && !f.Excepted {
+				ofPolicies++
+			}
+		}
+	}
+
+	var counts []string
+	if ofPolicies > 0 {
+		counts = append(counts, problem.Count(ofPolicies, "policy warning", "policy warnings"))
+	}
+	if n := len(output.WithoutErrors().Diagnostics) + output.Omitted; n > 0 {
+		counts = append(counts, problem.Count(n, "warning", "warnings")+" of the tool")
+	}
+	if len(counts) == 0 {
+		return ""
+	}
+	return strings.Join(counts, " and ") + ", hidden by --quiet"
 }
 
 // describeExcepted returns one line for the findings of each rule that share an exception.

@@ -42,6 +42,7 @@ type rolloutCommand struct {
 	continues  bool // an apply follows the plan, so errors of the scan are reported after that
 	printsNext bool // the command ends with its next step
 	overview   overview
+	diffs      printedDiffs
 	closing    closing
 	notes      quietNotes
 	publish    func([]api.StackResult, *overview)                 // reports the outcome elsewhere; may be nil
@@ -168,7 +169,11 @@ func (r *rolloutCommand) addHints(j *checkout.Job, result *api.StackResult, err 
 
 func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
 	r.closing.outputOf(result.Stack).hint = result.Hint
-	if worthReading(result, r.choice.quiet && !r.json) {
+	switch {
+	case !worthReading(result, r.choice.quiet && !r.json):
+	case r.printsOverview():
+		r.diffs.printOutput(r.board.lineWriter(), result.Stack, output)
+	default:
 		printStackOutput(r.board.lineWriter(), result.Stack, output)
 	}
 }
@@ -199,7 +204,7 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 	return nil
 }
 
-// stopBoard ends the display of progress, and prints the changes that stacks share.
+// stopBoard ends the display of progress, and lists the changes that stacks share.
 func (r *rolloutCommand) stopBoard(result api.Rollout) error {
 	r.g.annotated = !r.json // by the board
 	r.notes.flush(r.board.lineWriter())
@@ -234,7 +239,7 @@ func (r *rolloutCommand) reportResults(result api.Rollout) error {
 	}
 	r.board, r.planning = nil, false
 	r.overview = overview{withheld: r.overview.withheld, inPipeline: r.overview.inPipeline}
-	r.closing = closing{}
+	r.closing, r.diffs = closing{}, printedDiffs{}
 	return err
 }
 
