@@ -55,8 +55,8 @@ func scriptClock() time.Time {
 
 // toolFreeScripts match the scripts that run without the integration tag.
 var toolFreeScripts = []string{
-	"affected*", "artifact_verify", "audit", "config", "estate_scan", "graph", "graph_states", "graph_variables", "graph_workspaces", "help", "manual",
-	"policy_check", "policy_input", "policy_plan_folder", "policy_usage", "stacks_left_out", "stacks_without_state",
+	"affected*", "artifact_verify", "audit", "config", "estate_scan", "graph", "graph_states", "graph_variables", "graph_workspaces", "help", "init_overlooked", "manual",
+	"policy_check", "policy_input", "policy_plan_folder", "policy_usage", "select_directory", "stacks_left_out", "stacks_without_state",
 }
 
 func isToolFree(script string) bool {

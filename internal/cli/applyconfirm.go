@@ -12,12 +12,17 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
+// asksBeforeDestroy reports whether a person is at the terminal, and has not skipped the confirmation with yes.
+func (g *globals) asksBeforeDestroy(yes bool) bool {
+	event, err := git.ReadEvent(os.Getenv)
+	inCI := event.InCI || err != nil // some CI services give their jobs a terminal
+	return !yes && !inCI && g.CanPrompt() && g.tool.Enabled("-input", true) && os.Getenv("TF_IN_AUTOMATION") == ""
+}
+
 // confirmDestroy returns the question that an apply asks before it uses saved destroy plans, which may have
 // been made only to look. It returns nil unless a person is at the terminal.
 func (g *globals) confirmDestroy(ctx context.Context, yes bool) func([]checkout.SavedDestroy) error {
-	event, err := git.ReadEvent(os.Getenv)
-	inCI := event.InCI || err != nil // some CI services give their jobs a terminal
-	if yes || inCI || !g.CanPrompt() || !g.tool.Enabled("-input", true) || os.Getenv("TF_IN_AUTOMATION") != "" {
+	if !g.asksBeforeDestroy(yes) {
 		return nil
 	}
 	return func(plans []checkout.SavedDestroy) error {

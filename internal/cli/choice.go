@@ -113,12 +113,16 @@ func (c stackSelection) includeDeployed(cfg repo.Config) {
 	if err != nil || !filepath.IsLocal(stackDir) || !holdsConfiguration(filepath.Join(cfg.Root, stackDir)) {
 		return
 	}
-	for _, name := range []string{"terraform.tfstate", "terraform.tfstate.d"} {
-		if _, err := os.Stat(filepath.Join(cfg.Root, stackDir, name)); err == nil {
-			cfg.Settings.Stacks.Include = append(cfg.Settings.Stacks.Include, stackDir)
-			return
-		}
+	if hasLocalState(filepath.Join(cfg.Root, stackDir)) {
+		cfg.Settings.Stacks.Include = append(cfg.Settings.Stacks.Include, stackDir)
 	}
+}
+
+func hasLocalState(dir string) bool {
+	return slices.ContainsFunc([]string{"terraform.tfstate", "terraform.tfstate.d"}, func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	})
 }
 
 // singleStack returns the location of the single stack.

@@ -4,6 +4,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/mcp"
 	"github.com/assize-iac/assize/internal/report"
@@ -33,7 +33,8 @@ type globals struct {
 	answers   map[string]string // to prompts, by stack and variable
 	exchange  *mcp.Exchange     // nil unless assize mcp has started the command
 
-	annotated bool // failures have their own annotations in GitHub Actions
+	annotated bool  // failures have their own annotations in GitHub Actions
+	helpErr   error // of --help, whose function cannot return it
 }
 
 // Run executes one command line and returns the exit code. It is the only
@@ -47,7 +48,11 @@ func Run(ctx context.Context, shared *Globals, args []string) int {
 	root.SetOut(g.Out)
 	root.SetErr(g.Err)
 	g.warnUnknown(os.Environ())
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		g.addCompletions(root) // cobra keeps the functions of flags for the life of the process
+	}
 	cmd, err := root.ExecuteContextC(ctx)
+	err = suggestOtherCommand(cmd, cmp.Or(err, g.helpErr))
 	g.printError(err)
 	g.reportFailure(cmd, err)
 	return command.ExitCode(err)
@@ -91,7 +96,7 @@ against policy (rules, Rego or CUE), and applies exactly that plan in dependency
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 0:
-				return command.RejectUnknown(cmd, args[0])
+				return command.RejectUnknown(cmd, args)
 			case version:
 				fmt.Fprint(g.Out, describeVersions(g))
 				return nil
@@ -100,15 +105,9 @@ against policy (rules, Rego or CUE), and applies exactly that plan in dependency
 		},
 	}
 	root.Flags().BoolVar(&version, "version", false, "print the version")
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if strings.Contains(err.Error(), "generate-config-out") {
-			return problem.New(api.Invalid, "%w", err).WithHint("generate the file with assize exec -- plan -generate-config-out=FILE, review it, then run assize plan")
-		}
-		return problem.New(api.Invalid, "%w", err).WithHint("see `%s --help`", cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(explainFlagError)
 	addCommands(root, g)
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "describeFlags .", 1))
-	addManualCommandsToHelp(root)
+	g.setUpHelp(root)
 	refuseOnWindows(root)
 	return root
 }

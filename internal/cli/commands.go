@@ -1,61 +1,50 @@
 package cli
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/assize-iac/assize/internal/cli/servercmd"
-	"github.com/assize-iac/assize/internal/repo"
 )
 
-// addCommands registers the commands in the groups that the help shows.
+// addCommands registers the commands. Each top-level command also needs a place in [helpTopics].
 func addCommands(root *cobra.Command, g *globals) {
-	add := func(title string, commands ...*cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title + " Commands:"})
-		for _, cmd := range commands {
-			cmd.GroupID = title
-			root.AddCommand(cmd)
-		}
-	}
-	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)), newExecCmd(g), newCICmd(g))
-	add("Repository", withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
-	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
-	add("State", newStateCmd(g), newOutputCmd(g), newImportCmd(g), newLogCmd(g))
-	add("Server", servercmd.NewServerCommands(g.Globals)...)
-	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), servercmd.NewUnlockCommand(g.Globals))
-	add("Access", servercmd.NewAccessCommands(g.Globals)...)
+	root.AddCommand(newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)), newExecCmd(g), newCICmd(g))
+	root.AddCommand(withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
+	root.AddCommand(newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
+	root.AddCommand(newStateCmd(g), newOutputCmd(g), newImportCmd(g), newLogCmd(g))
+	root.AddCommand(servercmd.NewServerCommands(g.Globals)...)
+	root.AddCommand(newResolveCmd(g), newJobCheckCmd(g), servercmd.NewUnlockCommand(g.Globals))
+	root.AddCommand(servercmd.NewAccessCommands(g.Globals)...)
 	root.AddCommand(newMCPCmd(g), newCacheCmd(g), newDoctorCmd(g), newManualCmd(g), newVersionCmd(g), newExitCodesCmd(g))
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "organization", "organisation"))
 	})
-	addStackArguments(root)
+	g.addStackArguments(root)
+	addArgumentHints(root)
+	addListAliases(root)
 }
 
-// addStackArguments completes and expands keys for commands that take a stack of the repository.
-func addStackArguments(cmd *cobra.Command) {
-	if strings.Contains(cmd.Use, "STACK") && cmd.Flags().Lookup("chdir") != nil {
-		cmd.ValidArgsFunction, cmd.PreRunE = completeStacks, expandInstances
+// addStackArguments expands the arguments of each command that takes stacks of the repository.
+func (g *globals) addStackArguments(cmd *cobra.Command) {
+	if takesLocalStack(cmd) {
+		cmd.PreRunE = g.expandStackArguments
 	}
 	for _, child := range cmd.Commands() {
-		addStackArguments(child)
+		g.addStackArguments(child)
 	}
 }
 
-func completeStacks(cmd *cobra.Command, args []string, prefix string) (keys []string, _ cobra.ShellCompDirective) {
-	r, err := repo.Open(cmd.Context(), cmd.Flag("chdir").Value.String())
-	if err != nil {
-		return nil, cobra.ShellCompDirectiveDefault
+func takesLocalStack(cmd *cobra.Command) bool {
+	return strings.Contains(cmd.Use, "STACK") && (cmd.Flags().Lookup("chdir") != nil || cmd.CommandPath() == "assize show")
+}
+
+// workingDir returns the value of a command's -C, or "." if it has no such flag.
+func workingDir(cmd *cobra.Command) string {
+	if flag := cmd.Flag("chdir"); flag != nil {
+		return flag.Value.String()
 	}
-	for _, key := range keyNames(r.Keys()) {
-		if strings.HasPrefix(key, prefix) && !slices.Contains(args, key) {
-			keys = append(keys, key)
-		}
-	}
-	if strings.Contains(cmd.Use, "FILE") {
-		return keys, cobra.ShellCompDirectiveDefault
-	}
-	return keys, cobra.ShellCompDirectiveNoFileComp
+	return "."
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path"
@@ -65,6 +66,9 @@ func runConfig(g *globals, dir, format string, args []string) error {
 	for _, warning := range c.Warnings {
 		report.Problem(g.Err, "warning", warning)
 	}
+	if at := (stackRef{dir: dir}).withArgs(args); format == "text" && at.requireStack() != nil {
+		report.Problem(g.Err, "note", "the working directory is not a stack, so these are the defaults of all stacks; assize config STACK shows a stack's own settings")
+	}
 	if err := write(g.Out, c); err != nil {
 		return problem.New(api.Internal, "cannot write the result: %w", err)
 	}
@@ -93,7 +97,11 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 		if cfg.IsUnit(key.Path) { // a stack file has yet to generate it
 			return key, nil
 		}
-		return key, problem.New(api.NotFound, "%s is not a directory%s", key.Path, suggestDirectory(cfg.Root, key.Path)).
+		remark := suggestDirectory(cfg.Root, key.Path)
+		if meant, err := cfg.RelativeDir(filepath.Join(dir, key.Path)); err == nil && isDirectory(filepath.Join(dir, key.Path)) {
+			remark = fmt.Sprintf(" (did you mean %q?)", meant)
+		}
+		return key, problem.New(api.NotFound, "%s is not a directory%s", key.Path, remark).
 			WithHint("use PATH or PATH:INSTANCE, relative to the directory of %s", repo.ConfigName)
 	}
 	key.Path = storedCase(cfg.Root, key.Path)

@@ -59,7 +59,7 @@ func runDiff(ctx context.Context, g *globals, format string, full bool, paths, p
 	}
 	if n := len(paths) + len(planFiles); n != 2 {
 		return false, problem.New(api.Invalid, "`assize diff` takes two plans, and %d were named", n).
-			WithHint("assize diff old.json new.json, or --show old.out --show new.out for saved plans")
+			WithHint("assize diff old.json new.json, or --show old.out --show new.out for saved plans; to compare the code with the infrastructure, run assize plan")
 	}
 	if len(paths) == 2 && paths[0] == "-" && paths[1] == "-" {
 		return false, problem.New(api.Invalid, "only one plan can be read from standard input").WithHint("name a file for the other one")

@@ -15,12 +15,14 @@ var flagGroups = []struct {
 	title string
 	names []string
 }{
-	{"Tool", []string{"backend-config", "compact-warnings", "concise", "exclude", "exclude-file", "input", "lock", "lock-timeout", "no-color",
-		"parallelism", "reconfigure", "refresh", "refresh-only", "target-file", "upgrade"}},
+	{"Several stacks", []string{"ignore-dependents", "parallel", "skip"}},
+	{"Output", []string{"compact-warnings", "concise", "detailed-exitcode", "no-color", "quiet", "show-sensitive"}},
+	{"Tool", []string{"backend-config", "exclude", "exclude-file", "input", "lock", "lock-timeout", "minimal-refresh",
+		"parallelism", "reconfigure", "refresh", "refresh-only", "replace", "target-file", "upgrade"}},
 	{"Policy", []string{"add-policy", "all-namespaces", "bound", "builtin-errors", "cue", "data", "exceptions", "facts", "input-shape",
 		"namespace", "policy", "rego", "rules", "secret-env"}},
 	{"Provenance", []string{"actor", "commit", "kind", "metadata", "reason", "repository", "stack-id", "trace-id", "working-directory"}},
-	{"Other", []string{"auto-approve", "ignore-dependents", "reserve", "run-id", "show-sensitive"}},
+	{"Other", []string{"auto-approve", "help", "reserve", "run-id"}},
 }
 
 func init() { cobra.AddTemplateFunc("describeFlags", describeFlags) }

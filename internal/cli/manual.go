@@ -33,12 +33,3 @@ func newManualCmd(g *globals) *cobra.Command {
 		},
 	}
 }
-
-// addManualCommandsToHelp makes the help of every command say how to open the pages that it refers to.
-func addManualCommandsToHelp(root *cobra.Command) {
-	printHelp := root.HelpFunc()
-	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		cmd.Long = manual.WithCommands(cmd.Long)
-		printHelp(cmd, args)
-	})
-}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -100,25 +101,35 @@ func (r *rolloutCommand) selectToPlan(ctx context.Context, destroy bool) ([]stac
 	return r.g.narrow(c, r.Repository, keys)
 }
 
-// expandInstances replaces each stack argument :NAME with the key of that instance in the working directory.
-func expandInstances(cmd *cobra.Command, args []string) error {
+// expandStackArguments replaces each stack argument :NAME with the key of that instance in the working directory,
+// and each directory that is not a stack with the pattern of the stacks below it.
+func (g *globals) expandStackArguments(cmd *cobra.Command, args []string) error {
 	switch {
 	case cmd.Name() == "exec":
 		args = args[:max(cmd.ArgsLenAtDash(), 0)]
 	case cmd.Name() == "import": // an ID can start with a colon
 		args = args[min(2, len(args)):]
 	}
-	dir := cmd.Flag("chdir").Value.String()
-	if err := expandInPlace(dir, args); err != nil || cmd.Flag("skip") == nil {
-		return err
+	var skip []string
+	flag := cmd.Flag("skip")
+	if flag != nil {
+		skip = flag.Value.(pflag.SliceValue).GetSlice()
 	}
 
-	flag := cmd.Flag("skip").Value.(pflag.SliceValue)
-	skip := flag.GetSlice()
-	if err := expandInPlace(dir, skip); err != nil {
+	dir := workingDir(cmd)
+	if err := cmp.Or(expandInPlace(dir, args), expandInPlace(dir, skip)); err != nil {
 		return err
 	}
-	return flag.Replace(skip)
+	if g.selectsDirectories(cmd) {
+		if err := g.expandDirectories(cmd, args, skip); err != nil {
+			return err
+		}
+	}
+
+	if flag == nil {
+		return nil
+	}
+	return flag.Value.(pflag.SliceValue).Replace(skip)
 }
 
 func expandInPlace(dir string, args []string) error {

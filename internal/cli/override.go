@@ -130,6 +130,8 @@ func (o overrideOptions) explainMissingPlan(j *checkout.Job, err error) error {
 	switch own := rollout.Find(&last, j.Key); {
 	case o.at.key == "" && own.Status == "" && len(waiting) > 0:
 		return explained.WithHint("name the stacks: assize override%s%s --justification TEXT", quoteAll(waiting...), inDir(o.at.dir))
+	case o.at.requireStack() != nil:
+		return o.at.requireStack()
 	case own.Exit == command.ExitPolicy && own.Warrant == "":
 		return explained.WithHint("its last plan was not saved, and only soft-mandatory failures can be overridden: %s", own.Error)
 	case len(own.Upstream) > 0 && rollout.Unfinished(own):

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,8 +32,9 @@ its inputs. A new plan replaces the saved one.
 
 In a stack's directory, plans that stack. Elsewhere, or with --affected, plans the
 stacks affected by changes since the default branch, in dependency order. STACK is
-path or path:instance from the directory of assize.yaml, or a glob. In a stack,
-:instance is enough. With --base or --affected, STACK narrows the affected stacks.
+path or path:instance from the directory of assize.yaml, a glob, or a directory with
+stacks below it. In a stack, :instance is enough. With --base or --affected, STACK
+narrows the affected stacks.
 
 A stack that reads the outputs of a changing stack is previewed against the planned
 outputs, or deferred if its for_each or count needs them.
@@ -75,6 +77,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 		Example: `  assize plan --base main
   assize plan --base main '**:dev' --skip infra/dns
   assize plan infra/network:prod 'infra/dns*'
+  assize plan envs/dev
   assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -237,7 +240,17 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	case r.choice.all:
 		return planned, r.finishEmpty("Every stack was skipped; there is nothing to plan.")
 	}
-	return planned, r.finishEmpty("No stack is affected; there is nothing to plan.\nCompared with " + page.Visible(planned.Base) + "; use --base REF for another base, or --all.")
+	return planned, r.finishEmpty("No stack is affected; there is nothing to plan.\nCompared with " + page.Visible(planned.Base) + "; use --base REF for another base, or --all." + r.suggestStacksBelow())
+}
+
+// suggestStacksBelow returns a line with the command that plans the stacks below the working directory, or "".
+func (r *rolloutCommand) suggestStacksBelow() string {
+	here, err := r.Repository.Config.RelativeDir(r.choice.dir)
+	isBelow := func(k stack.Key) bool { return strings.HasPrefix(k.Path, here+"/") }
+	if err != nil || holdsConfiguration(r.choice.dir) || !slices.ContainsFunc(r.Repository.Keys(), isBelow) {
+		return ""
+	}
+	return "\nTo plan every stack below this directory, run assize plan" + page.Visible(stackRef{r.choice.dir, here}.commandArgs())
 }
 
 // rolloutApplyCommand returns the command that applies the whole rollout from dir.

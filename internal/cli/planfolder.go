@@ -17,7 +17,7 @@ const maxFolderPlans = 10_000
 func expandPlanFolders(paths []string) (out []string, err error) {
 	for _, path := range paths {
 		found := []string{path}
-		if path != "-" && isPlanFolder(path) {
+		if path != "-" && isDirectory(path) {
 			if found, err = findPlans(path); err != nil {
 				return nil, err
 			}
@@ -27,7 +27,7 @@ func expandPlanFolders(paths []string) (out []string, err error) {
 	return out, nil
 }
 
-func isPlanFolder(path string) bool {
+func isDirectory(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
 }
@@ -42,7 +42,7 @@ func findPlans(dir string) (found []string, err error) {
 			return problem.New(api.Invalid, "cannot read %s: %w", path, err).WithHint("check its permissions")
 		case entry.IsDir() && (entry.Name() == ".git" || entry.Name() == ".terraform"):
 			return fs.SkipDir
-		case entry.Type()&fs.ModeSymlink != 0 && isPlanFolder(path):
+		case entry.Type()&fs.ModeSymlink != 0 && isDirectory(path):
 			return problem.New(api.Invalid, "%s is a link to a folder, which is not followed", path).WithHint("name the plan files instead")
 		case !entry.IsDir() && strings.EqualFold(filepath.Ext(name), ".json"):
 			found = append(found, path)

@@ -22,7 +22,7 @@ func newPolicyCmd(g *globals) *cobra.Command {
 			if len(args) == 0 {
 				return cmd.Help()
 			}
-			return &command.Exit{Code: command.ExitUnknown, Err: command.RejectUnknown(cmd, args[0])}
+			return &command.Exit{Code: command.ExitUnknown, Err: command.RejectUnknown(cmd, args)}
 		},
 	}
 	cmd.AddCommand(newPolicyBuildCmd(g), newPolicyCheckCmd(g), newPolicyCompileCmd(g), newPolicyInputCmd(g), newPolicyInspectCmd(g), newPolicyReplayCmd(g), newPolicySchemaCmd(g), newPolicyTestCmd(g))

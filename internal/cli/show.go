@@ -3,24 +3,28 @@ package cli
 import (
 	"context"
 	"errors"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const showHelp = `Summarise a plan's changes and their reasons, with sensitive values masked.
 
-PLAN.json is the output of "tofu show -json" or "terraform show -json", or - for
-standard input. Use --show for a saved plan file. With STACK, shows the plan or
-preview that assize plan saved for it.
+With STACK, or in a stack's directory, shows the plan or preview that assize plan saved.
+FILE is a plan that was saved with --out, by assize plan or by the tool. PLAN.json is the
+output of "tofu show -json" or "terraform show -json", or - for standard input.
 
 Every changed value is printed. Unchanged values are counted; --full prints them.`
 
@@ -28,22 +32,30 @@ func newShowCmd(g *globals) *cobra.Command {
 	var planFiles []string
 	var full, raw bool
 	cmd := &cobra.Command{
-		Use:   "show [PLAN.json | STACK]",
+		Use:   "show [STACK | FILE [STACK] | PLAN.json]",
 		Short: "Print a readable summary of a plan",
 		Long:  showHelp,
-		Example: `  assize show plan.json
-  assize show infra/network:prod
-  assize show --show plan.out`,
+		Example: `  assize show infra/network:prod
+  assize show review.tfplan
+  assize show plan.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o := reportshow.Options{Options: g.PageOptions(), Full: full, FullCommand: "add --full"}
-			if at, _ := savedPlan(".", args); len(args) == 1 && len(planFiles) == 0 && at.key != "" {
-				if j, err := at.openJob(g, settings.Plan); err == nil {
-					return g.showSaved(cmd.Context(), j, o, raw)
-				}
-			}
-			if raw {
+			at, file, isOwn := findOwnPlan(args)
+			isOwn = isOwn && len(planFiles) == 0
+			switch {
+			case isOwn && file == "":
+				return g.showSaved(cmd.Context(), at, o, raw)
+			case raw:
 				return problem.New(api.Invalid, "--raw needs the name of a stack with a saved plan").WithHint("for a plan file, run: tofu show FILE")
+			case isOwn:
+				return g.showFile(cmd.Context(), at, file, o)
+			case len(args)+len(planFiles) == 0:
+				return problem.New(api.Invalid, "no plan was named, and the working directory is not a stack").
+					WithHint("name a stack or a plan file, as in assize show STACK; assize status lists the stacks of the last rollout")
+			case len(args) == 1 && len(planFiles) == 0 && isZipFile(args[0]):
+				args, planFiles = nil, args
 			}
+
 			in, err := g.onePlan(cmd.Context(), cmd, args, planFiles)
 			if err != nil {
 				return err
@@ -63,7 +75,72 @@ func newShowCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-func (g *globals) showSaved(ctx context.Context, j *checkout.Job, o reportshow.Options, raw bool) error {
+// findOwnPlan resolves arguments that name a plan of assize plan. file is "" for the stack's default plan.
+func findOwnPlan(args []string) (at stackRef, file string, found bool) {
+	at, file = savedPlan(".", args)
+	switch {
+	case len(args) == 0:
+		return at, "", holdsConfiguration(".")
+	case len(args) > 1:
+		return at, file, fileOf(".", args)
+	case at.key != "":
+		return at, "", true
+	}
+
+	file, err := filepath.Abs(file)
+	if err != nil {
+		return at, "", false
+	}
+	dir, _, isDefault := strings.Cut(file, filepath.FromSlash("/.assize/"))
+	isDefault = isDefault && filepath.Base(file) == planstore.PlanName
+	if !isDefault {
+		dir = filepath.Dir(file)
+	}
+	if holdsConfiguration(dir) {
+		at.dir = dir
+	}
+	_, err = os.Stat(file + ".warrant.json")
+	return at, file, (isDefault || err == nil) && holdsConfiguration(at.dir)
+}
+
+// isZipFile reports whether a file has the form of the tools' plan files. It does not read from a pipe.
+func isZipFile(name string) bool {
+	f, err := disk.OpenRegular(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	const signature = "PK\x03\x04"
+	start, _ := io.ReadAll(io.LimitReader(f, int64(len(signature)))) // reading the plan reports the error
+	return string(start) == signature
+}
+
+// showFile prints a plan that assize plan has saved in file. Its stack supplies the tool and the secrets to mask.
+func (g *globals) showFile(ctx context.Context, at stackRef, file string, o reportshow.Options) error {
+	j, err := at.openJob(g, settings.Plan)
+	if err != nil && at.key == "" {
+		return problem.New(problem.Code(err), "%w", err).WithHint("name the plan's stack after the file: assize show FILE STACK")
+	}
+	if err != nil {
+		return err
+	}
+
+	ctx, _, stop := g.attachJob(ctx, j, true)
+	p, err := j.ReadSavedPlan(ctx, file)
+	stop()
+	if err != nil {
+		return renderReplan(quoteAll(j.Key.String()), err)
+	}
+	o.ToolCommand = "assize exec" + quoteAll(j.Key.String()) + " -- show" + quoteAll(file)
+	return reportshow.Plan(g.Out, p, o)
+}
+
+func (g *globals) showSaved(ctx context.Context, at stackRef, o reportshow.Options, raw bool) error {
+	j, err := at.openJob(g, settings.Plan)
+	if err != nil {
+		return err
+	}
+
 	ctx, _, stop := g.attachJob(ctx, j, true)
 	p, preview, err := j.SavedPlan(ctx)
 	var text []byte

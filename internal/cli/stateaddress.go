@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -40,11 +39,7 @@ func (w *stackRef) takeStack(args []string, minimum int) (addresses []string) {
 	}
 	last := args[len(args)-1]
 	cfg, _ := repo.Settings(w.dir) // opening the stack reports the error
-	isDirectory := func(base string) bool {
-		info, err := os.Stat(filepath.Join(base, last))
-		return err == nil && info.IsDir()
-	}
-	if regexp.MustCompile(addressSyntax).MatchString(last) && !isDirectory(w.dir) && !isDirectory(cfg.Root) {
+	if regexp.MustCompile(addressSyntax).MatchString(last) && !isDirectory(filepath.Join(w.dir, last)) && !isDirectory(filepath.Join(cfg.Root, last)) {
 		return args
 	}
 	w.key = last

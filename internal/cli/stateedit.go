@@ -140,6 +140,9 @@ func (e *stateEdit) addFlags(g *globals, cmd *cobra.Command) {
 // run edits a stack's state. prepare builds the edit, and printResult reports the result and
 // the new serial.
 func (e *stateEdit) run(ctx context.Context, g *globals, prepare func(*document.State) (runner.Edit, error), printResult func(*globals, string)) error {
+	if err := e.at.requireStack(); err != nil {
+		return err
+	}
 	j, err := e.at.openJob(g, settings.Apply)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/state/document"
@@ -36,6 +37,9 @@ An ADDRESS limits the list to that resource or module.`,
 			return g.readState(cmd.Context(), at, func(s *document.State) error {
 				if asJSON {
 					return listObjectsAsJSON(g.Out, s, names)
+				}
+				if len(s.Document.Resources) == 0 && len(names) == 0 {
+					report.Problem(g.Err, "note", "the stack's state has no resources")
 				}
 				return listObjects(g.Out, s, names, "")
 			})
@@ -136,6 +140,9 @@ func newStateQueryCmd(g *globals) *cobra.Command {
 
 // readState reads one stack's state. Tool output is not treated as a result.
 func (g *globals) readState(ctx context.Context, at stackRef, do func(*document.State) error) error {
+	if err := at.requireStack(); err != nil {
+		return err
+	}
 	j, err := at.openJob(g, settings.Plan)
 	if err != nil {
 		return err

@@ -116,7 +116,7 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*checkout.Job, error)
 	}
 	if dir := filepath.Join(cfg.Root, filepath.FromSlash(key.Path)); w.key != "" && !holdsConfiguration(dir) && !hasUnitFile(dir) && !cfg.IsUnit(key.Path) {
 		return nil, problem.New(api.NotFound, "%s is not a stack: it has no configuration files", key.Path).
-			WithHint("assize stacks lists them, by path from the repository's root; '%s' is every stack below", path.Join(key.Path, "**"))
+			WithHint("assize stacks lists them, by path from the repository's root")
 	}
 	j, err := g.newDriver().Open(cfg, key, mode)
 	if err != nil {
@@ -126,6 +126,16 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*checkout.Job, error)
 		report.Problem(g.Err, "warning", warning)
 	}
 	return j, nil
+}
+
+// requireStack refuses the working directory if no stack was named and the directory is none. A local state
+// counts as a stack, even if its configuration has been deleted.
+func (w stackRef) requireStack() error {
+	if w.key != "" || holdsConfiguration(w.dir) || hasUnitFile(w.dir) || hasLocalState(w.dir) {
+		return nil
+	}
+	return problem.New(api.Invalid, "no stack was named, and the working directory is not a stack").
+		WithHint("name a stack as the last argument; assize stacks lists them")
 }
 
 // openQuietly is openJob without the warnings.

@@ -141,7 +141,7 @@ var homes = map[string]string{
 	"github.com/robfig/cron/":               "internal/settings",
 	"github.com/aymanbagabas/go-udiff":      "internal/tfconfig/codeedit internal/tfconfig/codeedit/samecode internal/convert/setup internal/report/review",
 	"github.com/rivo/uniseg":                "internal/report/board",
-	"github.com/spf13/cobra":                "internal/cli internal/cli/command internal/cli/servercmd tools/mangen",
+	"github.com/spf13/cobra":                "internal/cli internal/cli/command internal/cli/habit internal/cli/servercmd tools/mangen",
 	"github.com/jackc/pgx/":                 "internal/server/postgres internal/server/postgres/postgrestest tools/bench",
 	"github.com/google/nftables":            "internal/worker/sandbox",
 	"github.com/vishvananda/":               "internal/worker/sandbox",

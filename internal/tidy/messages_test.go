@@ -16,7 +16,7 @@ import (
 // So may any legacy.go, which decodes what older releases have stored or sent.
 var messageReaders = []string{
 	// The messages are those of other programs, libraries or users.
-	"cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
+	"cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
 	"worker/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "support/strict/yaml.go",
 
 	// The words are a protocol: the canary's mark on its runs.

@@ -1,12 +1,12 @@
 package command
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/cli/habit"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -43,7 +43,7 @@ func NewGroup(name, short string, commands ...*cobra.Command) *cobra.Command {
 			if len(args) == 0 {
 				return cmd.Help()
 			}
-			return RejectUnknown(cmd, args[0])
+			return RejectUnknown(cmd, args)
 		},
 	}
 	cmd.AddCommand(commands...)
@@ -61,22 +61,19 @@ func firstExamples(commands []*cobra.Command) string {
 	return strings.Join(lines, "\n")
 }
 
-// RejectUnknown fails closed: a misspelt command in a pipeline must not exit 0
-// by printing help.
-func RejectUnknown(cmd *cobra.Command, name string) error {
-	hint := fmt.Sprintf("`%s --help` lists the commands", cmd.CommandPath())
-	cmd.SuggestionsMinimumDistance = 2
-	if near := cmd.SuggestionsFor(name); len(near) > 0 {
-		hint = fmt.Sprintf("did you mean `%s %s`?", cmd.CommandPath(), near[0])
-	}
-	var below []string
-	for _, group := range cmd.Commands() {
-		if inner, _, err := group.Find([]string{name}); err == nil && inner.HasParent() && inner.Parent() == group {
-			below = append(below, "`"+inner.CommandPath()+"`")
-		}
-	}
-	if len(below) > 0 {
-		hint = fmt.Sprintf("did you mean %s?", strings.Join(below, " or "))
-	}
-	return problem.New(api.Invalid, "%s has no command %q", cmd.CommandPath(), name).WithHint("%s", hint)
+// RejectUnknown returns the error for words whose first is not a command of cmd. It fails closed: a misspelt
+// command in a pipeline must not exit 0 by printing help.
+func RejectUnknown(cmd *cobra.Command, words []string) error {
+	return problem.New(api.Invalid, "%s has no command %q", cmd.CommandPath(), words[0]).WithHint("%s", habit.SuggestCommand(cmd, words))
 }
+
+const twinAnnotation = "twin"
+
+// MarkTwin marks a command that remains for scripts, although another command does all that it does. The help omits it.
+func MarkTwin(cmd *cobra.Command) *cobra.Command {
+	cmd.Annotations = map[string]string{twinAnnotation: "true"}
+	return cmd
+}
+
+// IsTwin reports whether [MarkTwin] has marked a command.
+func IsTwin(cmd *cobra.Command) bool { return cmd.Annotations[twinAnnotation] != "" }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 
@@ -24,6 +25,9 @@ const (
 	CAVariable           = "ASSIZE_CA"
 	OrganisationVariable = identity.OrganisationVariable
 )
+
+// ErrNoServer is the cause of the error of a command that needs a server and finds no address.
+var ErrNoServer = errors.New("no server is configured")
 
 // A Connection is a command's client for one server and organisation.
 type Connection struct {
@@ -89,7 +93,7 @@ func (r *Connection) ResolveAddress(saved credentials.Saved) (string, error) {
 			return client.Address(text)
 		}
 	}
-	return "", problem.New(api.Invalid, "no server is configured").
+	return "", problem.New(api.Invalid, "%w", ErrNoServer).
 		WithHint("assize login https://assize.example.com, or set %s", ServerURLVariable)
 }
 

@@ -35,7 +35,7 @@ func newAgentCmd(g *globals) *cobra.Command {
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return command.RejectUnknown(cmd, args[0])
+				return command.RejectUnknown(cmd, args)
 			}
 			// Read the token, and then remove it from the environment. A run without a sandbox has the agent's user ID, and
 			// could read the agent's environment.

@@ -14,7 +14,7 @@ type globals struct{ *command.Globals }
 func NewServerCommands(shared *command.Globals) []*cobra.Command {
 	g := &globals{shared}
 	stacks := newStackCmd(g)
-	stacks.AddCommand(newStackSetCmd(g))
+	stacks.AddCommand(newStackUpdateCmd(g))
 	stacks.AddCommand(newStackSharingCmds(g)...)
 	return []*cobra.Command{
 		newServerCmd(g), newAgentCmd(g), newLoginCmd(g), newLogoutCmd(g),

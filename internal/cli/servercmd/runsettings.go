@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,12 +28,13 @@ func newStackSetCmd(g *globals) *cobra.Command {
 	var mode, pool, tool, version, directory, sshKey string
 	var auto, triggered, destroy, drift, speculative, queue, yes bool
 	var rule v1.ApprovalRule
+	var details detailFlags
 	var cmd *cobra.Command
-	cmd = g.newCommand(commandSpec{use: "set STACK", short: "Change how a stack's runs execute and who approves them", long: "Without flags, print the settings. To rename, move or tag a stack, use\n\"assize stack update\".",
+	cmd = g.newCommand(commandSpec{use: "set STACK", short: "Change a stack's name, project, tags or run settings", long: "Without flags, print the run settings. They are also the output of --json.",
 		args:    command.RequireOneArg("stack", "assize stack set network-prod --execution-mode remote"),
-		example: "  assize stack set network-prod --execution-mode remote\n  assize stack set network-prod --approvals 2 --approver-teams platform --no-self-approval",
+		example: "  assize stack set network-prod --execution-mode remote\n  assize stack set network-prod --approvals 2 --approver-teams platform --no-self-approval\n  assize stack set network --name network-prod --project production --tag env=prod",
 		do: func(ctx context.Context, r *connection, args []string) error {
-			s, err := r.findStack(ctx, args[0])
+			s, err := r.enterStack(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -45,9 +47,6 @@ func newStackSetCmd(g *globals) *cobra.Command {
 				AutoApply: ifChanged(cmd, "auto-apply", &auto), AllowDestroy: ifChanged(cmd, "allow-destroy", &destroy), DriftChecks: ifChanged(cmd, "drift-checks", &drift),
 				AutoApplyTriggered: ifChanged(cmd, "auto-apply-triggered", &triggered), SpeculativePlans: ifChanged(cmd, "speculative-plans", &speculative),
 				QueueAllRuns: ifChanged(cmd, "queue-all-runs", &queue)}
-			if in, _, qualified := strings.Cut(args[0], "/"); qualified {
-				r.Organisation = in
-			}
 			if cmd.Flags().Changed("agent-pool") {
 				found, err := r.agentPools(ctx, pool)
 				if err != nil {
@@ -66,6 +65,16 @@ func newStackSetCmd(g *globals) *cobra.Command {
 					return err
 				}
 			}
+			if slices.ContainsFunc(detailFlagNames, cmd.Flags().Changed) {
+				changed, err := details.changeStack(cmd, r, s)
+				if err == nil && !r.JSON {
+					err = g.showStackDetails(ctx, r, changed)
+				}
+				if err != nil || !r.JSON && change == (v1.RunSettings{}) {
+					return err
+				}
+				s.Name = changed.Name
+			}
 			if change != (v1.RunSettings{}) {
 				now = v1.RunSettings{}
 				if err := r.Ask(ctx, v1.ChangeRunSettings{Stack: s.ID, RunSettings: change}, &now); err != nil {
@@ -74,6 +83,7 @@ func newStackSetCmd(g *globals) *cobra.Command {
 			}
 			return g.showRunSettings(ctx, r, s, now)
 		}})
+	details.addFlags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&mode, "execution-mode", "", "`MODE`: remote runs on the server, agent in an agent pool, local on the client")
 	f.StringVar(&pool, "agent-pool", "", "execute runs on the agents of `POOL`")

@@ -40,7 +40,7 @@ func newServerCmd(g *globals) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return command.RejectUnknown(cmd, args[0])
+				return command.RejectUnknown(cmd, args)
 			}
 			if err := settings.ReadEnvironment(os.Getenv, cmd.Flags().Changed); err != nil {
 				return err

@@ -18,7 +18,7 @@ import (
 
 func newStackCmd(g *globals) *cobra.Command {
 	return command.NewGroup("stack", "Manage and lock stacks on a server",
-		newStackListCmd(g), newStackShowCmd(g), newStackCreateCmd(g), newStackUpdateCmd(g), newStackDeleteCmd(g),
+		newStackListCmd(g), newStackShowCmd(g), newStackCreateCmd(g), newStackSetCmd(g), newStackDeleteCmd(g),
 		newStackLockCmd(g), newStackUnlockCmd(g))
 }
 
