@@ -71,7 +71,7 @@ func (p *jobPrinter) holdOutput() {
 	console.Out, console.Err = &p.held.text, &p.held.text
 }
 
-// releaseOutput restores the streams. It prints any held output if the job has failed, and otherwise counts its warnings.
+// releaseOutput restores the streams. It prints any held output if the job has failed, and otherwise only its warnings in brief.
 func (p *jobPrinter) releaseOutput(failure error) {
 	if p.held == nil {
 		return
@@ -80,9 +80,9 @@ func (p *jobPrinter) releaseOutput(failure error) {
 	console.Out, console.Err = p.held.out, p.held.errs
 	if failure != nil {
 		_, _ = p.held.text.WriteTo(console.Out) // the failure itself is reported
-	} else if note := describeHiddenWarnings(p.held.verdicts, p.job.Stack.Report()); note != "" {
-		report.Problem(console.Err, "note", note)
+		return
 	}
+	printHiddenWarnings(console.Err, p.held.verdicts, p.job.Stack.Report())
 }
 
 func (p *jobPrinter) printEvent(event checkout.Event) error {

@@ -76,32 +76,31 @@ func listQuietNotes(verdicts []api.Verdict) []string {
 	return notes
 }
 
-// describeHiddenWarnings counts the warnings of one stack's policies and tool that --quiet hides, or returns "".
-// A rollout has them in its table instead.
-func describeHiddenWarnings(verdicts []api.Verdict, output diagnostic.Report) string {
-	var ofPolicies int
+// printHiddenWarnings names the tool's warnings and counts the policies' warnings, which --quiet has hidden
+// for a single stack. A rollout has both in its closing lines.
+func printHiddenWarnings(w io.Writer, verdicts []api.Verdict, output diagnostic.Report) {
+	var summaries []string
+	for _, d := range output.WithoutErrors().Diagnostics {
+		if !slices.Contains(summaries, d.Summary) {
+			summaries = append(summaries, d.Summary)
+			report.Problem(w, "warning", d.Summary)
+		}
+	}
+
+	count := 0
 	for _, v := range verdicts {
 		if v.Enforcement == api.Advisory && v.Outcome == api.Failed { // listQuietNotes counts its findings
 			continue
 		}
 		for _, f := range v.Findings {
 			if f.Level == api.Warn && !f.Excepted {
-				ofPolicies++
+				count++
 			}
 		}
 	}
-
-	var counts []string
-	if ofPolicies > 0 {
-		counts = append(counts, problem.Count(ofPolicies, "policy warning", "policy warnings"))
+	if count > 0 {
+		report.Problem(w, "note", problem.Count(count, "policy warning", "policy warnings")+", hidden by --quiet")
 	}
-	if n := len(output.WithoutErrors().Diagnostics) + output.Omitted; n > 0 {
-		counts = append(counts, problem.Count(n, "warning", "warnings")+" of the tool")
-	}
-	if len(counts) == 0 {
-		return ""
-	}
-	return strings.Join(counts, " and ") + ", hidden by --quiet"
 }
 
 // describeExcepted returns one line for the findings of each rule that share an exception.
