@@ -19,7 +19,7 @@ const (
 	showLocks      = "`assize stack show STACK` shows a stack's lock on a server, and `assize rollout list` lists the pull requests that may hold one"
 	overridePolicy = "run `assize override STACK --justification TEXT`, or `assize run override RUN --justification TEXT` on a server"
 	showGraph      = "`assize graph` shows the stacks and their dependencies"
-	pauseApplies   = "`assize run pause --applies --reason TEXT` freezes a server's applies, and `assize run resume` ends the freeze"
+	pauseApplies   = "`assize run pause --applies --project PROJECT --reason TEXT` freezes a project's applies on a server, and `assize run resume` ends the freeze"
 	undoChange     = "revert the commit, then plan and apply again; `assize state rollback STACK VERSION` restores only a state on a server"
 )
 
