@@ -12,7 +12,7 @@ import (
 // fact that cannot be read is left out, which can only make more differences count.
 func (s *Stack) supplementPlan(ctx context.Context, p *plan.Plan, compared bool) (facts plan.Supplement) {
 	if supplement.DriftNeedsSchemas(p) || compared && supplement.ComparisonNeedsSchemas(p) {
-		if schemas, err := s.Session().SchemasInUse(ctx); err == nil {
+		if schemas, err := s.Session().SchemasOf(ctx, supplement.ListTypes(p)); err == nil {
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}

@@ -46,7 +46,7 @@ func (s Session) run(ctx context.Context, c call) (int, error) {
 	switch command := c.args[0]; {
 	case command == "init":
 		return s.initWithHost(ctx, c)
-	case command == "plan", command == "apply", command == "show" && planOperand(c) != "", c.typesInUse:
+	case command == "plan", command == "apply", command == "show" && planOperand(c) != "", c.schemas != nil:
 		return s.runWithHost(ctx, c)
 	case command == "workspace", command == "state" && (c.args[1] == "pull" || c.args[1] == "rm" && !s.usesCloud()):
 		packages, _ := s.hostedPackages(ctx, s.providersDir())
@@ -57,7 +57,7 @@ func (s Session) run(ctx context.Context, c call) (int, error) {
 
 // planOperand returns the saved plan that a command reads, or "".
 func planOperand(c call) string {
-	if last := c.args[len(c.args)-1]; c.args[0] != "plan" && !c.typesInUse && !strings.HasPrefix(last, "-") {
+	if last := c.args[len(c.args)-1]; c.args[0] != "plan" && c.schemas == nil && !strings.HasPrefix(last, "-") {
 		return last
 	}
 	return ""
@@ -194,13 +194,7 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 		request.Minimal = &c.minimal.request
 	}
 
-	located, _ := s.locateModules()
-	modules := slices.Compact(slices.Sorted(maps.Values(located))) // nil if the modules are unknown
-	if plan := planOperand(c); plan != "" {
-		request.Types = &providerhost.TypeSources{Plan: plan, State: s.host.stateTypes}
-	} else if s.host.stateRead && modules != nil {
-		request.Types = &providerhost.TypeSources{Modules: modules, State: s.host.stateTypes}
-	}
+	request.Types = s.locateTypes(c)
 	if request.DataDir, err = s.provisionerDataDir(c); err != nil {
 		return nil, nil, err
 	}
@@ -211,6 +205,21 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 	}
 	host, err := providerhost.Start(ctx, request, s.dir, s.environFor(c))
 	return host, packages, err
+}
+
+// locateTypes says where the resource types that a command needs are named. It returns nil if that is unknown.
+func (s Session) locateTypes(c call) *providerhost.TypeSources {
+	if c.schemas != nil {
+		return c.schemas
+	}
+	if plan := planOperand(c); plan != "" {
+		return &providerhost.TypeSources{Plan: plan, Names: s.host.stateTypes}
+	}
+	modules, err := s.locateModules()
+	if err != nil || !s.host.stateRead {
+		return nil
+	}
+	return &providerhost.TypeSources{Modules: slices.Compact(slices.Sorted(maps.Values(modules))), Names: s.host.stateTypes}
 }
 
 // provisionerDataDir returns the data directory for the host's local-exec plugin, or "" if the command does not need it.

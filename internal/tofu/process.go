@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 const (
@@ -36,14 +37,15 @@ var ErrKilled = errors.New("killed")
 
 // A call is one run of a subcommand.
 type call struct {
-	args       []string
-	out, err   io.Writer
-	ok         []int         // exit codes besides 0 that count as success
-	survives   bool          // the command keeps running if this process dies
-	typesInUse bool          // the command prints schemas, and needs only the types in the configuration and the state
-	quick      bool          // the command can be killed without losing anything
-	started    func(pid int) // may be nil
-	minimal    *minimalPass  // nil unless the command is a plan with a minimal refresh
+	args     []string
+	out, err io.Writer
+	ok       []int         // exit codes besides 0 that count as success
+	survives bool          // the command keeps running if this process dies
+	quick    bool          // the command can be killed without losing anything
+	started  func(pid int) // may be nil
+	minimal  *minimalPass  // nil unless the command is a plan with a minimal refresh
+
+	schemas *providerhost.TypeSources // for a command that prints schemas, the only types that the caller needs
 
 	signalsGroup bool // an interrupt also reaches the programs that the command has started
 	hostPID      int  // the provider host's PID, which is also its providers' process group; or 0

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // UserCommand returns the start of a command with which the user runs the tool in this directory.
@@ -233,16 +234,16 @@ func (s Session) Schemas(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "providers schema", "-json")
 }
 
-// SchemasInUse is [Session.Schemas] for a caller that needs only the schemas of the last plan's types, and can do without them.
+// SchemasOf is [Session.Schemas] for a caller that needs only the schemas of some resource types, and can do without them.
 // With the provider host, it starts no provider and omits all other types. It neither prints nor records the tool's errors.
-func (s Session) SchemasInUse(ctx context.Context) ([]byte, error) {
+func (s Session) SchemasOf(ctx context.Context, types []string) ([]byte, error) {
 	args, err := s.commandArguments(ctx, "providers schema", "-json")
 	if err != nil {
 		return nil, err
 	}
 	defer s.stopwatch.StartCommand("show")()
 	var out buffer
-	_, err = s.run(ctx, call{args: args, out: &out, err: io.Discard, quick: true, typesInUse: true})
+	_, err = s.run(ctx, call{args: args, out: &out, err: io.Discard, quick: true, schemas: &providerhost.TypeSources{Names: types}})
 	return skipWarnings(out.held.Bytes()), err
 }
 

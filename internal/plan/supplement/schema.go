@@ -25,6 +25,21 @@ func ComparisonNeedsSchemas(p *plan.Plan) bool {
 	})
 }
 
+// ListTypes returns the resource types whose schemas [ReadOnly] reads.
+func ListTypes(p *plan.Plan) (types []string) {
+	for _, c := range listChanged(p) {
+		types = append(types, c.Type)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(types)))
+}
+
+// listChanged returns the resources that a plan changes or finds changed.
+func listChanged(p *plan.Plan) []plan.Change {
+	return slices.DeleteFunc(slices.Concat(p.Changes, p.Deferred, p.Drifted), func(c plan.Change) bool {
+		return c.Mode != "managed" || c.Action == plan.NoOp
+	})
+}
+
 // A block is the schema of a resource, of a nested block or of a nested attribute.
 type block struct {
 	NestingMode string `json:"nesting_mode"`
@@ -52,9 +67,9 @@ func ReadOnly(p *plan.Plan, schemas []byte) (map[string][]string, error) {
 	}
 
 	byType := map[string][]string{}
-	for _, c := range slices.Concat(p.Changes, p.Deferred, p.Drifted) {
+	for _, c := range listChanged(p) {
 		text := all.Providers[c.Provider].Resources[c.Type]
-		if c.Mode != "managed" || c.Action == plan.NoOp || text == nil || byType[c.Type] != nil {
+		if text == nil || byType[c.Type] != nil {
 			continue
 		}
 		var resource struct{ Block block }

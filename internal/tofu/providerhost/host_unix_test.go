@@ -152,7 +152,7 @@ func TestSchemaCache(t *testing.T) {
 	}
 	f.wantHistory(fetch)
 
-	f.request.Types = &TypeSources{State: []string{"probe_other"}}
+	f.request.Types = &TypeSources{Names: []string{"probe_other"}}
 	if got := string(schema()); strings.Contains(got, "probe_thing") || !strings.Contains(got, "probe_other") || !strings.Contains(got, "site") {
 		t.Errorf("the reduced schema is %q", got)
 	}

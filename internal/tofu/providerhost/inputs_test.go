@@ -27,7 +27,7 @@ func TestTypeSources(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	words := (&TypeSources{Modules: []string{dir}, State: []string{"in_state"}, Plan: filepath.Join(dir, "plan")}).readWords()
+	words := (&TypeSources{Modules: []string{dir}, Names: []string{"in_state"}, Plan: filepath.Join(dir, "plan")}).readWords()
 	for _, name := range []string{"unquoted_type", "with-dash", "a_b", "old_type", "json_type", "in_state", "in_plan", "in_previous_state"} {
 		if !words[name] {
 			t.Errorf("%s is not found", name)

@@ -21,7 +21,7 @@ const sourceMax = 256 << 20
 // as a type name. That needs no parser, and at worst keeps too many schemas.
 type TypeSources struct {
 	Modules []string // directories of configuration
-	State   []string // the types in the state
+	Names   []string // types that are known by name, such as those in the state
 	Plan    string   // a saved plan, which contains its configuration and states
 }
 
@@ -31,7 +31,7 @@ func (t *TypeSources) readWords() map[string]bool {
 		return nil
 	}
 	words := map[string]bool{}
-	for _, name := range t.State {
+	for _, name := range t.Names {
 		words[name] = true
 	}
 	add := func(_ string, text []byte) error {
