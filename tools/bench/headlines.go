@@ -23,6 +23,7 @@ func listHeadlines() []headline {
 		{"Image bump in the estate", "CPU", plain, 0, "The estate", "^Image bump.*" + tofu, "assize", "CPU / plan and apply", ""},
 		{"Default tag in the estate", "CPU", bare, 0.3, "The estate", "^Default tag.*" + tofu, "assize", cpu, ""},
 		{"Default tag in the estate", "CPU", plain, 0, "The estate", "^Default tag.*" + tofu, "assize", "CPU / plan and apply", ""},
+		{"Default tag in the estate", "memory", bare, 1, "The estate", "^Default tag.*" + tofu, "assize", "peak MB", bare},
 		{"One VPC, the best case", "CPU", bare, 0.2, "Plan and apply", tofu, "assize", cpu, ""},
 		{"One VPC, first use", "CPU", bare, 1, "Plan and apply", tofu, "assize, first use", cpu, ""},
 		{"One VPC on a server", "CPU", bare, 0.35, "Remote AWS runs", tofu, "remote run", cpu, ""},
