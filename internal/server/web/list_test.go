@@ -147,7 +147,7 @@ func TestListsFilterAndSort(t *testing.T) {
 
 	f.owner.get(acme+"/stacks?tag=env&tag=env:prod&status=idle&status=needs_approval").expectHas(200, `name="tag" value="env"`, `name="tag" value="env:prod"`,
 		`value="idle" selected`, `value="needs_approval" selected`, "stacks.csv?status=idle&amp;status=needs_approval&amp;tag=env&amp;tag=env%3Aprod")
-	for _, path := range []string{"/drift?status=failed", "/audit?tag=a", "/rollouts?status=green", "/explorer?tag=a", "/explorer/duplicates?q=a", "/explorer/changes?since=1d&since=2d"} {
+	for _, path := range []string{"/drift?status=failed", "/audit?tag=a", "/rollouts?status=green", "/explorer?status=failed", "/explorer/duplicates?q=a", "/explorer/changes?since=1d&since=2d"} {
 		f.owner.get(acme+path).expectHas(422, "Invalid filter")
 	}
 
