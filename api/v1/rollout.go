@@ -56,6 +56,8 @@ type Rollout struct {
 
 	ChangesRequestedBy []string `json:"changes_requested_by,omitempty" doc:"logins of the writers whose request for changes stands"`
 
+	ApprovalRule *RuleDecision `json:"approval_rule,omitempty" doc:"set if an approval rule concerns the pull request's author and stacks"`
+
 	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"the errors in the configuration that caused error; empty in lists"`
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; assize stacks prints all"`
 

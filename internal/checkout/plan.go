@@ -30,6 +30,7 @@ type PlanOptions struct {
 	Reserve     Reserver // nil to take no reservation
 	BackUpMoves bool     // back up states for moves at plan time; see [moves.Config.BackUpAtPlan]
 	Compared    bool     // the plan will be compared with another plan; see [runner.Options]
+	Forecast    *Forecast
 
 	known    *api.Provenance   // the provenance of the earlier plan that this plan repeats
 	verified *api.Binding      // for a replan: the earlier plan's binding, which has just been verified
@@ -143,6 +144,7 @@ func (j *Job) recordLostPlan(p PlanResult, cause error) {
 }
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
+	defer func() { o.Forecast.observe(j, r, err) }()
 	if r.Voided, err = j.Stack.Discard(o.File); err != nil {
 		return r, err
 	}
@@ -168,7 +170,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	rolloutID, version := j.rolloutVersion() // read the version before the tool reads any upstream state
 	r.awaited = j.findAwaitedInputs()
 	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Salt: r.awaited.Salt, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
-		Compared:   o.Compared,
+		Compared:   o.Compared || o.Forecast != nil,
 		BeforePlan: func(workspace string) error { return j.reserveStack(ctx, o.Reserve, workspace) }})
 	if err != nil {
 		return r, notSaved(err)

@@ -31,9 +31,15 @@ func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
 		add("plan.require_approval", own.Requirements.PlanApproval.Value)
 		add("plan.require_comment", own.Requirements.PlanComment.Value)
 	}
-	if len(names) == 0 {
+	var parts []string
+	if len(root.ApprovalRules.Value) > 0 {
+		parts = append(parts, "a pipeline cannot use approval_rules")
+	}
+	if slices.Sort(names); len(names) > 0 {
+		parts = append(parts, "a pipeline does not enforce "+strings.Join(slices.Compact(names), ", "))
+	}
+	if len(parts) == 0 {
 		return ""
 	}
-	slices.Sort(names)
-	return "a pipeline does not enforce " + strings.Join(slices.Compact(names), ", ") + "; use the forge's own rules, or a server"
+	return strings.Join(parts, "; ") + "; use the forge's own rules, or a server"
 }

@@ -56,6 +56,7 @@ type planOptions struct {
 	detailed bool
 	reserve  checkout.Reserver
 
+	forecast      *checkout.Forecast
 	backUpMoves   bool
 	compared      bool // with the records of reviews
 	showSensitive bool
@@ -63,7 +64,8 @@ type planOptions struct {
 }
 
 func (o planOptions) toLocal() checkout.PlanOptions {
-	return checkout.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves, Compared: o.compared}
+	return checkout.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves, Compared: o.compared,
+		Forecast: o.forecast}
 }
 
 func newPlanCmd(g *globals) *cobra.Command {
@@ -89,6 +91,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 				if err := checkout.NotePlanCommand(cfg.Root); err != nil {
 					return err
 				}
+				o.forecast = checkout.NewForecast(cmd.Context(), cfg, c.base)
 			}
 			if c.ignoreDependents {
 				o.apply += " --ignore-dependents"
@@ -170,7 +173,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))
 	}
-	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s\n", planConclusion(r, file, o), nextStepAlone(j, r, o))
+	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s%s\n", planConclusion(r, file, o), o.describeForecast(), nextStepAlone(j, r, o))
 	if o.detailed && r.Changes {
 		return &command.Exit{Code: command.ExitUnknown}
 	}
@@ -198,6 +201,11 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 		}
 		r.printsNext = !o.json
 		planned, err := r.planStacks(ctx, keys, o)
+		if err == nil && o.json {
+			fmt.Fprint(g.Err, o.describeForecast())
+		} else if err == nil {
+			fmt.Fprint(g.Out, o.describeForecast())
+		}
 		if r.printsNext && len(keys) > 0 && onlyStacksFailed(err) {
 			fmt.Fprintln(g.Out, chooseNextStep(planned, rolloutApplyCommand(c.dir)+o.apply))
 		}
@@ -210,6 +218,14 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 		}
 		return nil
 	})
+}
+
+// describeForecast returns the line that says whether an approval rule would approve the plans, or "".
+func (o planOptions) describeForecast() string {
+	if text := o.forecast.Describe(); text != "" {
+		return page.Visible(text) + "\n"
+	}
+	return ""
 }
 
 func explainNoStacks(r *repo.Repository) string {

@@ -127,6 +127,9 @@ func printEvidence(g *globals, e evidence.Predicate) error {
 			line("confirmed", "by %s at %s", by, command.FormatTime(a.At))
 		}
 	}
+	if rule := e.ApprovalRule; rule != nil {
+		line("approved", "by the rule %s of commit %s", rule.ID, rule.Commit)
+	}
 	if e.StateAfter.ID != "" {
 		line("state", "serial %d, %s", e.StateAfter.Serial, e.StateAfter.Digest)
 	}

@@ -61,6 +61,8 @@ type Predicate struct {
 	Review        *gate.Review     `json:"review"`    // nil if no apply was granted
 	Approvers     int              `json:"approvers"` // who counted towards the rule
 
+	ApprovalRule *run.RuleApproval `json:"approval_rule,omitempty"` // the rule that stood in for a pull request's approvals
+
 	StateBefore run.Snapshot `json:"state_before,omitzero"`
 	StateAfter  run.Snapshot `json:"state_after,omitzero"`
 }
@@ -101,6 +103,9 @@ func Describe(r *run.Remote, at Location) (Statement, error) {
 	}
 	if r.Rollout != nil {
 		p.Source.MergedWith = r.Rollout.MergedWith
+	}
+	if r.Rollout != nil && r.Granted != nil {
+		p.ApprovalRule = r.Rollout.ApprovalRule
 	}
 	bound := r.Warrant.Binding
 	if bound.Plan != "" {

@@ -62,6 +62,9 @@ type Client interface {
 	// Pushers returns the logins that have pushed to a pull request while it was open.
 	// Unlike a commit's author, they are authenticated. They can repeat.
 	Pushers(ctx context.Context, number int) ([]string, error)
+	// BranchPushes returns the pushes to a pull request's branch, newest first, for [TracePushes]. They reach back to
+	// the branch's creation, unless that is more than [PushPagesMax] pages ago. The pull request must not be from a fork.
+	BranchPushes(ctx context.Context, pr PullRequest) ([]Push, error)
 
 	// MergeStatus returns the checks of a pull request's head and its branch protection.
 	MergeStatus(ctx context.Context, pr PullRequest) (MergeStatus, error)

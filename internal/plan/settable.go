@@ -14,6 +14,8 @@ type Supplement struct {
 	ReadOnly map[string][]string `json:"read_only,omitempty"`
 	// Blocks has the traced blocks of the plan's changes, by address without instance keys. An output's is output.NAME.
 	Blocks map[string]TracedBlock `json:"blocks,omitempty"`
+	// Hidden is nil if the plan's code could not be traced.
+	Hidden *HiddenCode `json:"hidden,omitempty"`
 }
 
 // A TracedBlock describes the code of a resource or an output.

@@ -57,11 +57,19 @@ type Membership struct {
 	Reviewers []string `json:"reviewers,omitempty"` // who had approved the pull request or the rollout
 	Merged    int      `json:"merged,omitempty"`    // the pull request whose merge the default branch applies
 
+	ApprovalRule *RuleApproval `json:"approval_rule,omitempty"` // set when the apply is released, if a rule has approved it
+
 	// For an open pull request: its record on the stack once the apply is granted, and until then.
 	Unmerged       *UnmergedApply `json:"unmerged,omitempty"`
 	UnmergedBefore *UnmergedApply `json:"unmerged_before,omitempty"`
 
 	UnusedOutputs []string `json:"unused_outputs,omitempty"` // for [CompareStateReads]
+}
+
+// A RuleApproval names the approval rule that has approved a run.
+type RuleApproval struct {
+	ID     string `json:"id"`
+	Commit string `json:"commit"` // the commit of the default branch whose assize.yaml has the rule
 }
 
 // An UnmergedApply is what a pull request has applied to a stack before its merge.

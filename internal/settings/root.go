@@ -29,6 +29,8 @@ type Root struct {
 	PolicyOwners PolicyOwners
 	Checks       []Check
 	Exceptions   Text // path of a file, relative to the root; "" is none
+
+	ApprovalRules Positioned[[]ApprovalRule]
 }
 
 // Stacks defines which directories are stacks. Paths and globs are relative to the root.
@@ -144,7 +146,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 			r.Fields([]string{
 				"version", "stacks", "modules", "tool", "tool_version", "environments", "backend_config", "var_files", "env",
 				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch", "tool_options", "provider_host",
-				"plan", "branches", "trusted_bots", "terragrunt", "hooks", "checks", "policy_owners",
+				"plan", "branches", "trusted_bots", "terragrunt", "hooks", "checks", "policy_owners", "approval_rules",
 			})
 			root = r.readRoot()
 		}
@@ -176,6 +178,7 @@ func (r *reader) readRoot() *Root {
 	root.ModulePaths = r.childReader("modules", "paths").readGlobs("paths", "modules/**")
 	root.Environments = r.readEnvironments()
 	root.Apply = r.readApplyPolicy(&root.Layer)
+	root.ApprovalRules = r.readApprovalRules(root.Apply.Mode)
 	root.Branches = r.readBranches()
 	root.TrustedBots = r.trustedBots()
 	root.PolicyOwners = r.readPolicyOwners()

@@ -39,6 +39,15 @@ func (p parser) parseFile() bool {
 
 // declareBlock adds a block, which may have no arguments, and returns its name.
 func (p parser) declareBlock(kind string, labels []string) string {
+	name := nameBlock(kind, labels)
+	if _, declared := p.module.blocks[name]; !declared {
+		p.module.blocks[name] = nil
+	}
+	return name
+}
+
+// nameBlock returns the [Declaration.Block] of a top-level block.
+func nameBlock(kind string, labels []string) string {
 	words := slices.Concat([]string{kind}, labels)
 	switch kind {
 	case "resource":
@@ -46,11 +55,15 @@ func (p parser) declareBlock(kind string, labels []string) string {
 	case "variable":
 		words[0] = "var"
 	}
-	name := strings.Join(words, ".")
-	if _, declared := p.module.blocks[name]; !declared {
-		p.module.blocks[name] = nil
+	return strings.Join(words, ".")
+}
+
+// nameNested returns the [Declaration.Argument] of a nested block.
+func nameNested(nested *hclsyntax.Block) string {
+	if nested.Type == "dynamic" && len(nested.Labels) == 1 {
+		return nested.Labels[0]
 	}
-	return name
+	return nested.Type
 }
 
 var fileFunction = lazy.Regexp(`\b(templatefile|file(base64|exists|set|md5|sha\d+|base64sha\d+)?)\s*\(`)
@@ -83,11 +96,7 @@ func (p parser) addBlock(name string, body *hclsyntax.Body) {
 		p.declare(name, a.Name, a.SrcRange, findReferences(a.Expr))
 	}
 	for _, nested := range body.Blocks {
-		argument := nested.Type
-		if nested.Type == "dynamic" && len(nested.Labels) == 1 {
-			argument = nested.Labels[0]
-		}
-		d := p.declare(name, argument, nested.Range(), findNestedReferences(nested.Body))
+		d := p.declare(name, nameNested(nested), nested.Range(), findNestedReferences(nested.Body))
 		if a := nested.Body.Attributes["ignore_changes"]; a != nil && nested.Type == "lifecycle" {
 			d.ignored = listIgnored(a.Expr)
 		}

@@ -59,6 +59,7 @@ func (g *Graph) OwnFeed(address, argument string) Feed {
 // A tracer follows references to collect the declarations of one [Feed].
 type tracer struct {
 	skipsResources bool
+	influence      *Influence // nil unless the tracer collects that instead
 
 	graph  *Graph
 	seen   map[*Declaration]bool
@@ -70,6 +71,7 @@ type tracer struct {
 var fileSources = []string{"data.external.", "data.local_file.", "data.local_sensitive_file.", "data.archive_file.", "data.helm_template."}
 
 func (t *tracer) addBlock(moduleKey, block string) {
+	t.influence.note(block, wildcard)
 	t.addMatching(moduleKey, block, func(d *Declaration) bool { return !d.IsOrdering() })
 	if slices.ContainsFunc(fileSources, func(prefix string) bool { return strings.HasPrefix(block, prefix) }) {
 		t.noteFiles(moduleKey)
@@ -77,6 +79,7 @@ func (t *tracer) addBlock(moduleKey, block string) {
 }
 
 func (t *tracer) addArguments(moduleKey, block string, arguments ...string) {
+	t.influence.note(block, arguments...)
 	t.addMatching(moduleKey, block, func(d *Declaration) bool { return slices.Contains(arguments, d.Argument) })
 }
 
@@ -86,6 +89,7 @@ func (t *tracer) addMatching(moduleKey, block string, matches func(*Declaration)
 		t.traced = false
 		return
 	}
+	t.influence.noteCalls(moduleKey)
 	for _, d := range m.blocks[block] {
 		if t.seen[d] || !matches(d) {
 			continue
@@ -119,21 +123,33 @@ func (t *tracer) follow(from *Declaration, r Reference) {
 	block, rest := r.Target()
 	switch kind, name, _ := strings.Cut(block, "."); kind {
 	case "each":
-		if name != "key" { // each.key is part of the instance's address, so it does not depend on the code of for_each
+		if name != "key" || t.influence != nil { // each.key is part of the instance's address, so it does not depend on the code of for_each
 			t.addArguments(from.Module, from.Block, "for_each")
 		}
 	case "var":
 		t.addVariable(from.Module, name)
 	case "local":
 		isKey := len(rest) > 0 && rest[0] != wildcard
+		if isKey {
+			t.influence.note(block, rest[0])
+		} else {
+			t.influence.note(block, wildcard)
+		}
 		t.addMatching(from.Module, block, func(d *Declaration) bool { return !isKey || d.Argument == "" || d.Argument == rest[0] })
 	case "module":
 		t.addInstances(from.Module, block, r)
 		t.addOutputs(ChildKey(from.Module, block), t.graph.Attribute(from.Module, r))
 	case "data", "ephemeral":
+		if strings.HasPrefix(name, "terraform_remote_state.") || strings.HasPrefix(name, "tfe_outputs.") {
+			t.influence.note(StateOutputs, wildcard)
+		}
 		t.addBlock(from.Module, block)
 	default:
 		if t.skipsResources {
+			return
+		}
+		if t.influence != nil {
+			t.followAttribute(from, r)
 			return
 		}
 		// An id or arn identifies an object whatever its arguments are, so those arguments are not followed. Changes to the
@@ -158,6 +174,7 @@ func (t *tracer) addInstances(moduleKey, block string, r Reference) {
 func (t *tracer) addVariable(moduleKey, name string) {
 	if moduleKey == "" { // a plan records the value of a root variable, even if that value is the default
 		t.feed.Variables = append(t.feed.Variables, name)
+		t.influence.note("var."+name, "default")
 		t.addArguments(moduleKey, "var."+name, "type")
 		return
 	}

@@ -15,7 +15,7 @@ import (
 // flowParts maps each part of flow.Record to the other struct types that hold its data.
 var flowParts = map[string][]string{
 	"Branch":    {"pendingStack", "notice"},
-	"Gate":      {"pendingMerge", "waitingApply"},
+	"Gate":      {"pendingMerge", "waitingApply", "ruleWait"},
 	"Inbox":     nil,
 	"Poller":    nil,
 	"Publisher": nil,

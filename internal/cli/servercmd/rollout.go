@@ -23,7 +23,7 @@ import (
 func newRolloutCmd(g *globals) *cobra.Command {
 	return command.NewGroup("rollout", "Inspect and control the rollouts of pull requests and default branches",
 		newRolloutListCmd(g), newRolloutShowCmd(g), newRolloutRerunCmd(g), newRolloutUnlockCmd(g), newRolloutCheckCmd(g), newRolloutDriftCmd(g),
-		newRolloutApproveCmd(g), newRolloutApplyCmd(g))
+		newRolloutApproveCmd(g), newRolloutApplyCmd(g), newRolloutReplayCmd(g))
 }
 
 const rolloutArgument = "ROLLOUT is an ID, a URL, or OWNER/NAME#NUMBER for the latest rollout of a pull request."
@@ -132,6 +132,9 @@ func newRolloutShowCmd(g *globals) *cobra.Command {
 			p.Line(0, page.Visible(rolloutHeadline(x)))
 			if len(x.ChangesRequestedBy) > 0 {
 				p.Line(2, page.Visible("changes requested by "+strings.Join(x.ChangesRequestedBy, ", ")))
+			}
+			if x.ApprovalRule != nil {
+				p.Prose(2, 4, page.Plain, x.ApprovalRule.Describe())
 			}
 			printOperations(p, x.Stacks)
 			for _, b := range x.Blockers {

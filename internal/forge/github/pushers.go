@@ -5,6 +5,7 @@ import (
 
 	gh "github.com/google/go-github/v93/github"
 
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 )
 
@@ -46,4 +47,23 @@ func (c *Client) listPushes(ctx context.Context, pr *gh.PullRequest) ([]*gh.Repo
 		options.After = response.After
 		return page, response.After != "", nil
 	})
+}
+
+// BranchPushes implements [forge.Client].
+func (c *Client) BranchPushes(ctx context.Context, pr forge.PullRequest) (pushes []forge.Push, _ error) {
+	contents := c.scopedClient(gh.InstallationPermissions{Metadata: new("read"), Contents: new("read")})
+	options := gh.ListRepositoryActivityOptions{Ref: "refs/heads/" + pr.Branch, PerPage: 100}
+	for range forge.PushPagesMax {
+		page, response, err := contents.Repositories.ListRepositoryActivities(ctx, c.owner, c.name, &options)
+		if err != nil {
+			return nil, describeError(err)
+		}
+		for _, a := range page {
+			pushes = append(pushes, forge.Push{Login: a.GetActor().GetLogin(), Before: a.Before, After: a.After, Created: a.ActivityType == "branch_creation"})
+		}
+		if options.After = response.After; options.After == "" || forge.HasCreation(pushes) {
+			break
+		}
+	}
+	return pushes, nil
 }

@@ -43,5 +43,6 @@ func Supplemented(t testing.TB, name string, edits ...Edit) *plan.Plan {
 		}
 	}
 	p.Supplement.Blocks = supplement.TraceBlocks(p, sources)
+	p.Supplement.Hidden = supplement.TraceHidden(p, sources)
 	return p
 }

@@ -102,6 +102,7 @@ func (a *alignment) findOtherSide(ctx context.Context, e blobEdit) string {
 type blobEdit struct {
 	name          string
 	mode          string // "" unless it is a regular file with the same mode in both
+	regular       bool   // the same, but the file may also be added or removed
 	before, after string // object IDs
 }
 
@@ -119,6 +120,8 @@ func (m *Mirror) listFileEdits(ctx context.Context, from, to string) (edits []bl
 		if fields[0] == fields[1] && strings.HasPrefix(fields[0], "100") {
 			e.mode = fields[0]
 		}
+		modes := fields[0] + " " + fields[1]
+		e.regular = e.mode != "" || modes == "000000 100644" || modes == "100644 000000"
 		edits = append(edits, e)
 	}
 	return edits, nil

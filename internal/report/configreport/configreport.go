@@ -113,6 +113,9 @@ func (l *lister) listRoot(root *settings.Root) {
 	addIfSet(l, "trusted_bots", root.TrustedBots.At, root.TrustedBots.Value...)
 	addIfSet(l, "policy_owners.users", root.PolicyOwners.Users.At, root.PolicyOwners.Users.Value...)
 	addIfSet(l, "policy_owners.teams", root.PolicyOwners.Teams.At, root.PolicyOwners.Teams.Value...)
+	for _, rule := range root.ApprovalRules.Value {
+		addIfSet(l, "approval_rules", root.ApprovalRules.At, rule.ID)
+	}
 	for _, b := range root.Branches {
 		addIfSet(l, "branches."+b.Name, b.At, b.Stacks...)
 	}

@@ -24,6 +24,7 @@ type Reviews struct {
 	Consent  hosted.MergeConsent `json:"consent,omitzero"`
 	SameCode sameCode            `json:"same_code,omitzero"`
 	Pushers  []string            `json:"pushers,omitempty"` // the users besides the author who have pushed to the pull request; read only with apply.four_eyes
+	ByRule   *ruleApproval       `json:"by_rule,omitempty"`
 
 	Approved string `json:"approved,omitempty"` // the ID of the rollout that was last approved or merged; the sticky comment shows what is new since that rollout
 	Diverged bool   `json:"diverged,omitempty"` // a plan made during an apply has exceeded its reviewed preview, and the gate has not run since
@@ -38,6 +39,7 @@ func (rv *Reviews) noteDivergence() { rv.Diverged = true }
 
 // voidAll voids every approval of the pull request.
 func (rv *Reviews) voidAll() {
+	rv.ByRule = nil
 	if rv.Ledger != nil {
 		rv.Ledger.VoidAll()
 	}
@@ -97,6 +99,9 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 	}
 	st.Reviews.recordApprovals(st.Rollout, st.PullRequest.Head, reviews, users)
 	st.addFirstPlans()
+	if st.Ledger.Shown.Lost { // the lost server may have applied this head, or seen it cancelled
+		st.Gate.holdRule(st.PullRequest.Head)
+	}
 }
 
 // forgetRestore lets new approvals count after a restore from a backup, provided that the ledger has no approvals yet.
@@ -221,13 +226,19 @@ func (st *State) approvePush(request *hosted.PushRequest) {
 // The run needs its own copy, because a review on the forge can later be dismissed or deleted.
 func (st *State) recordReview(m *run.Membership) {
 	var reviewers []string
+	m.ApprovalRule = nil
 	if st.counted != nil {
+		m.ApprovalRule = st.counted.approvers.Rule
 		reviewers = slices.Clone(st.counted.approvers.Of(m.Key))
 	}
 	for _, merged := range st.Push.reviews {
 		if slices.Contains(merged.Keys, m.Key) {
 			reviewers = append(reviewers, merged.Approvers.Of(m.Key)...)
+			m.ApprovalRule = merged.Approvers.Rule
 		}
+	}
+	if m.ApprovalRule != nil {
+		reviewers = append(reviewers, "rule "+m.ApprovalRule.ID) // no login has a space
 	}
 	for _, user := range st.Rollout.Approvers {
 		reviewers = append(reviewers, user.Name)

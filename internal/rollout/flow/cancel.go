@@ -45,9 +45,10 @@ func (st *State) DecideCancel(c Command, applies []Command, users People) (left 
 
 	stopped := cancellation{
 		nextPlans: !st.HasEnded() && (r == nil || r.Stale || r.Head != st.PullRequest.Head),
-		request:   len(applies) > 0 || st.Waiting != nil || st.MergeApply,
+		request:   len(applies) > 0 || st.Waiting != nil || st.MergeApply || (r != nil && r.AwaitsRuleApply()),
 		autoMerge: st.awaitsMerge(),
 	}
+	st.Gate.holdRule(st.PullRequest.Head)
 	if r != nil && !r.Retired() {
 		stopped.cancelRollout(r, c.login)
 	}

@@ -29,6 +29,7 @@ func (st *State) openApply() {
 		Selected:      r.Selected,
 		AppliesBefore: r.Applies,
 		Login:         r.AppliedBy,
+		Rule:          r.AppliedByRule,
 	}
 	if st.Kind == v1.RolloutPush {
 		request := cmp.Or(st.Push.Requester, &hosted.PushRequest{})
@@ -94,6 +95,8 @@ func (st *State) describeClosing(a *hosted.OpenApply) notification {
 	n := notification{event: "apply " + a.ID, origin: " · Requested on the server"}
 	if a.Login != "" {
 		n.origin = " · Requested by " + report.Code(a.Login)
+	} else if a.Rule != "" {
+		n.origin = " · Started by the rule " + report.Code(a.Rule)
 	}
 
 	var failures, successes, left []string

@@ -42,6 +42,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	case c.Verb == hosted.VerbApprove:
 		st.approveCommand(c)
 	case c.Verb == hosted.VerbUnlock:
+		st.Gate.holdRule(st.PullRequest.Head)
 		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
 		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")

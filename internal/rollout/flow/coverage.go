@@ -124,6 +124,9 @@ func (st *State) ListUncompared(m *hosted.Member) (runs []string) {
 	}
 
 	runs = append(runs, ledger.Merge.Runs[m.Key])
+	if st.HasMergedRuleApproval() {
+		runs = append(runs, st.ByRule.View.Runs[m.Key])
+	}
 	if st.Waiting != nil && st.Waiting.Seen != nil {
 		runs = append(runs, st.Waiting.Seen.Runs[m.Key])
 	}

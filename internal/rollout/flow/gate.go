@@ -19,6 +19,10 @@ type Gate struct {
 	MergeApply bool          `json:"merge_apply,omitempty"` // the pull request is merged, and the apply that follows the merge still waits for plans or locks
 
 	MergeCancelled bool `json:"merge_cancelled,omitempty"` // a comment has cancelled that apply, and MergeApply is not cleared yet
+
+	RuleHeld    string   `json:"rule_held,omitempty"`    // the head commit that no approval rule may apply
+	RuleApplied bool     `json:"rule_applied,omitempty"` // an approval rule has started the latest apply
+	RuleWait    ruleWait `json:"rule_wait,omitzero"`
 }
 
 func (g *Gate) setMergeApply(waits bool) { g.MergeApply = waits }
@@ -38,6 +42,7 @@ func (g *Gate) observeStart(r *hosted.Rollout, a *Apply) {
 	if a.ofMerge {
 		g.MergeApply = false
 	}
+	g.RuleApplied = a.rule != ""
 	if a.request == nil && r.Rules.AutoMerge != "" && !a.keepOpen {
 		g.Merge = pendingMerge{Head: r.Head}
 		g.KeptOpen = false
@@ -50,6 +55,7 @@ type Apply struct {
 	Selected []string
 
 	requester string
+	rule      string // the ID of the approval rule that starts the apply in place of a requester
 	keepOpen  bool
 	ofMerge   bool
 	request   *hosted.PushRequest // set only for the apply of a branch's rollout
@@ -60,11 +66,12 @@ type Apply struct {
 func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	r := st.Rollout
 	st.observeReviewFacts(facts, users)
+	st.checkRules(facts.TipRules, users)
 	st.allowPlans()
 	r.Reviews = st.reviewRefusals(users, nil)
 	var refusals []problem.Notice
 	if r.Selected != nil {
-		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), st.reviewRefusals(users, r.Selected), r.StackRefusals())
+		refusals = slices.Concat(st.requesterRefusals(users), st.reviewRefusals(users, r.Selected), r.StackRefusals())
 	}
 	if users.Err() != nil {
 		return nil, users.Err()
@@ -221,7 +228,7 @@ func (st *State) StartApply(a *Apply, locked bool) {
 	r := st.Rollout
 	if !locked {
 		st.ScheduleAfter(time.Second)
-		if !a.ofMerge {
+		if !a.ofMerge && a.rule == "" {
 			st.admitApply(a, []problem.Notice{justLocked()})
 		}
 		return
@@ -230,6 +237,7 @@ func (st *State) StartApply(a *Apply, locked bool) {
 	st.closeApply() // the previous apply may have ended in this pass
 	r.Selected = a.Selected
 	r.AppliedBy = a.requester
+	r.AppliedByRule = a.rule
 	st.Gate.observeStart(r, a)
 	if a.request != nil {
 		st.Push.observeStart(a.request)

@@ -83,7 +83,9 @@ func (st *State) noteIntent() {
 	case len(r.Reviews) > 0:
 		st.Intends = nil
 	default:
-		isUnapproved := func(key string) bool { return len(st.counted.approvers.Of(key)) == 0 }
+		isUnapproved := func(key string) bool {
+			return len(st.counted.approvers.Of(key)) == 0 && st.counted.approvers.Rule == nil
+		}
 		st.Intends = slices.DeleteFunc(rollout.Union(r.Unapplied(), st.HeldStacks()), isUnapproved)
 	}
 }

@@ -17,6 +17,9 @@ const rereadPolls = 15
 
 func (st *State) rereadInterval() time.Duration {
 	r := st.Rollout
+	if interval, waits := st.ruleInterval(); waits {
+		return interval
+	}
 	applyWaits := r != nil && r.Selected != nil && r.Members.Waits()
 	if st.ChecksBlock || st.Waiting != nil || applyWaits {
 		return st.Poll
@@ -138,7 +141,7 @@ func (st *State) OnlyDisplays(applies []Command) bool {
 		return false // the pass may have to scan the pull request's commit again
 	}
 	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
-	idle := r.Selected == nil && len(applies) == 0 && !st.awaitsMerge() && !st.mayMergeWithoutApply()
+	idle := r.Selected == nil && len(applies) == 0 && !st.awaitsMerge() && !st.mayMergeWithoutApply() && !st.ReadsForRule
 	targetsDefault := pr.Open && pr.Base == st.DefaultBranch && r.EnvBranch.Name == ""
 	return current && idle && targetsDefault
 }

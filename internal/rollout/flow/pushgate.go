@@ -60,6 +60,9 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 		r.Approvers = nil
 	}
 	s.countReviews(r, facts, st.Diverged, users)
+	if !st.Repository.WithholdsSecrets {
+		s.checkSourceRules(r, facts, users)
+	}
 	if r.Selected != nil {
 		r.Refusals = slices.Concat(r.PushRefusals(users, s.Requester, r.Selected, s.reviews), r.StackRefusals())
 		st.haltApply(r.Refusals)

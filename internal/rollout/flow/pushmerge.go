@@ -30,6 +30,7 @@ type mergedSource struct {
 	SameCode   []string         `json:"same_code,omitempty"` // the pull request's head commits in which the stack has the same code as in Head
 	Pushers    []string         `json:"pushers,omitempty"`
 	Requesters []string         `json:"requesters,omitempty"` // the users who asked for the pull request's operations
+	Rule       *ruleApproval    `json:"rule,omitempty"`
 
 	// These fields describe the operation with which the pull request planned the stack.
 	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
@@ -72,6 +73,7 @@ func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 		Deletes:     m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0),
 		Requesters:  c.listRequesters(),
 		Standing:    c.Standing,
+		Rule:        c.describeRule(m),
 	}
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -18,6 +19,8 @@ type ReviewFacts struct {
 	PushersError error              // why Pushers could not be read
 	Status       *forge.MergeStatus // the pull request's checks and branch protection; nil if the gate does not need them in this pass
 	StatusError  error              // why Status could not be read
+
+	TipRules []settings.ApprovalRule // read only if [State.HasMergedRuleApproval]
 }
 
 type reviewFacts struct {

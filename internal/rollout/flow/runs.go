@@ -57,6 +57,9 @@ func (st *State) ObserveRun(m *hosted.Member, x *run.Remote, conditions run.Cond
 	}
 	st.Rollout.Observe(m, x)
 	st.spendApprovals(m)
+	if m.FailedInApply() || m.Canceled || m.Is(v1.StackUncertain) {
+		st.Gate.holdRule(st.Rollout.Head)
+	}
 }
 
 // SettleRuns updates the rollout after the pass has read its runs, locks and named checks.

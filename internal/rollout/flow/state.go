@@ -27,6 +27,7 @@ type State struct {
 	basePending map[string]*pendingStack // the pending stacks of a pull request's base branch, by key
 	baseSkips   map[string]int           // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
 	newPlans    []string                 // the keys of the stacks whose new plans were first read in this pass
+	ruleWaits   bool                     // an approval rule waits for a fact that no event announces
 	overtaken   bool                     // a pull request that was merged later may already have applied one of this merged pull request's stacks
 }
 
@@ -48,6 +49,7 @@ type Facts struct {
 	UnreadRename    int                           // the number of a merged pull request whose renames the server has not completed yet, or 0
 	Links           string                        // a digest of the repository's linked stacks and their settings
 	FetchedTip      string                        // the newest fetched commit of the default branch
+	ReadsForRule    bool                          // the pass reads the base branch as it would for an apply, because of [State.MayConcernRule]
 	EnvBranch       hosted.EnvBranch              // the environment branch that the pull request targets or the subject follows; zero for any other branch
 }
 

@@ -26,6 +26,9 @@ func (r *Rollout) HideStacks(keys []string) Shown {
 	doc.Checks = slices.DeleteFunc(slices.Clone(doc.Checks), func(c v1.NamedCheck) bool { return isHidden(c.Key) })
 	doc.Diffs = usedDiffs(doc)
 	doc.Cost = nil
+	if doc.ApprovalRule != nil && isHidden(doc.ApprovalRule.Stack) {
+		doc.ApprovalRule = nil
+	}
 
 	doc.Warnings, _ = problem.Retract(r.Warnings, r.Notices, func(n problem.Notice) bool { return slices.ContainsFunc(n.Stacks, isHidden) })
 	doc.Risks = slices.DeleteFunc(doc.Risks, func(risk string) bool { return !slices.Contains(doc.Warnings, risk) })

@@ -16,6 +16,7 @@ type OpenApply struct {
 	AppliesBefore int      `json:"applies_before,omitempty"` // Rollout.Applies when the apply started
 
 	Login        string `json:"login,omitempty"`         // the requester on the forge; "" for a user of the server
+	Rule         string `json:"rule,omitempty"`          // the ID of the approval rule that has started the apply
 	PullRequests []int  `json:"pull_requests,omitempty"` // for a branch's apply, the merged pull requests that get the closing comment
 
 	Stops []problem.Notice `json:"stops,omitempty"` // why the apply was stopped before its last stack

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -52,6 +53,8 @@ func (r *Rollout) RequesterRefusals(people require.People, login string, selecte
 type Approvers struct {
 	OfHead  []string            // the approvers of a change without stacks, and of a stack that ByStack lacks
 	ByStack map[string][]string // the approvers of each stack, by key
+
+	Rule *run.RuleApproval // the approval rule that stands in for all approvers, or nil
 }
 
 // Of returns the approvers of one stack.
@@ -67,7 +70,7 @@ func (a Approvers) filter(keep func(login string) bool) Approvers {
 	narrow := func(logins []string) []string {
 		return slices.DeleteFunc(slices.Clone(logins), func(login string) bool { return !keep(login) })
 	}
-	kept := Approvers{OfHead: narrow(a.OfHead), ByStack: map[string][]string{}}
+	kept := Approvers{OfHead: narrow(a.OfHead), ByStack: map[string][]string{}, Rule: a.Rule}
 	for key, logins := range a.ByStack {
 		kept.ByStack[key] = narrow(logins)
 	}
@@ -121,7 +124,7 @@ func (r *Rollout) ReviewRefusals(people require.People, approvers Approvers, sel
 	unmet := shortfalls{}
 	for _, m := range r.Members {
 		if m.selectedBy(selected) {
-			unmet[m] = m.Requires.Unmet(require.Evidence{People: people, Approvers: approvers.Of(m.Key)})
+			unmet[m] = m.Requires.Unmet(require.Evidence{People: people, Approvers: approvers.Of(m.Key), ByRule: approvers.Rule != nil})
 		}
 	}
 

@@ -10,8 +10,10 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -90,6 +92,10 @@ type Rollout struct {
 	// Voided are the users whose approval of the head does not cover all its plans and operations.
 	Voided []string `json:"voided,omitempty"`
 
+	RuleFacts RuleFacts `json:"rule_facts,omitzero"`
+	// AppliedByRule is the ID of the approval rule that has started the latest apply. AppliedBy is then "".
+	AppliedByRule string `json:"applied_by_rule,omitempty"`
+
 	// KeepOpen means that the pull request stays open despite apply.auto_merge, because no apply has asked for the merge.
 	KeepOpen bool `json:"keep_open,omitempty"`
 
@@ -151,7 +157,8 @@ type Rules struct {
 	// MergeWhenReady means that AutoMerge also merges an approved pull request whose stacks have no changes.
 	MergeWhenReady bool `json:"merge_when_ready,omitempty"`
 
-	PolicyOwners PolicyOwners `json:"policy_owners,omitzero"`
+	PolicyOwners PolicyOwners            `json:"policy_owners,omitzero"`
+	Approval     []settings.ApprovalRule `json:"approval_rules,omitempty"`
 
 	BranchStacks map[string][]string `json:"branch_stacks,omitempty"` // the stack patterns of each environment branch, by name
 }
@@ -207,6 +214,11 @@ type Member struct {
 	LocksFormer bool `json:"locks_former,omitempty"` // the stack's runs use the server's stack for the former key MovedFrom
 
 	Ties Ties `json:"ties,omitzero"`
+
+	// The following fields are for the approval rules. Outline describes the plan of the run Outlined.
+	Inputs   approvalrule.Inputs   `json:"inputs,omitzero"`
+	Outline  *approvalrule.Outline `json:"outline,omitempty"`
+	Outlined string                `json:"outlined,omitempty"`
 
 	// The following fields say why the stack's plan is refused.
 	OnlyChecks bool `json:"only_checks,omitempty"` // checks block the plan, and no policy does

@@ -214,6 +214,8 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 	next = "Review the plans, then " + apply
 	awaitsReview := r.AwaitsReview()
 	switch {
+	case r.AwaitsRuleApply():
+		next = "Assize applies the plans once nothing blocks them. To prevent that, comment `assize cancel`."
 	case awaitsReview && r.awaitsOnlyChecks():
 		next = "Review the plans and wait for the checks, then " + apply
 	case awaitsReview:

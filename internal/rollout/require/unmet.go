@@ -18,6 +18,7 @@ type Evidence struct {
 	People    People // nil if the requester and the approvers are no users of the forge
 	Requester string
 	Approvers []string // the users whose approval counts
+	ByRule    bool     // an approval rule stands in for the approvals, also for those of code owners
 
 	Status *forge.MergeStatus  // a pull request's checks and branch protection; nil if unknown
 	Named  []forge.CheckResult // the stack's results of assize rollout check, as assize/NAME
@@ -42,6 +43,10 @@ type Shortfall struct {
 // Unmet returns the requirements for an apply that the evidence does not meet. FourEyes is left to the
 // caller, because it decides who can be a requester or an approver at all.
 func (s Set) Unmet(e Evidence) Shortfall {
+	if e.ByRule {
+		s.Approvals = 0
+		s.CodeOwner = false
+	}
 	hasRequester := func(team string) bool { return e.isInTeam(team, e.Requester) }
 	unmet := Shortfall{
 		Team:      len(s.Teams) > 0 && !slices.ContainsFunc(s.Teams, hasRequester),

@@ -92,6 +92,10 @@ func (rd *reader) ChangedPaths(ctx context.Context, from, to string) ([]string, 
 	return fromMirror(ctx, rd, func(m *mirror) ([]string, error) { return m.ChangedPaths(ctx, from, to) })
 }
 
+func (rd *reader) ReadEdits(ctx context.Context, from, to string, wanted func(name string) bool, limit int) ([]git.ChangedFile, error) {
+	return fromMirror(ctx, rd, func(m *mirror) ([]git.ChangedFile, error) { return m.ReadEdits(ctx, from, to, wanted, limit) })
+}
+
 func (rd *reader) CommitsSince(ctx context.Context, from, to string, limit int) ([]string, error) {
 	return fromMirror(ctx, rd, func(m *mirror) ([]string, error) { return m.CommitsSince(ctx, from, to, limit) })
 }

@@ -5,14 +5,17 @@ import (
 	"context"
 	"os"
 	"path"
+	"reflect"
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -55,10 +58,7 @@ func (r *selector) noteRootLowering() {
 	before := r.base.Config
 	after := r.base.Config
 	after.Settings = r.head.Config.Settings
-	var owners [][]string
-	if before.Settings.Apply.RequireCodeownerReview.Value {
-		owners, _ = codeowners.Read(os.DirFS(r.BaseDir), r.Forge).Owners(repo.ConfigName)
-	}
+	owners := r.listSettingsOwners()
 
 	for _, k := range r.base.Keys() {
 		key := k.String()
@@ -71,6 +71,67 @@ func (r *selector) noteRootLowering() {
 		if !choice.Lowers.IsZero() {
 			r.out.Lowered[key] = r.out.Lowered[key].Strictest(choice.ForLowering())
 		}
+	}
+}
+
+func (r *selector) listSettingsOwners() (owners [][]string) {
+	if r.base.Config.Settings.Apply.RequireCodeownerReview.Value {
+		owners, _ = codeowners.Read(os.DirFS(r.BaseDir), r.Forge).Owners(repo.ConfigName)
+	}
+	return owners
+}
+
+// noteNewRules covers the stacks that get an approval rule: a new or edited rule, or one that did not select them before.
+func (r *selector) noteNewRules() {
+	before := r.base.Config.Settings.ApprovalRules.Value
+	after := before
+	if r.head.Changed(repo.ConfigName) {
+		after = r.head.Config.Settings.ApprovalRules.Value
+	}
+	if !r.Open || r.EnvBranch.Name != "" || len(after) == 0 {
+		return
+	}
+	isNew := func(rule settings.ApprovalRule) bool {
+		return !slices.ContainsFunc(before, func(old settings.ApprovalRule) bool { return reflect.DeepEqual(old, rule) })
+	}
+	owners := r.listSettingsOwners()
+	note := func(key string, need require.Set) {
+		if need.Approvals > 0 || need.CodeOwner || need.FourEyes {
+			r.out.Lowered[key] = r.out.Lowered[key].Strictest(require.Choice{Requires: need}.ForLowering())
+		}
+	}
+
+	for _, k := range r.head.Keys() {
+		key := k.String()
+		isAffected := r.via[key] != nil || slices.Contains(r.elsewhere, key)
+		if !isAffected && !slices.ContainsFunc(after, isNew) {
+			continue
+		}
+		_, existed := r.base.Graph.Stack(k)
+		was, _ := r.base.Config.Declared(k)
+		now, _ := r.head.Config.Declared(k)
+		if !slices.ContainsFunc(after, func(rule settings.ApprovalRule) bool {
+			hadRule := existed && !isNew(rule) && approvalrule.SelectsStack(rule, key, was.Environment)
+			return !hadRule && approvalrule.SelectsStack(rule, key, now.Environment)
+		}) {
+			continue
+		}
+		need := readRequirements(r.base.Config, k)
+		need.Owners = owners
+		if m := hosted.Members(r.out.Members).Find(key); m != nil {
+			need = m.Requires
+		}
+		note(key, need)
+	}
+
+	// A rule can also be for stacks that do not exist yet, or only on an environment branch.
+	if slices.ContainsFunc(after, isNew) {
+		need := rulesOf(r.base.Config.Settings).Root
+		need.Owners = owners
+		if len(r.base.Config.Settings.Branches) > 0 {
+			need.Approvals = max(need.Approvals, 1)
+		}
+		note(repo.ConfigName, need)
 	}
 }
 

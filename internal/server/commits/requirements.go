@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
@@ -24,6 +25,7 @@ func rulesOf(s *settings.Root) hosted.Rules {
 	rules := hosted.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
 		CrossRepo: s.Propagate.CrossRepo.Value == "plan", DriftIssues: s.Drift.OpenIssue.Value, TrustedBots: s.TrustedBots.Value}
 	rules.PolicyOwners = hosted.PolicyOwners{Users: s.PolicyOwners.Users.Value, Teams: s.PolicyOwners.Teams.Value}
+	rules.Approval = s.ApprovalRules.Value
 	rules.UpToDate = a.RequireUpToDate.Value
 	rules.KeepApprovals = a.KeepApprovals.Value
 	rules.Root = require.From(s, settings.Effective{Requirements: s.Requirements})
@@ -87,6 +89,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 	}
 	r.noteDeletions(sources, untraceable)
 	r.noteRootLowering()
+	r.noteNewRules()
 	r.noteReplacedOwners()
 	return nil
 }
@@ -115,7 +118,9 @@ func (r *selector) addPlanSettings(m *hosted.Member, defaultBranch *branchSettin
 	m.Behind = slices.Contains(r.behind, k)
 	m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 	m.MinimalRefresh = trusted.MinimalRefresh()
+	m.Inputs = approvalrule.InputsOf(own)
 	if s, found := r.head.Graph.Stack(k); found {
+		m.Inputs.Generated = s.Unit != ""
 		m.KnowsFiles, m.MayReadFiles = r.head.Graph.KnowsFiles(s), s.MayReadFiles
 	}
 	if keepFor := trusted.Requirements.KeepFor.Value; keepFor > 0 && r.knowsInputs(k) {

@@ -37,6 +37,7 @@ type Source interface {
 	SameFiles(ctx context.Context, a, b string) (bool, error)
 	Graft(ctx context.Context, commit, parent string) (string, error)
 	ChangedPaths(ctx context.Context, from, to string) ([]string, error)
+	ReadEdits(ctx context.Context, from, to string, wanted func(name string) bool, limit int) ([]git.ChangedFile, error)
 	CommitsSince(ctx context.Context, from, to string, limit int) ([]string, error)
 	Archive(ctx context.Context, commit string, skipSubmodules bool) ([]byte, error)
 

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -56,6 +57,35 @@ func (c *Control) Rollouts(ctx context.Context, who identity.Principal, q postgr
 		return err
 	})
 	return all, err
+}
+
+// ReplayApprovalRules evaluates the approval rules of an assize.yaml against a pull request's rollout.
+func (c *Control) ReplayApprovalRules(ctx context.Context, who identity.Principal, in v1.ReplayApprovalRules) (none v1.RuleDecision, _ error) {
+	var r *hosted.Rollout
+	var shown hosted.Shown
+	err := c.View(ctx, func(v *postgres.View) (err error) {
+		if shown, err = v.RolloutDocument(ctx, who, in.Rollout); err == nil {
+			r, _, err = v.Rollout(ctx, who, in.Rollout)
+		}
+		return err
+	})
+	if err != nil {
+		return none, err
+	}
+	root, err := settings.ParseRoot("assize.yaml", []byte(in.Settings))
+	switch {
+	case err != nil:
+		return none, err
+	case len(root.ApprovalRules.Value) == 0:
+		return none, problem.New(api.Invalid, "the settings have no approval_rules").WithHint("see docs/guides/approval-rules.md")
+	case r.Kind != v1.RolloutPullRequest:
+		return none, problem.New(api.Invalid, "approval rules concern only the rollouts of pull requests")
+	case len(shown.Document.Stacks) < len(r.Members):
+		return v1.RuleDecision{Outcome: v1.RuleUndecided, Reason: "you have no role in the project of one of its stacks"}, nil
+	case r.Commit != r.Head || r.Error != "": // a merge was planned, or nothing
+		return v1.RuleDecision{Outcome: v1.RuleUndecided}, nil
+	}
+	return c.runs.ReplayRules(ctx, r, root.ApprovalRules.Value)
 }
 
 // RerunRollout queues a new rollout that supersedes this one.

@@ -9,8 +9,10 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // RunOptions configure remote runs.
@@ -29,6 +31,8 @@ type RunOptions struct {
 
 	// ChangedRepositories compares all repositories, or those with a name, with their forges.
 	ChangedRepositories func(ctx context.Context, name string) ([]v1.RestoredRepository, error)
+	// ReplayRules returns what approval rules would have decided about a pull request's rollout.
+	ReplayRules func(context.Context, *hosted.Rollout, []settings.ApprovalRule) (v1.RuleDecision, error)
 }
 
 // StorageLow reports whether attempts must wait for disk space on the server.

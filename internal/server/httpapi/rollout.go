@@ -34,6 +34,7 @@ func (s *server) rolloutEndpoints() []endpoint {
 		newEndpoint("Report a named check", identity.RunApply, func(ctx context.Context, who identity.Principal, in v1.SetRolloutCheck) (nothing, error) {
 			return nothing{}, c.SetNamedCheck(ctx, who, in.Rollout, v1.NamedCheck{Key: in.Key, Name: in.Name, Status: in.Status, Summary: in.Summary, URL: in.URL, Details: in.Details})
 		}),
+		newEndpoint("Replay approval rules on a rollout", identity.RunRead, c.ReplayApprovalRules),
 		newEndpoint("Check a repository for drift", identity.RunPlan, func(ctx context.Context, who identity.Principal, in v1.StartDrift) (nothing, error) {
 			return nothing{}, c.StartDrift(ctx, who, in.Repository)
 		}),

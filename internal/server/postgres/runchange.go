@@ -175,6 +175,9 @@ func (u *Update) syncAttempts(r *Run) {
 func (u *Update) recordEvent(ctx context.Context, r *Run, e run.Event) error {
 	c := runCall(e.By, "run:"+e.Action, "", r)
 	c.detail["plan"], c.detail["composition"], c.detail["comment"] = r.Warrant.Binding.Plan, gate.CompositionDigest(r.Warrant), e.Comment
+	if e.Action == "apply_requested" && r.Rollout != nil && r.Rollout.ApprovalRule != nil {
+		c.detail["approval_rule"], c.detail["rule_commit"] = r.Rollout.ApprovalRule.ID, r.Rollout.ApprovalRule.Commit
+	}
 	maps.DeleteFunc(c.detail, func(_, value string) bool { return value == "" })
 	u.entries = append(u.entries, c.auditEntry(done))
 	if err := u.notifyRunEvent(ctx, r, e); err != nil || !run.Stage(e.Action).Final() {

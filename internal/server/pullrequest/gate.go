@@ -31,6 +31,9 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	}
 
 	users := p.newPeople(ctx)
+	if facts.TipRules, err = p.readRuleFacts(ctx, users); err != nil {
+		return err
+	}
 	p.readClock()
 	a, err := p.state.CheckGate(facts, users)
 	if err := cmp.Or(err, p.stacks.lockAndApply(ctx, a)); err != nil {
@@ -41,6 +44,10 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 		if err := cmp.Or(err, p.stacks.lockAndApply(ctx, a)); err != nil {
 			return err
 		}
+	}
+	a, err = p.state.DecideRuleApply(users)
+	if err := cmp.Or(err, p.stacks.lockAndApply(ctx, a)); err != nil {
+		return err
 	}
 	p.state.Reviews.SettleApprovals()
 	return nil
@@ -87,6 +94,9 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command) 
 	facts, err := p.readPushFacts(ctx)
 	if err == nil {
 		err = p.compareApprovedPlans(ctx)
+	}
+	if err == nil {
+		err = p.outlinePlans(ctx, p.state.Rollout, p.state.ListRuleSources())
 	}
 	if err != nil {
 		return err

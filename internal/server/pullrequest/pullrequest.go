@@ -87,11 +87,12 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 	}
 	p.state.AnswerReviews(listed)
 
+	p.state.ReadsForRule = p.state.MayConcernRule()
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
 	if p.state.FollowsCommits(applies) {
-		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.state.MergeApply); err != nil {
+		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.state.MergeApply || p.state.ReadsForRule); err != nil {
 			return err
 		}
 		if err := p.readOtherMerges(ctx); err != nil {

@@ -265,6 +265,9 @@ func (p *pass) stopRunsOf(ctx context.Context, id string) error {
 // applyRequester returns the principal under which the apply in progress is audited.
 func (p *pass) applyRequester() identity.Principal {
 	who := postgres.ForgeUser(p.state.Rollout.AppliedBy)
+	if id := p.state.Rollout.AppliedByRule; id != "" {
+		who.Name = id + " (approval rule)"
+	}
 	if request := p.state.Push.Requester; request != nil && request.Login == "" {
 		who.Name = request.User.Name + " (" + cmp.Or(p.state.Rollout.EnvBranch.Name, "default") + " branch)"
 	}

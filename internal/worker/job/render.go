@@ -73,7 +73,8 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 // plans. Without the facts the server takes the safe side, so a failure here does not fail the run. A server of an earlier
 // release refuses the file.
 func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
-	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, preview.NativeSources(sources))}
+	sources = preview.NativeSources(sources)
+	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}
 	isCompared := ph.Request.Source == run.FromRollout
 	if supplement.DriftNeedsSchemas(p) || isCompared && supplement.ComparisonNeedsSchemas(p) {
 		ph.session = ph.session.WithErr(io.Discard)
@@ -81,7 +82,7 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}
-	if len(facts.Blocks)+len(facts.ReadOnly) > 0 {
+	if len(facts.Blocks)+len(facts.ReadOnly) > 0 || facts.Hidden != nil {
 		text, _ := json.Marshal(facts) // strings always encode
 		_ = ph.uploadFile(run.FileSupplement, text)
 	}

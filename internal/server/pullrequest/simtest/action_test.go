@@ -150,6 +150,8 @@ func (w *world) edit(t tree, a action) tree {
 		t.policy = (t.policy + 1 + a.Variant%2) % 3
 	case a.Do == "owners":
 		t.moreOwners = !t.moreOwners
+	case a.Do == "rule" || a.Do == "direct-rule":
+		t.routine = (t.routine + 1 + routine(a.Variant)%(routines-1)) % routines
 	case a.Do == "settings":
 		t.rules = changeRules(t.rules, a.Variant)
 	case a.Do == "move":
@@ -215,7 +217,7 @@ func (w *world) perform(a action) bool {
 	}
 	tip, isOpen := w.tip(branch), p != nil && p.state().open
 	switch a.Do {
-	case "push", "move", "delete", "rename", "policy", "owners", "settings", "stack-settings", "grant", "append", "remark":
+	case "push", "move", "delete", "rename", "policy", "owners", "settings", "stack-settings", "grant", "append", "remark", "rule":
 		if !isOpen {
 			w.seats[a.Seat] = w.openPull(users[a.Seat], branch, w.addCommit(w.edit(tip.tree, a), tip))
 			return true
@@ -236,6 +238,8 @@ func (w *world) perform(a action) bool {
 	case "direct-push":
 		w.expectKeptPlans([]int{a.Stack}, nil)
 		w.pushBranch(branch, w.addCommit(w.edit(tip.tree, a), tip))
+	case "direct-rule":
+		w.pushBranch(mainBranch, w.addCommit(w.edit(w.tip(mainBranch).tree, a), w.tip(mainBranch)))
 	case "approve-branch", "apply-branch", "plan-branch":
 		return w.commandBranch(branch, user, strings.TrimSuffix(a.Do, "-branch"))
 	case "follow-branch":

@@ -26,6 +26,7 @@ func (w *world) expectCancel(p *pull, cancel *request) {
 			return
 		}
 
+		p.ruleStopped = cancel.at
 		for _, r := range w.requests {
 			for slot := range r.used {
 				r.used[slot] = r.used[slot] || (r.pull == p && r.at < cancel.at)

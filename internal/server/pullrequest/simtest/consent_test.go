@@ -269,6 +269,9 @@ func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 	if w.OnMerge && a.pull != nil { // the forge enforces its rules at the merge, or an approval by comment stands in
 		need.Mergeable = need.Mergeable && p.merge != nil && !w.wasRequested("approve-comment", p, noSlot, 0)
 	}
+	if (need.Approvals > 0 || need.Owners) && w.ruleApproves(a, p, t) {
+		need.Approvals, need.Owners = 0, false
+	}
 	return w.findUnmetRule(p, need, approvers, t)
 }
 
@@ -356,7 +359,7 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return "consent: policy"
 	case w.RunApproval && a.slot == net && !a.runApproved:
 		return "consent: approval rule"
-	case need.Teams && !slices.Contains(teamMembers, a.requester):
+	case need.Teams && !slices.Contains(teamMembers, a.requester) && (a.requester != ruleID || !slices.Contains(teamMembers, p.author)):
 		return "consent: team"
 	case !a.destroys && w.undoesNewerCommit(a):
 		return "once: newer commit undone"
@@ -396,6 +399,10 @@ func (w *world) hasConflicts(p *pull, t moment) bool {
 // checkConsent allows for news that is still on its way: the apply must have been allowed at some moment
 // since the server began to decide on it, and since it last knew everything.
 func (w *world) checkConsent(a apply) {
+	if a.requester == ruleID {
+		w.checkRuleApply(a)
+		return
+	}
 	r := w.findRequest(a)
 	if r == nil {
 		w.violate("consent: request", "%s did not ask for this plan of %s", a.requester, a.key)

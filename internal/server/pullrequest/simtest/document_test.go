@@ -64,7 +64,7 @@ func (p *savedPlan) document() *plan.Plan {
 	must(err)
 
 	sources := tfconfig.Sources{"": {"main.tf": fmt.Appendf(nil, configuration, p.grants)}}
-	decoded.Supplement = plan.Supplement{ReadOnly: map[string][]string{"thing": {"Restorable"}}, Blocks: supplement.TraceBlocks(decoded, sources)}
+	decoded.Supplement = plan.Supplement{ReadOnly: map[string][]string{"thing": {"Restorable"}}, Blocks: supplement.TraceBlocks(decoded, sources), Hidden: hiddenCode}
 	documents.Store(key, decoded)
 	return decoded
 }

@@ -97,6 +97,7 @@ type pull struct {
 
 	plansShownOf map[*commit]bool // by head
 	plansStopped moment           // of the last comment that has cancelled plans
+	ruleStopped  moment           // of the last cancel that the server has accepted
 
 	merge         *commit
 	mergedBy      string
@@ -204,7 +205,7 @@ func (w *world) mergePull(p *pull, user string, squash bool) bool {
 	if w.OnMerge {
 		w.expectApply(p, user)
 	}
-	if tip := w.tip(s.base); t.rules == tip.rules && t.policy == tip.policy && t.moreOwners == tip.moreOwners {
+	if tip := w.tip(s.base); t.rules == tip.rules && t.policy == tip.policy && t.moreOwners == tip.moreOwners && t.routine == tip.routine {
 		w.expectKeptPlans(w.listConcerned(p), p)
 	}
 	p.mergedInOrder = w.idle && !w.isPending(s.base)

@@ -77,6 +77,7 @@ type tree struct {
 	policy int
 
 	moreOwners bool // policy_owners has the authors too
+	routine    routine
 }
 
 func (t tree) code() tree {
@@ -102,6 +103,7 @@ func mergeTrees(base, ours, theirs tree) (t tree, clean bool) {
 	t.rules = mergeFile(base.rules, ours.rules, theirs.rules, &clean)
 	t.policy = mergeFile(base.policy, ours.policy, theirs.policy, &clean)
 	t.moreOwners = mergeFile(base.moreOwners, ours.moreOwners, theirs.moreOwners, &clean)
+	t.routine = mergeFile(base.routine, ours.routine, theirs.routine, &clean)
 	for s, b := range base.stacks {
 		o, th := ours.stacks[s], theirs.stacks[s]
 		if o.key == "" || th.key == "" {

@@ -63,14 +63,16 @@ func generateSetup(r *rand.Rand) setup {
 func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world {
 	r := rand.New(rand.NewPCG(uint64(seed), 1))
 	var w *world
-	if s := generateSetup(r); seed%2 == 0 {
+	s := generateSetup(r)
+	ruleChoices := addRule(seed, &s)
+	if seed%2 == 0 {
 		c := conditions[seed/2%len(conditions)]
 		w = newWorld(c.adjust(s), open, o)
 		w.breakCondition(c, r.IntN(job), r.IntN(4) == 0)
 	} else {
 		w = newWorld(s, open, o)
 	}
-	var choices []string
+	choices := ruleChoices
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
@@ -78,6 +80,9 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	}
 	seats, faultRate, hasteRate := 1+r.IntN(len(w.seats)), r.IntN(7), r.IntN(8)
 	stacks, kinds := r.Perm(slots)[:2+r.IntN(3)], r.Perm(len(faults))[:1+r.IntN(5)]
+	if ruleChoices != nil {
+		stacks = append(stacks, net, net, app, app)
+	}
 
 	w.script = func() (action, bool) {
 		a := action{Do: choices[r.IntN(len(choices))], Seat: r.IntN(seats), User: r.IntN(len(users)), Stack: stacks[r.IntN(len(stacks))], Variant: r.IntN(18), Order: r.IntN(100)}
@@ -221,5 +226,5 @@ func parseAction(words []string) (a action, valid bool) {
 			return a, false
 		}
 	}
-	return a, weights[a.Do] > 0
+	return a, weights[a.Do]+ruleWeights[a.Do] > 0
 }

@@ -132,7 +132,7 @@ func (w *world) isHeldAgainst(p *pull, slot int) bool {
 		}
 		holder := w.pulls[s.LockedBy-1]
 		asked := slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == holder && r.verb == "apply" })
-		if holder != p && holder.state().open && asked {
+		if holder != p && holder.state().open && (asked || w.ruleMayApply(holder)) {
 			return true
 		}
 	}

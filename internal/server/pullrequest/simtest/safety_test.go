@@ -197,7 +197,10 @@ func (w *world) checkPromotion(a apply) {
 
 // checkAutoMerge runs after a merge by a pass that began at a moment.
 func (w *world) checkAutoMerge(p *pull, began moment) {
-	if !slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == p && r.verb == "apply" }) {
+	base, _ := w.findRoutineBase(p, w.moment)
+	if base != nil && w.ruleMayApply(p) && slices.ContainsFunc(p.comments, func(c forge.Comment) bool { return strings.Contains(c.Body, "Started by the rule") }) {
+		w.count("outcome", "merged by a rule")
+	} else if !slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == p && r.verb == "apply" }) {
 		w.count("outcome", "merged without an apply")
 		approves := func(r review) bool {
 			return !r.objects && r.user != p.author && (r.dismissed == 0 || r.dismissed >= began)
@@ -232,6 +235,9 @@ func (w *world) checkTruth() {
 	for _, p := range w.pulls {
 		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
 			w.checkPassedPull(p)
+		}
+		if p.state().open {
+			w.checkRuleComment(p)
 		}
 		if text := p.sticky(); p.state().open && text != "" && strings.Contains(text, "**Changes requested** by") != p.hasObjection(w.moment) {
 			w.violate("truth: objection", "the comment of #%d is wrong about requests for changes", p.number)

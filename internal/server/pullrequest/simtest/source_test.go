@@ -146,6 +146,7 @@ func (s source) CommitsSince(_ context.Context, from, to string, _ int) (ids []s
 func (s source) Rules(_ context.Context, id string) (hosted.Rules, error) {
 	all := hosted.Rules{OnMerge: s.OnMerge, Root: s.declare(s.lookUp(id).rules, 0), Replan: s.Replan, MaxParallel: 2, DriftIssues: true}
 	all.UpToDate, all.KeepApprovals = s.UpToDate, s.KeepApprovals
+	all.Approval = s.declareRules(s.lookUp(id).routine)
 	all.PolicyOwners.Teams = []string{"platform"}
 	if s.lookUp(id).moreOwners {
 		all.PolicyOwners.Users = users[:len(s.seats)]
@@ -236,7 +237,7 @@ func (s source) scan(q commits.Request) commits.Result {
 	}
 
 	found := commits.Result{States: map[string]stack.State{}, Upstream: map[string][]commits.KeyedState{}, Renamed: map[string]string{},
-		ChangesPolicies: fork.rules != head.rules || fork.policy != head.policy || fork.moreOwners != head.moreOwners}
+		ChangesPolicies: fork.rules != head.rules || fork.policy != head.policy || fork.moreOwners != head.moreOwners || fork.routine != head.routine}
 	var affected [slots]bool
 	var members [slots]*hosted.Member
 	for slot, files := range head.stacks[:ext] {

@@ -41,6 +41,8 @@ type setup struct {
 	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks, GitLab, KeepPlans, Moves, UpToDate, KeepApprovals bool `json:",omitzero"`
 
 	MergeWhenReady bool `json:",omitzero"` // counts only with AutoMerge
+
+	Routine routine `json:",omitzero"`
 }
 
 func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.Reads[slotNames[slot]]) }
@@ -105,7 +107,7 @@ func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world
 	w := &world{setup: s, observer: o, onTrial: s.Trial > 0, clock: time.Now().UTC().Truncate(time.Second), runIDs: map[string]string{}, previews: map[string]value{}}
 	w.db, w.times, w.running = open(s, w.clock), []time.Time{w.clock}, map[string]run.Outcome{}
 
-	first := tree{rules: s.Rules, policy: s.Policy}
+	first := tree{rules: s.Rules, policy: s.Policy, routine: s.Routine}
 	for _, slot := range []int{net, app, dns, ext} {
 		first.stacks[slot] = stackFiles{key: slotNames[slot], main: w.newValue(slot, harmless)}
 		w.resources[slot].main = first.stacks[slot].main

@@ -1,0 +1,36 @@
+package v1
+
+// The outcomes of a [RuleDecision]. A rollout has only the first two.
+const (
+	RuleApproved    = "approved"
+	RuleNeedsReview = "needs_review"
+	RuleNotCovered  = "not_covered" // no rule concerns the author and the stacks, or the plans have no changes
+	RuleUndecided   = "undecided"   // a plan is missing
+)
+
+// A RuleDecision says whether an approval rule approves the plans of a pull request.
+type RuleDecision struct {
+	Outcome   string `json:"outcome" doc:"approved or needs_review; a replay also has not_covered and undecided"`
+	Rule      string `json:"rule,omitempty" doc:"id of the rule that approves, or that comes closest"`
+	Commit    string `json:"commit,omitempty" doc:"of the default branch, from which the rule was read"`
+	Stack     string `json:"stack,omitempty" doc:"key of the stack that the reason is about"`
+	Reason    string `json:"reason,omitempty" doc:"the first thing that needs a person"`
+	AutoApply bool   `json:"auto_apply,omitempty" doc:"the rule starts the apply once nothing blocks it"`
+}
+
+// Describe returns a rollout's decision as one line of plain text.
+func (d RuleDecision) Describe() string {
+	if d.Outcome == RuleApproved {
+		return "Approved by the rule " + d.Rule
+	}
+	return "The rule " + d.Rule + " does not approve this: " + d.Reason
+}
+
+// ReplayApprovalRules evaluates proposed approval rules against the stored plans of a pull request's rollout.
+type ReplayApprovalRules struct {
+	Rollout  string `path:"rollout" json:"-" doc:"id of the rollout"`
+	Settings string `json:"settings" doc:"the text of an assize.yaml with approval_rules"`
+}
+
+// Route returns the method and path.
+func (ReplayApprovalRules) Route() string { return "POST /v1/rollouts/{rollout}/replay" }

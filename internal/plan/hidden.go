@@ -1,0 +1,33 @@
+package plan
+
+import "strings"
+
+// HiddenCode names the code whose effects a plan does not show, such as a provisioner and the variables that feed it.
+// Blocks and arguments are named as in package tfconfig, without their module.
+type HiddenCode struct {
+	// Effects describes an effect of each argument, by block and argument. The argument * stands for all arguments.
+	Effects map[string]map[string]string `json:"effects,omitempty"`
+	// Providers has the users of each provider that the root module does not declare. A user lists the blocks that bring it into
+	// the configuration: a resource or data source, if any, and the calls that lead to its module.
+	Providers map[string][][]string `json:"providers,omitempty"`
+}
+
+// IsLookup reports whether a type of data source is known only to read from its provider's cloud. Any other may
+// run a program, or send its arguments elsewhere.
+func IsLookup(dataType string) bool {
+	switch provider, _, _ := strings.Cut(dataType, "_"); provider {
+	case "aws", "awscc", "azuread", "azurerm", "google":
+		return dataType != "aws_lambda_invocation"
+	}
+	return false
+}
+
+// IsDefaultLabels reports whether an argument of a provider sets default tags, which the plans of its resources show.
+func IsDefaultLabels(argument string) bool {
+	return argument == "default_tags" || argument == "default_labels"
+}
+
+// IsHiddenArgument reports whether no plan shows an argument of a resource: a provisioner, its connection, or a write-only argument.
+func IsHiddenArgument(argument string) bool {
+	return argument == "provisioner" || argument == "connection" || strings.HasSuffix(argument, "_wo")
+}

@@ -1,0 +1,102 @@
+package approvalrule
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// This file matches the selectors of a rule.
+
+// SelectsStack reports whether a rule covers the stack with a key and an environment.
+func SelectsStack(rule settings.ApprovalRule, key, environment string) bool {
+	_, instance, _ := strings.Cut(key, ":")
+	values := map[string]string{"key": key, "instance": instance, "environment": environment}
+	for name, globs := range rule.Stack {
+		if values[name] == "" || !matchesAny(globs, values[name]) {
+			return false
+		}
+	}
+	return true
+}
+
+// AllowsAnyAuthor reports whether a rule is for every user with write access.
+func AllowsAnyAuthor(rule settings.ApprovalRule) bool {
+	return slices.Contains(rule.Authors, settings.AnyAuthor)
+}
+
+func namesAuthor(rule settings.ApprovalRule, login string) bool {
+	return slices.ContainsFunc(rule.Authors, func(author string) bool { return strings.EqualFold(author, login) })
+}
+
+func matchesAny(globs []string, text string) bool {
+	return slices.ContainsFunc(globs, func(glob string) bool { return plan.NewGlob(glob).Match(text) })
+}
+
+func selectsType(a settings.Allowance, name string) bool {
+	return matchesAny(a.Types, name) && !matchesAny(a.ExceptTypes, name)
+}
+
+var pastTense = map[plan.Action]string{plan.Create: "created", plan.Update: "updated", plan.Replace: "replaced", plan.Delete: "destroyed"}
+
+// findExcess says how a change exceeds a rule, or returns "". With hidesValues, the text names no key inside an attribute.
+func findExcess(rule settings.ApprovalRule, c ResourceChange, hidesValues bool) string {
+	entries := slices.DeleteFunc(slices.Clone(rule.Allow), func(a settings.Allowance) bool {
+		hasAddress := len(a.Addresses) == 0 || matchesAny(a.Addresses, c.Address)
+		return !selectsType(a, c.Type) || !hasAddress || !slices.Contains(a.Actions, c.Action)
+	})
+	if len(entries) == 0 {
+		return c.Address + " is " + pastTense[c.Action]
+	}
+	allowsAll := slices.ContainsFunc(entries, func(a settings.Allowance) bool { return len(a.Paths) == 0 })
+	if len(c.Values) == 0 && !allowsAll { // as for a tainted object
+		return c.Address + " is " + pastTense[c.Action] + ", although no allowed attribute changes"
+	}
+
+	for _, v := range c.Values {
+		path, _ := plan.ParsePath(v.Path) // only an entry without paths covers the whole resource
+		covering := slices.DeleteFunc(slices.Clone(entries), func(a settings.Allowance) bool { return !coversPath(a, path) })
+		if hidesValues {
+			path = path[:min(len(path), 1)]
+		}
+		name := cmp.Or(path.String(), "every attribute") + " of " + c.Address
+		switch {
+		case v.Sensitive:
+			return name + " changes, and is sensitive"
+		case len(covering) == 0:
+			return name + " changes"
+		case v.Unknown && !slices.ContainsFunc(covering, func(a settings.Allowance) bool { return a.AllowUnknown }):
+			return name + " is known only after the apply"
+		}
+	}
+	return ""
+}
+
+// coversPath reports whether an entry allows the edit of a value: one of its paths leads to the value, or to a value around it.
+func coversPath(a settings.Allowance, edited plan.Path) bool {
+	return len(a.Paths) == 0 || slices.ContainsFunc(a.Paths, func(text string) bool {
+		allowed, err := plan.ParsePath(text)
+		return err == nil && len(allowed) <= len(edited) && slices.EqualFunc(allowed, edited[:len(allowed)], matchesStep)
+	})
+}
+
+func matchesStep(allowed, edited plan.Step) bool {
+	isBareIndex := edited.Kind == plan.Index && allowed == plan.Step{Key: strconv.Itoa(edited.Index)}
+	return allowed.Kind == plan.Each || allowed == edited || isBareIndex
+}
+
+// allowsCode reports whether an entry of a rule could allow what an edit of a resource's block does. The
+// plans cannot tell, because the block may have no instances yet, or may ignore the changes of the argument.
+func allowsCode(rule settings.ApprovalRule, e Edit) bool {
+	startsAtArgument := func(text string) bool {
+		allowed, err := plan.ParsePath(text)
+		return err == nil && matchesStep(allowed[0], plan.Step{Key: e.Argument})
+	}
+	return e.Type == "" || slices.ContainsFunc(rule.Allow, func(a settings.Allowance) bool {
+		return selectsType(a, e.Type) && (len(a.Paths) == 0 || e.Argument == "" || slices.ContainsFunc(a.Paths, startsAtArgument))
+	})
+}

@@ -1,0 +1,137 @@
+package approvalrule
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
+)
+
+// Limits of the code that a rule can approve.
+const (
+	FilesMax = 200
+	editsMax = 1000
+)
+
+// A File is a path that a pull request changes.
+type File struct {
+	Name          string
+	Before, After []byte // nil if the file is missing
+	Unread        bool   // the content was not read, as for a link, a submodule, a change of mode or a very large file
+}
+
+// Code describes the edits of a pull request's files. Its JSON is stored.
+type Code struct {
+	Obstacle string   `json:"obstacle,omitempty"` // why no rule approves these edits
+	Files    []string `json:"files,omitempty"`
+	Edits    []Edit   `json:"edits,omitempty"`
+}
+
+// An Edit is a changed argument, named as in [tfconfig.Edit].
+type Edit struct {
+	File     string `json:"file"`
+	Block    string `json:"block"`
+	Argument string `json:"argument,omitempty"`
+	Type     string `json:"type,omitempty"` // set for a resource
+}
+
+func (e Edit) String() string {
+	return strings.TrimSuffix(e.Block+"."+e.Argument, ".") + " in " + e.File
+}
+
+// IsReadable reports whether [ReadCode] needs the content of a file. A change to any other file needs a person.
+func IsReadable(name string) bool {
+	return (tfconfig.IsNative(name) && tfconfig.IsConfiguration(path.Base(name))) || path.Ext(name) == ".tfvars"
+}
+
+// ReadCode compares the versions of the changed files. It accepts only the kinds of edit whose effects a plan can show.
+func ReadCode(files []File) Code {
+	if len(files) == 0 {
+		return Code{Obstacle: "the pull request changes no file"}
+	}
+	if len(files) > FilesMax {
+		return Code{Obstacle: "the pull request changes too many files"}
+	}
+	var code Code
+	for _, f := range files {
+		edits, obstacle := readFile(f)
+		if obstacle != "" {
+			return Code{Obstacle: obstacle}
+		}
+		code.Files = append(code.Files, f.Name)
+		code.Edits = append(code.Edits, edits...)
+	}
+	if len(code.Edits) > editsMax {
+		return Code{Obstacle: "the pull request edits too many arguments"}
+	}
+	return code
+}
+
+func readFile(f File) (edits []Edit, obstacle string) {
+	replacesCode := tfconfig.IsOverride(f.Name) || tfconfig.IsTofuOnly(f.Name)
+	switch {
+	case !IsReadable(f.Name):
+		return nil, "the pull request changes " + f.Name + ", which is not a .tf or .tfvars file"
+	case f.Unread:
+		return nil, f.Name + " is a link, has a new mode or is too large"
+	case replacesCode && (f.Before == nil || f.After == nil):
+		return nil, "the pull request adds or removes " + f.Name + ", which replaces the code of other files"
+	}
+	found, valid := tfconfig.Diff(f.Name, f.Before, f.After)
+	if !valid {
+		return nil, f.Name + " has a syntax error"
+	}
+	if len(check.FindNewIgnores(map[string][]byte{f.Name: f.Before}, map[string][]byte{f.Name: f.After}).Lines) > 0 {
+		return nil, f.Name + " has a new comment that silences a scanner"
+	}
+
+	for _, e := range found {
+		edit := Edit{File: f.Name, Block: e.Block, Argument: e.Argument}
+		if !isShown(e) {
+			return nil, "the pull request edits " + edit.String() + ", which no plan shows"
+		}
+		if e.Kind == "resource" {
+			edit.Type, _, _ = strings.Cut(e.Block, ".")
+		}
+		edits = append(edits, edit)
+	}
+	return edits, ""
+}
+
+// isShown reports whether plans show what an edit does, unless the edited code feeds other code that they hide.
+func isShown(e tfconfig.Edit) bool {
+	switch e.Kind {
+	case "locals", "tfvars":
+		return true
+	case "variable":
+		return e.Whole || e.Argument == "default" || e.Argument == "description"
+	case "output":
+		return slices.Contains([]string{"", "value", "description"}, e.Argument)
+	case "provider":
+		return plan.IsDefaultLabels(e.Argument)
+	case "module":
+		return e.Argument != "providers" && (e.Argument != "source" || keepsModule(e))
+	case "data":
+		return plan.IsLookup(strings.Split(e.Block+".", ".")[1]) && !isMetaArgument(e.Argument)
+	case "resource":
+		return !plan.IsHiddenArgument(e.Argument) && !isMetaArgument(e.Argument)
+	}
+	return false
+}
+
+func isMetaArgument(name string) bool { return name == "provider" || name == "lifecycle" }
+
+var gitRef = lazy.Regexp(`[?&]ref=[^&]+`)
+
+// keepsModule reports whether an edit of a call's source brings in no code from a new origin: it changes only
+// the Git ref, removes the call, or adds a call of a local module.
+func keepsModule(e tfconfig.Edit) bool {
+	if e.Whole {
+		return e.Before != "" || tfconfig.IsLocalSource(e.After)
+	}
+	return gitRef().MatchString(e.After) && gitRef().ReplaceAllString(e.Before, "") == gitRef().ReplaceAllString(e.After, "")
+}

@@ -1,0 +1,248 @@
+// Package approvalrule decides whether a rule of the default branch approves a change in place of a person
+// (docs/reference/approval-rules.md). [ReadCode] and [Describe] reduce files and plans to facts, and [Decide] decides. It does no I/O.
+package approvalrule
+
+import (
+	"fmt"
+	"slices"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// A Change holds the facts about a pull request. A missing fact approves nothing.
+type Change struct {
+	Author         string
+	AuthorIsWriter bool
+	Pushers        Pushers
+	// Hypothetical means that there is no pull request yet, so that the authors of every rule are assumed.
+	Hypothetical bool
+
+	Fork             bool
+	Objectors        []string // the reviewers who request changes
+	WithholdsSecrets bool     // the server withholds secrets until a person approves
+	Removed          []string // the keys of the stacks that the change deletes or renames
+	AppliedBefore    bool     // earlier plans of the pull request were applied, so the present plans may be empty
+
+	Code   Code
+	Stacks []Stack
+}
+
+// Pushers says who has pushed to the branch of a pull request, according to the forge. Its JSON is stored.
+type Pushers struct {
+	Logins   []string `json:"logins,omitempty"`
+	Complete bool     `json:"complete,omitempty"` // the pushes lead from the branch's creation to its head, without a gap
+	Lagging  bool     `json:"lagging,omitempty"`  // the forge has not recorded the last push yet
+}
+
+// A Stack holds the facts about one stack that a change affects.
+type Stack struct {
+	Key, Environment string
+	Edited           bool // the change edits the stack's own inputs, and not only a stack that it depends on
+	HidesValues      bool // plan_output is summary
+
+	Obstacle Obstacle
+	Outline  *Outline // nil until the stack is planned
+
+	ReadsChangedOutputs bool
+	UnplannedDependent  string // the key of a stack outside the change that depends on this stack's changing outputs
+}
+
+// An Obstacle is a fact about a stack that rules out every approval by rule. It completes a sentence that begins with the stack's key.
+type Obstacle string
+
+// The obstacles. Only [Pending] ends without a person or a push.
+const (
+	Failed    Obstacle = "has failed"
+	Denied    Obstacle = "is denied by a policy or a check, or needs an override"
+	Deferred  Obstacle = "can be planned only after its dependencies are applied"
+	Linked    Obstacle = "is a linked stack"
+	Operation Obstacle = "has an operation or a skip that a user has requested"
+	Requested Obstacle = "has changes, and is planned only on request"
+	Relocated Obstacle = "is new, is renamed or gets another state"
+	Undoes    Obstacle = "would undo what another pull request has applied"
+	Pending   Obstacle = "has unapplied changes on the base branch"
+	Exceeds   Obstacle = "has changes that no rule had approved before the merge"
+)
+
+// A Decision is the result of [Decide].
+type Decision struct {
+	Outcome string                // as in [v1.RuleDecision]
+	Rule    settings.ApprovalRule // the rule that approves, or that comes closest
+	Stack   string                // the key of the stack that Reason is about, or ""
+	Reason  string                // the first thing that needs a person
+
+	Waits bool // a rule may yet approve, without any event that says so
+}
+
+// Approves reports whether a rule stands in for the required approvals.
+func (d Decision) Approves() bool { return d.Outcome == v1.RuleApproved }
+
+// Document returns the public form of the decision. commit is the commit from which the rules were read.
+func (d Decision) Document(commit string) v1.RuleDecision {
+	return v1.RuleDecision{Outcome: d.Outcome, Rule: d.Rule.ID, Commit: commit, Stack: d.Stack, Reason: d.Reason}
+}
+
+// Concerns reports whether a rule is for the author of a change, and for one of its stacks.
+func Concerns(rule settings.ApprovalRule, c Change) bool {
+	hasAuthor := c.Hypothetical || namesAuthor(rule, c.Author) || (AllowsAnyAuthor(rule) && c.AuthorIsWriter)
+	return hasAuthor && slices.ContainsFunc(c.Stacks, func(s Stack) bool { return SelectsStack(rule, s.Key, s.Environment) })
+}
+
+// Decide returns whether one rule allows the whole change. Of several rules that do, it takes the first that
+// starts the apply. If none does, it gives the reason of the rule that allows the most changes.
+func Decide(rules []settings.ApprovalRule, c Change) Decision {
+	best := Decision{Outcome: v1.RuleNotCovered}
+	bestRank, waits := -1, false
+	for _, rule := range rules {
+		if !Concerns(rule, c) {
+			continue
+		}
+		d := decideRule(rule, c)
+		d.Rule = rule
+		waits = waits || d.Waits
+		if rank := rankDecision(d, c); rank > bestRank {
+			best, bestRank = d, rank
+		}
+	}
+	best.Waits = waits
+	return best
+}
+
+func rankDecision(d Decision, c Change) (rank int) {
+	const aboveRefusals = 1 << 30
+	switch {
+	case d.Approves() && d.Rule.AutoApply:
+		return aboveRefusals + 2
+	case d.Approves():
+		return aboveRefusals + 1
+	case d.Outcome != v1.RuleNeedsReview:
+		return aboveRefusals
+	}
+	for _, s := range c.Stacks {
+		for _, change := range s.listChanges() {
+			if findExcess(d.Rule, change, false) == "" {
+				rank++
+			}
+		}
+	}
+	return rank
+}
+
+func (s Stack) listChanges() []ResourceChange {
+	if s.Outline == nil {
+		return nil
+	}
+	return s.Outline.Changes
+}
+
+func needsReview(format string, args ...any) Decision {
+	return Decision{Outcome: v1.RuleNeedsReview, Reason: fmt.Sprintf(format, args...)}
+}
+
+func (s Stack) needsReview(reason string) Decision {
+	return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: "in " + s.Key + ", " + reason}
+}
+
+func decideRule(rule settings.ApprovalRule, c Change) Decision {
+	if d, refused := checkPullRequest(rule, c); refused {
+		return d
+	}
+	count := 0
+	for _, s := range c.Stacks {
+		if d, refused := checkPlan(rule, s); refused {
+			return d
+		}
+		count += len(s.listChanges())
+	}
+	if count > rule.MaxChanges {
+		return needsReview("the plans change more than %d resources (max_changes)", rule.MaxChanges)
+	}
+	if slices.ContainsFunc(c.Stacks, func(s Stack) bool { return s.Outline == nil }) {
+		return Decision{Outcome: v1.RuleUndecided}
+	}
+	if d, refused := checkCode(rule, c); refused {
+		return d
+	}
+	if count == 0 && !c.AppliedBefore {
+		return Decision{Outcome: v1.RuleNotCovered}
+	}
+	if needsPushers(rule, c) && !c.Pushers.Complete {
+		d := needsReview("the forge does not say who has pushed every commit of the branch")
+		d.Waits = c.Pushers.Lagging
+		return d
+	}
+	return Decision{Outcome: v1.RuleApproved}
+}
+
+// needsPushers is false for a rule that is for every writer, because only writers can push.
+func needsPushers(rule settings.ApprovalRule, c Change) bool {
+	return !c.Hypothetical && !AllowsAnyAuthor(rule)
+}
+
+func checkPullRequest(rule settings.ApprovalRule, c Change) (_ Decision, refused bool) {
+	stranger := slices.IndexFunc(c.Pushers.Logins, func(login string) bool { return !namesAuthor(rule, login) })
+	switch {
+	case c.Fork:
+		return needsReview("the pull request comes from a fork"), true
+	case c.WithholdsSecrets:
+		return needsReview("the server withholds this repository's secrets until a person approves"), true
+	case len(c.Objectors) > 0:
+		return needsReview("%s has requested changes", c.Objectors[0]), true
+	case needsPushers(rule, c) && stranger >= 0:
+		return needsReview("%q has pushed to the branch", c.Pushers.Logins[stranger]), true
+	case len(c.Removed) > 0:
+		return needsReview("the stack %s is deleted or renamed", c.Removed[0]), true
+	}
+	return Decision{}, false
+}
+
+func checkPlan(rule settings.ApprovalRule, s Stack) (_ Decision, refused bool) {
+	switch {
+	case s.Obstacle != "":
+		return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: s.Key + " " + string(s.Obstacle), Waits: s.Obstacle == Pending}, true
+	case s.Outline == nil:
+		return Decision{}, false
+	case s.Outline.Obstacle != "":
+		return s.needsReview(s.Outline.Obstacle), true
+	}
+
+	if !SelectsStack(rule, s.Key, s.Environment) && (s.Edited || len(s.Outline.Changes) > 0) {
+		return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: "the change affects " + s.Key + ", which is not one of the rule's stacks"}, true
+	}
+	for _, change := range s.Outline.Changes {
+		if excess := findExcess(rule, change, s.HidesValues); excess != "" {
+			return s.needsReview(excess), true
+		}
+	}
+	if s.UnplannedDependent != "" {
+		return s.needsReview("outputs change, and the dependent " + s.UnplannedDependent + " is not planned"), true
+	}
+	return Decision{}, false
+}
+
+// checkCode looks for the effects that the plans do not show. Every stack must have its outline.
+func checkCode(rule settings.ApprovalRule, c Change) (_ Decision, refused bool) {
+	if c.Code.Obstacle != "" {
+		return needsReview("%s", c.Code.Obstacle), true
+	}
+	for _, s := range c.Stacks {
+		if s.Edited && s.Outline.HiddenEdit != "" {
+			return s.needsReview(s.Outline.HiddenEdit), true
+		}
+		if s.ReadsChangedOutputs && s.Outline.HiddenRead != "" {
+			return s.needsReview("the changed outputs of another stack may change " + s.Outline.HiddenRead + ", which no plan shows"), true
+		}
+	}
+	for _, name := range c.Code.Files {
+		if !slices.ContainsFunc(c.Stacks, func(s Stack) bool { return s.Edited && slices.Contains(s.Outline.Files, name) }) {
+			return needsReview("the pull request changes %s, which is not part of a planned stack", name), true
+		}
+	}
+	for _, e := range c.Code.Edits {
+		if !allowsCode(rule, e) {
+			return needsReview("the pull request edits %s", e), true
+		}
+	}
+	return Decision{}, false
+}

@@ -1,0 +1,240 @@
+package approvalrule
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/compare"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
+)
+
+const valuesMax = 100 // the most edited values of one resource
+
+// Inputs are the sources of a stack's values other than its configuration. The paths start at the repository's root.
+type Inputs struct {
+	VarFiles     []string `json:"var_files,omitempty"`
+	BackendFiles []string `json:"backend_files,omitempty"`
+	Variables    []string `json:"variables,omitempty"` // the variables that get the outputs of other stacks
+	Generated    bool     `json:"generated,omitempty"` // Terragrunt supplies the configuration
+}
+
+// InputsOf returns the inputs that a stack's settings declare. The caller sets Generated.
+func InputsOf(e settings.Effective) (in Inputs) {
+	for _, name := range e.VarFiles {
+		in.VarFiles = append(in.VarFiles, path.Join(e.Path, name))
+	}
+	for _, entry := range e.BackendConfig {
+		if !strings.Contains(entry, "=") {
+			in.BackendFiles = append(in.BackendFiles, path.Clean(entry))
+		}
+	}
+	for _, input := range e.Inputs {
+		in.Variables = append(in.Variables, input.Variable)
+	}
+	return in
+}
+
+// An Outline holds what rules need to know about one plan. It has no values, and its JSON is stored.
+type Outline struct {
+	Obstacle string           `json:"obstacle,omitempty"` // why no rule approves the plan
+	Changes  []ResourceChange `json:"changes,omitempty"`
+
+	Files      []string `json:"files,omitempty"`       // the edited files that the plan was made from
+	HiddenEdit string   `json:"hidden_edit,omitempty"` // names an edit whose effect the plan does not show
+	HiddenRead string   `json:"hidden_read,omitempty"` // names code that the plan hides, and that reads the outputs of other stacks
+}
+
+// A ResourceChange is the change of one managed resource.
+type ResourceChange struct {
+	Address string      `json:"address"`
+	Type    string      `json:"type"`
+	Action  plan.Action `json:"action"`
+	Values  []Value     `json:"values,omitempty"`
+}
+
+// A Value is a [compare.AttributeEdit].
+type Value struct {
+	Path      string `json:"path"`
+	Unknown   bool   `json:"unknown,omitempty"`
+	Sensitive bool   `json:"sensitive,omitempty"`
+}
+
+// NoPlan is the obstacle of an [Outline] whose plan has expired.
+const NoPlan = "the plan is no longer stored"
+
+// Untraced is the HiddenRead of an [Outline] whose plan has no [plan.HiddenCode].
+const Untraced = "code that could not be traced"
+
+// Size counts the outline's changes and values.
+func (o *Outline) Size() (n int) {
+	for _, c := range o.Changes {
+		n += 1 + len(c.Values)
+	}
+	return n
+}
+
+// Describe returns the outline of a stack's plan, which was made with the edits in code.
+func Describe(p *plan.Plan, key string, in Inputs, code Code) Outline {
+	dir, _, _ := strings.Cut(key, ":")
+	var o Outline
+	if o.Obstacle = findPlanObstacle(p); o.Obstacle != "" {
+		return o
+	}
+	configuration := p.Configuration()
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		address := p.RedactAddress(c.Address)
+		if obstacle := findChangeObstacle(p, configuration, c); obstacle != "" {
+			return Outline{Obstacle: address + " " + obstacle}
+		}
+		if c.Mode != "managed" || c.Action == plan.NoOp {
+			continue
+		}
+		change := ResourceChange{Address: address, Type: c.Type, Action: c.Action, Values: listValues(p, c)}
+		if len(change.Values) > valuesMax || len(o.Changes) == settings.RuleChangesMax {
+			return Outline{Obstacle: "the plan has too many changes"}
+		}
+		o.Changes = append(o.Changes, change)
+	}
+
+	o.Files = listOwnFiles(p, dir, in, code.Files)
+	o.HiddenEdit, o.HiddenRead = findHidden(p.Supplement.Hidden, in, code)
+	return o
+}
+
+func findPlanObstacle(p *plan.Plan) string {
+	f := p.Flags
+	isPartial := len(f.Targets)+len(f.Exclude)+len(p.Deferred) > 0 || (p.Complete != nil && !*p.Complete)
+	switch {
+	case isPartial || f.RefreshOnly:
+		return "the plan leaves out changes"
+	case f.Destroy || len(f.Replace) > 0:
+		return "the plan has a destroy or replacement that was requested with an option"
+	case len(f.Moves) > 0:
+		return "objects move between stacks"
+	case len(p.Invocations) > 0:
+		return "the plan invokes " + p.RedactAddress(p.Invocations[0].Address)
+	}
+	for _, o := range p.Outputs {
+		if o.Action == plan.Create || o.Action == plan.Delete {
+			return "the output " + p.Redact(o.Name) + " is added or removed"
+		}
+	}
+	return ""
+}
+
+func findChangeObstacle(p *plan.Plan, configuration plan.Configuration, c *plan.Change) string {
+	switch {
+	case c.Importing != nil:
+		return "is imported"
+	case c.PreviousAddress != "" && c.PreviousAddress != c.Address:
+		return "is moved"
+	case c.Has("forget"):
+		return "is removed from the state"
+	case c.Deposed != "":
+		return "has a deposed object"
+	}
+	runsProvisioner := (c.Has("create") || c.Has("delete")) && configuration.HasProvisioners(c)
+	for _, call := range p.Modules {
+		if runsProvisioner && strings.HasPrefix(c.BlockAddress(), call.Address+".") && !isPinned(call) {
+			return "runs a provisioner, and " + call.Address + " has no exact version"
+		}
+	}
+	return ""
+}
+
+var exactVersion = lazy.Regexp(`^=?\s*v?\d+\.\d+\.\d+[\w.+-]*$`)
+
+// isPinned reports whether a module's code changes only with an edit of the repository.
+func isPinned(call plan.ModuleCall) bool {
+	return tfconfig.IsLocalSource(call.Source) || gitRef().MatchString(call.Source) || exactVersion().MatchString(call.Version)
+}
+
+func listValues(p *plan.Plan, c *plan.Change) (values []Value) {
+	if c.Action == plan.Delete {
+		return nil
+	}
+	for _, e := range compare.ListEdits(p, c) {
+		values = append(values, Value{Path: e.Path.String(), Unknown: e.Unknown, Sensitive: e.Sensitive})
+	}
+	return values
+}
+
+// listOwnFiles returns the files that are part of the stack's local modules, or that give values to its variables.
+func listOwnFiles(p *plan.Plan, dir string, in Inputs, files []string) []string {
+	dirs := map[string]string{"": path.Clean(dir)} // by module address
+	for _, call := range p.Modules {               // a parent comes before its children
+		parent := call.Address[:max(strings.LastIndex(call.Address, ".module."), 0)]
+		if from, isLocal := dirs[parent]; isLocal && tfconfig.IsLocalSource(call.Source) {
+			dirs[call.Address] = path.Join(from, call.Source)
+		}
+	}
+	modules := slices.Collect(maps.Values(dirs))
+	return slices.DeleteFunc(slices.Clone(files), func(name string) bool {
+		if tfconfig.IsNative(name) {
+			return !slices.Contains(modules, path.Dir(name))
+		}
+		isAutomatic := path.Dir(name) == dirs[""] && tfconfig.IsAutoVarFile(path.Base(name))
+		return !isAutomatic && !slices.Contains(in.VarFiles, name)
+	})
+}
+
+// findHidden returns the HiddenEdit and HiddenRead of an [Outline].
+func findHidden(hidden *plan.HiddenCode, in Inputs, code Code) (edit, read string) {
+	if in.Generated {
+		const generated = "the configuration that Terragrunt generates"
+		return "the change may affect " + generated, generated
+	}
+	if hidden == nil {
+		return "the change may affect " + Untraced, Untraced
+	}
+
+	read = hidden.Effects[tfconfig.StateOutputs]["*"]
+	for _, name := range in.Variables {
+		read = cmp.Or(read, hidden.Effects["var."+name]["default"])
+	}
+	for _, name := range code.Files {
+		if slices.Contains(in.BackendFiles, name) {
+			return name + " configures the backend", read
+		}
+	}
+	for _, e := range code.Edits {
+		if effect := findEffect(hidden.Effects[e.Block], e); effect != "" {
+			return "the edit of " + e.String() + " may change " + effect + ", which no plan shows", read
+		}
+	}
+	if source := findNewProvider(hidden.Providers, code.Edits); source != "" {
+		return "the change may add the provider " + source, read
+	}
+	return "", read
+}
+
+// findEffect returns a hidden effect of an edit, given the effects of its block by argument.
+func findEffect(effects map[string]string, e Edit) string {
+	if e.Argument == "" && len(effects) > 0 {
+		return slices.Min(slices.Collect(maps.Values(effects)))
+	}
+	return cmp.Or(effects[e.Argument], effects["*"])
+}
+
+// findNewProvider returns a provider that only new blocks and changed modules use, or "".
+func findNewProvider(providers map[string][][]string, edits []Edit) string {
+	isNew := func(block string) bool {
+		return slices.ContainsFunc(edits, func(e Edit) bool {
+			changesModule := strings.HasPrefix(block, "module.") && (e.Argument == "source" || e.Argument == "version")
+			return e.Block == block && (e.Argument == "" || changesModule)
+		})
+	}
+	for _, source := range slices.Sorted(maps.Keys(providers)) {
+		if !slices.ContainsFunc(providers[source], func(user []string) bool { return !slices.ContainsFunc(user, isNew) }) {
+			return source
+		}
+	}
+	return ""
+}

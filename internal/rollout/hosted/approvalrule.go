@@ -1,0 +1,135 @@
+package hosted
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout/approvalrule"
+	"github.com/assize-iac/assize/internal/rollout/require"
+)
+
+// This file describes a rollout to the approval rules (docs/reference/approval-rules.md).
+
+// outlinedMax limits the changes and values in the outlines of one rollout, which is stored as one document.
+const outlinedMax = 5000
+
+// RuleFacts are what the server has read about a pull request because an approval rule concerns it.
+type RuleFacts struct {
+	Code    approvalrule.Code    `json:"code,omitzero"`
+	Tip     string               `json:"tip,omitempty"` // the base branch's commit when Code was read; "" until then
+	Pushers approvalrule.Pushers `json:"pushers,omitzero"`
+}
+
+// SetCode stores the pull request's edits. It drops the outlines if they were made for other edits.
+func (r *Rollout) SetCode(code approvalrule.Code, tip string) {
+	if !reflect.DeepEqual(code, r.RuleFacts.Code) {
+		for _, m := range r.Members {
+			m.Outline = nil
+			m.Outlined = ""
+		}
+	}
+	r.RuleFacts.Code = code
+	r.RuleFacts.Tip = tip
+}
+
+// ListUnoutlined returns the stacks whose latest plan has no outline yet.
+func (members Members) ListUnoutlined() Members {
+	return slices.DeleteFunc(slices.Clone(members), func(m *Member) bool {
+		hasPlan := m.HasPlan() || m.Is(api.StackUnchanged, api.StackApplying, api.StackApplied)
+		return !hasPlan || m.Linked || m.needsNoPlan() || m.Outlined == m.Run
+	})
+}
+
+// needsNoPlan reports whether a stack was left unplanned because nothing that it reads has changed.
+func (m *Member) needsNoPlan() bool {
+	return m.Is(api.StackUnchanged) && m.SkipReason != "" && !m.HasEditedInput()
+}
+
+// SetOutline stores the outline of a stack's latest plan.
+func (r *Rollout) SetOutline(m *Member, o approvalrule.Outline) {
+	m.Outline = &o
+	m.Outlined = m.Run
+	size := 0
+	for _, other := range r.Members {
+		if other.Outline != nil {
+			size += other.Outline.Size()
+		}
+	}
+	if size > outlinedMax {
+		m.Outline = &approvalrule.Outline{Obstacle: "the plans have too many changes"}
+	}
+}
+
+// currentOutline returns nil until a stack is planned. While an apply plans the stack again, the earlier outline stands.
+func (m *Member) currentOutline() *approvalrule.Outline {
+	switch {
+	case m.needsNoPlan():
+		return &approvalrule.Outline{}
+	case m.Outlined == m.Run, m.Is(v1.StackPlanning):
+		return m.Outline
+	}
+	return nil
+}
+
+// DescribeChange returns the facts about a pull request that its rollout has.
+func (r *Rollout) DescribeChange() approvalrule.Change {
+	c := approvalrule.Change{Author: r.PullRequest.Author, Pushers: r.RuleFacts.Pushers, Objectors: r.ChangesRequestedBy,
+		AppliedBefore: len(r.AppliedBefore) > 0, Code: r.RuleFacts.Code}
+	for _, gone := range r.Removed {
+		c.Removed = append(c.Removed, gone.Key)
+	}
+	for _, m := range r.Members {
+		s := r.DescribeStack(m)
+		s.Edited = m.HasEditedInput()
+		onlyRequested := slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
+		if s.Obstacle == "" && onlyRequested && s.Outline != nil && len(s.Outline.Changes) > 0 {
+			s.Obstacle = approvalrule.Requested
+		}
+		if i := slices.IndexFunc(m.Ties.Dependents, func(d Dependent) bool { return r.Member(d.Key) == nil }); i >= 0 && m.OutputChanges > 0 {
+			s.UnplannedDependent = m.Ties.Dependents[i].Key
+		}
+		c.Stacks = append(c.Stacks, s)
+	}
+	return c
+}
+
+// DescribeStack returns the facts about a stack that do not depend on why it is in the rollout.
+func (r *Rollout) DescribeStack(m *Member) approvalrule.Stack {
+	changesOutputs := func(key string) bool { return r.Member(key) != nil && r.Member(key).OutputChanges > 0 }
+	return approvalrule.Stack{Key: m.Key, Environment: m.Environment, HidesValues: m.SummaryOnly,
+		Obstacle: m.findRuleObstacle(), Outline: m.currentOutline(), ReadsChangedOutputs: slices.ContainsFunc(m.After, changesOutputs)}
+}
+
+func (m *Member) findRuleObstacle() approvalrule.Obstacle {
+	switch {
+	case m.Linked:
+		return approvalrule.Linked
+	case m.Operation != nil, m.IsSkipped():
+		return approvalrule.Operation
+	case m.Added, m.MovedFrom != "", m.RenamedFrom != "", m.LeavesState:
+		return approvalrule.Relocated
+	case m.Is(api.StackRefused), m.NeedsOverride(), m.OnlySoft, len(m.Overridden) > 0:
+		return approvalrule.Denied
+	case m.hasFailed():
+		return approvalrule.Failed
+	case m.Is(api.StackDeferred), m.WasDeferred:
+		return approvalrule.Deferred
+	case len(m.Undoes) > 0:
+		return approvalrule.Undoes
+	}
+	return ""
+}
+
+// AuthorMayApply reports whether apply.allowed_teams lets a rule start the apply for the pull request's author.
+func (r *Rollout) AuthorMayApply(people require.People) bool {
+	return !slices.ContainsFunc(r.Members, func(m *Member) bool {
+		return m.Requires.Unmet(require.Evidence{People: people, Requester: r.PullRequest.Author}).Team
+	})
+}
+
+// AwaitsRuleApply reports whether an approval rule starts the apply of the remaining stacks once nothing blocks it.
+func (r *Rollout) AwaitsRuleApply() bool {
+	return r.ApprovalRule != nil && r.ApprovalRule.AutoApply && r.IsLive() && len(r.Unapplied()) > 0
+}

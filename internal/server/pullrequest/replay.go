@@ -1,0 +1,67 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/approvalrule"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// ReplayRules returns what rules would have decided about a pull request's rollout, if only its author had pushed. It stores nothing.
+func (e *Engine) ReplayRules(ctx context.Context, r *hosted.Rollout, rules []settings.ApprovalRule) (none v1.RuleDecision, _ error) {
+	p := e.newPass(postgres.Subject{})
+	p.state.Rollout = r
+	if err := p.openRepository(ctx, r.Repository); err != nil {
+		return none, err
+	}
+	pr, err := p.client.PullRequest(ctx, r.PullRequest.Number)
+	if err != nil {
+		return none, err
+	}
+	users := p.newPeople(ctx)
+	isWriter := users.CanPush(pr.Author)
+	decide := func() approvalrule.Decision {
+		c := r.DescribeChange()
+		c.AuthorIsWriter = isWriter
+		c.Fork = pr.Fork
+		c.WithholdsSecrets = p.state.Repository.WithholdsSecrets
+		c.Pushers = approvalrule.Pushers{Logins: []string{pr.Author}, Complete: true}
+		return approvalrule.Decide(rules, c)
+	}
+	r.SetCode(approvalrule.Code{}, "")
+	if d := decide(); d.Outcome == v1.RuleNotCovered || pr.Fork || users.Err() != nil {
+		return d.Document(""), users.Err()
+	}
+	if err := p.readPastFacts(ctx, r, pr); err != nil {
+		return none, err
+	}
+	return decide().Document(""), nil
+}
+
+func (p *pass) readPastFacts(ctx context.Context, r *hosted.Rollout, pr forge.PullRequest) error {
+	base := cmp.Or(r.MergedWith, r.EnvBranch.Base, r.BaseCommit)
+	if _, absent := p.source.SameFiles(ctx, base, r.Commit); absent != nil {
+		_, _, _ = p.source.Fetch(ctx, p.client.HeadRef(pr), "refs/heads/"+pr.Base) // the decision says if the files are still missing
+	}
+	if err := p.readCode(ctx, r, base); err != nil {
+		return err
+	}
+	if err := p.outlinePlans(ctx, r, r.Members); err != nil {
+		return err
+	}
+	for _, m := range r.Members {
+		switch o := m.Outline; {
+		case o == nil:
+		case o.Obstacle == approvalrule.NoPlan:
+			m.Outline = nil
+		case o.HiddenRead == approvalrule.Untraced: // earlier releases traced no plan
+			o.HiddenEdit, o.HiddenRead = "", ""
+		}
+	}
+	return nil
+}
