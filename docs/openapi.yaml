@@ -4046,6 +4046,42 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Report a named check
+  /v1/rollouts/{rollout}/replay:
+    post:
+      description: Needs the permission run:read.
+      operationId: replayApprovalRules
+      parameters:
+        - description: id of the rollout
+          in: path
+          name: rollout
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                settings:
+                  description: the text of an assize.yaml with approval_rules
+                  maxLength: 255
+                  type: string
+              required:
+                - settings
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RuleDecision'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Replay approval rules on a rollout
   /v1/rollouts/{rollout}/rerun:
     post:
       description: Needs the permission run:plan.
@@ -9144,6 +9180,9 @@ components:
         applied_by:
           description: forge login, or for the kind push also a name on the server
           type: string
+        approval_rule:
+          $ref: '#/components/schemas/RuleDecision'
+          description: set if an approval rule concerns the pull request's author and stacks
         approvers:
           description: 'kind push: users of the server who have approved these plans'
           items:
@@ -9461,6 +9500,30 @@ components:
       required:
         - matched
         - rule
+      type: object
+    RuleDecision:
+      additionalProperties: false
+      properties:
+        auto_apply:
+          description: the rule starts the apply once nothing blocks it
+          type: boolean
+        commit:
+          description: of the default branch, from which the rule was read
+          type: string
+        outcome:
+          description: approved or needs_review; a replay also has not_covered and undecided
+          type: string
+        reason:
+          description: the first thing that needs a person
+          type: string
+        rule:
+          description: id of the rule that approves, or that comes closest
+          type: string
+        stack:
+          description: key of the stack that the reason is about
+          type: string
+      required:
+        - outcome
       type: object
     Run:
       additionalProperties: false

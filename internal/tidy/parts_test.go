@@ -24,7 +24,7 @@ var flowParts = map[string][]string{
 }
 
 // flowReaders are the methods of a part's fields that other code may call, because they do not change the field.
-var flowReaders = []string{"DestroysAll", "Enforce", "ForStack", "ListAnnouncedCode", "Of", "SeenBy", "Shows", "Sub", "Error"}
+var flowReaders = []string{"decideAgain", "DestroysAll", "Enforce", "ForStack", "ListAnnouncedCode", "Of", "SeenBy", "Shows", "Sub", "Error"}
 
 // Only a part's own methods may write its fields, in package flow and in its driver.
 func TestFlowPartsOwnTheirFields(t *testing.T) {

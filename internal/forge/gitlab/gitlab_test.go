@@ -103,6 +103,17 @@ func TestTeams(t *testing.T) {
 	}
 }
 
+func TestBranchPushes(t *testing.T) {
+	w := newWorld(t)
+	w.project.Commit("other", map[string]string{"a": "3"})
+	head := w.project.Commit("topic", map[string]string{"a": "4"})
+	pushes, err := w.BranchPushes(t.Context(), forge.PullRequest{Branch: "topic"})
+	check(t, err)
+	if logins, complete := forge.TracePushes(pushes, head); len(pushes) != 2 || !complete || fmt.Sprint(logins) != "[author]" {
+		t.Errorf("got %+v", pushes)
+	}
+}
+
 func TestLongConversation(t *testing.T) {
 	w := newWorld(t)
 	for i := range 205 {

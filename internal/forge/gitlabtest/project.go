@@ -22,9 +22,10 @@ type Project struct {
 
 	server    *Server
 	hooks     []hook
-	requests  []*mergeRequest // by IID, from 1
-	issues    []*gl.Issue     // likewise
-	pipelines []*gl.Pipeline  // newest first
+	requests  []*mergeRequest   // by IID, from 1
+	issues    []*gl.Issue       // likewise
+	pipelines []*gl.Pipeline    // newest first
+	pushes    []gl.ProjectEvent // likewise
 	statuses  []*gl.CommitStatus
 	states    map[string]json.RawMessage
 	locked    map[string]bool // states
@@ -72,6 +73,12 @@ func (p *Project) commitAs(login, branch string, files map[string]string) string
 }
 
 func (p *Project) refreshBranch(login, branch string) {
+	push := gl.ProjectEventPushData{Action: "created", RefType: "branch", Ref: branch, CommitTo: p.RunGit("rev-parse", "refs/heads/"+branch)}
+	if i := slices.IndexFunc(p.pushes, func(e gl.ProjectEvent) bool { return e.PushData.Ref == branch }); i >= 0 {
+		push.Action, push.CommitFrom = "pushed", p.pushes[i].PushData.CommitTo
+	}
+	p.pushes = slices.Insert(p.pushes, 0, gl.ProjectEvent{AuthorUsername: login, PushData: push})
+
 	p.emitEvent("push", object{"ref": "refs/heads/" + branch})
 	for _, m := range p.requests {
 		if m.State == "opened" && m.SourceBranch == branch {
@@ -120,6 +127,7 @@ func (p *Project) receivePush(w http.ResponseWriter, r *http.Request, name, logi
 }
 
 func (s *Server) addProjectRoutes() {
+	s.handle("GET /projects/{project}/events", Reporter, func(c *call) any { return selectPage(c, c.project.pushes) })
 	s.handle("GET /projects", 0, func(c *call) any {
 		var found []gl.Project
 		for _, p := range s.projects {

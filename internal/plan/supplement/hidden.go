@@ -5,9 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/zclconf/go-cty/cty"
-
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/tfconfig"
@@ -89,7 +86,7 @@ func listProviderUsers(graph *tfconfig.Graph, sources tfconfig.Sources) map[stri
 			calls = append(calls, call)
 		}
 
-		declared := readRequiredProviders(sources[moduleKey])
+		declared := tfconfig.ReadRequiredProviders(sources[moduleKey])
 		for _, name := range slices.Sorted(maps.Keys(declared)) {
 			users[declared[name]] = append(users[declared[name]], calls)
 		}
@@ -99,7 +96,7 @@ func listProviderUsers(graph *tfconfig.Graph, sources tfconfig.Sources) map[stri
 			}
 		}
 	}
-	for _, source := range readRequiredProviders(sources[""]) {
+	for _, source := range tfconfig.ReadRequiredProviders(sources[""]) {
 		delete(users, source)
 	}
 	return users
@@ -116,36 +113,4 @@ func nameProvider(block string) string {
 	}
 	name, _, _ := strings.Cut(kind, "_")
 	return name
-}
-
-// readRequiredProviders returns the sources of a module's providers, by local name.
-func readRequiredProviders(files map[string][]byte) map[string]string {
-	declared := map[string]string{}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		if !strings.Contains(string(files[file]), "required_providers") {
-			continue
-		}
-		body, _ := tfconfig.ParseUnbounded(files[file], file) // the graph has parsed the file already
-		for _, settings := range tfconfig.FindBlocks(body, "terraform") {
-			for _, required := range tfconfig.FindBlocks(settings.Body, "required_providers") {
-				attributes, _ := required.Body.JustAttributes()
-				for name, a := range attributes {
-					declared[name] = readProviderSource(name, a.Expr)
-				}
-			}
-		}
-	}
-	return declared
-}
-
-func readProviderSource(name string, requirement hcl.Expression) string {
-	pairs, _ := hcl.ExprMap(requirement)
-	for _, pair := range pairs {
-		key, _ := pair.Key.Value(nil)
-		source, isLiteral := tfconfig.LiteralString(pair.Value)
-		if isLiteral && key.RawEquals(cty.StringVal("source")) {
-			return strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(source), "registry.terraform.io/"), "registry.opentofu.org/")
-		}
-	}
-	return "hashicorp/" + name
 }

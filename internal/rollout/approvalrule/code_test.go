@@ -83,7 +83,7 @@ func TestReadCodeLimits(t *testing.T) {
 	locals := func(n int) File {
 		f := File{Name: "main.tf"}
 		for i := range n {
-			f.After = fmt.Appendf(f.After, "locals { a%d = 1 }\n", i)
+			f.After = fmt.Appendf(f.After, "variable \"a%d\" {}\n", i)
 		}
 		return f
 	}

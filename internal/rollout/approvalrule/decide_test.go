@@ -65,7 +65,7 @@ func TestDecide(t *testing.T) {
 		"no environment":        {edit: func(c *Change) { c.Stacks[0].Environment = "" }, want: "not_covered"},
 		"another key":           {edit: func(c *Change) { c.Stacks[0].Key = "test/app" }, want: "not_covered"},
 		"no stack":              {edit: func(c *Change) { c.Stacks = nil }, want: "not_covered"},
-		"no changes":            {edit: func(c *Change) { c.Stacks[0].Outline.Changes = nil }, want: "not_covered"},
+		"no changes":            {edit: func(c *Change) { c.Stacks[0].Outline.Changes = nil }, want: "not_covered images"},
 		"no changes left":       {edit: func(c *Change) { c.Stacks[0].Outline.Changes, c.AppliedBefore = nil, true }, want: approved},
 		"not planned":           {edit: func(c *Change) { c.Stacks[0].Outline = nil }, want: "undecided images"},
 		"reader is not planned": {edit: reader(Stack{}), want: "undecided images"},

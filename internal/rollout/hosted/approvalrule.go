@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -17,8 +18,12 @@ const outlinedMax = 5000
 
 // RuleFacts are what the server has read about a pull request because an approval rule concerns it.
 type RuleFacts struct {
-	Code    approvalrule.Code    `json:"code,omitzero"`
-	Tip     string               `json:"tip,omitempty"` // the base branch's commit when Code was read; "" until then
+	Code approvalrule.Code `json:"code,omitzero"`
+	Tip  string            `json:"tip,omitempty"` // the base branch's commit when Code was read; "" until then
+
+	// NewDependent is the key of a stack that the change affects only because of the base branch's commits since the plans.
+	NewDependent string `json:"new_dependent,omitempty"`
+
 	Pushers approvalrule.Pushers `json:"pushers,omitzero"`
 }
 
@@ -87,12 +92,24 @@ func (r *Rollout) DescribeChange() approvalrule.Change {
 		if s.Obstacle == "" && onlyRequested && s.Outline != nil && len(s.Outline.Changes) > 0 {
 			s.Obstacle = approvalrule.Requested
 		}
-		if i := slices.IndexFunc(m.Ties.Dependents, func(d Dependent) bool { return r.Member(d.Key) == nil }); i >= 0 && m.OutputChanges > 0 {
-			s.UnplannedDependent = m.Ties.Dependents[i].Key
+		if m.OutputChanges > 0 {
+			s.UnplannedDependent = cmp.Or(r.FindUnplanned(Members{m}), r.RuleFacts.NewDependent)
 		}
 		c.Stacks = append(c.Stacks, s)
 	}
 	return c
+}
+
+// FindUnplanned returns the key of one of the stacks, or of their dependents, that the rollout lacks, or "".
+func (r *Rollout) FindUnplanned(stacks Members) string {
+	for _, m := range stacks {
+		for _, d := range append([]Dependent{{Key: m.Key}}, m.Ties.Dependents...) {
+			if r.Member(d.Key) == nil {
+				return d.Key
+			}
+		}
+	}
+	return ""
 }
 
 // DescribeStack returns the facts about a stack that do not depend on why it is in the rollout.

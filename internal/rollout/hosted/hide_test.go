@@ -77,3 +77,11 @@ func TestDecodeLegacy(t *testing.T) {
 		t.Errorf("warnings: %q, %+v", r.Warnings, r.Notices)
 	}
 }
+
+func TestHideStacksHidesTheReasonOfARule(t *testing.T) {
+	r := plannedRollout()
+	r.ApprovalRule = &v1.RuleDecision{Outcome: v1.RuleNeedsReview, Stack: "dns", Reason: "in dns, zone.private is updated"}
+	if got := shownText(t, r); strings.Contains(got, "zone.private") {
+		t.Error(got)
+	}
+}

@@ -77,7 +77,7 @@ func (c *Control) ReplayApprovalRules(ctx context.Context, who identity.Principa
 	case err != nil:
 		return none, err
 	case len(root.ApprovalRules.Value) == 0:
-		return none, problem.New(api.Invalid, "the settings have no approval_rules").WithHint("see docs/guides/approval-rules.md")
+		return none, problem.New(api.Invalid, "the settings have no approval_rules").WithHint("add a rule to the file, or name another file with --candidate")
 	case r.Kind != v1.RolloutPullRequest:
 		return none, problem.New(api.Invalid, "approval rules concern only the rollouts of pull requests")
 	case len(shown.Document.Stacks) < len(r.Members):

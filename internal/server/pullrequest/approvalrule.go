@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -30,6 +31,9 @@ func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []set
 		return nil, users.Err()
 	}
 	if r.RuleFacts.Tip != p.state.PushedTip() {
+		if r.RuleFacts.NewDependent, err = p.findNewDependent(ctx, r); err != nil {
+			return nil, err
+		}
 		if err := p.readCode(ctx, r, p.state.PushedTip()); err != nil {
 			return nil, err
 		}
@@ -41,6 +45,25 @@ func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []set
 		}
 	}
 	return nil, p.outlinePlans(ctx, r, r.Members)
+}
+
+// findNewDependent looks for a reader that the base branch has gained since the plans, which does not outdate them.
+func (p *pass) findNewDependent(ctx context.Context, r *hosted.Rollout) (string, error) {
+	tip := p.state.PushedTip()
+	if r.MergedWith == tip || p.hasAncestor(ctx, r.Commit, tip) {
+		return "", nil
+	}
+	var found commits.Result
+	merged, err := p.mergeEach(ctx, r.Head)
+	if merged != nil { // conflicts block the apply anyway
+		found, err = p.compareCommits(ctx, tip, merged[0])
+	}
+	if isTemporary(ctx, err) {
+		return "", err
+	} else if err != nil {
+		return "that the base branch may have added", nil
+	}
+	return r.FindUnplanned(found.Members), nil
 }
 
 // readCode stores in a rollout the edits that it makes to a commit of its base branch.

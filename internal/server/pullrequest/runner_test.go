@@ -142,6 +142,9 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 	saved, _ := io.ReadAll(file)
 	before, after, _ := strings.Cut(string(saved), ">")
 	if a.Phase == run.PhasePolicy {
+		if strings.Contains(after, "traced") {
+			_ = upload(run.FileSupplement, `{"hidden":{}}`) // without it, no rule approves
+		}
 		return upload(run.FilePlanJSON, planJSON(before, after))
 	}
 	w.reachPoint(ctx, "grant "+key)

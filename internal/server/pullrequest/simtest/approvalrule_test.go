@@ -198,7 +198,7 @@ func (w *world) ruleApproves(a apply, p *pull, t moment) bool {
 		return false
 	}
 	base, planned := w.findRoutineBase(p, t)
-	if base == nil || w.changesOtherReader(base, planned) {
+	if base == nil || (p.merge == nil && w.changesOtherReader(base, planned)) {
 		return false
 	}
 	if a.at == 0 {

@@ -17,6 +17,7 @@ import (
 var (
 	histories  = flag.Int("histories", 4*len(conditions), "number of random histories")
 	firstSeed  = flag.Int("first", 1, "seed of the first one")
+	seedStep   = flag.Int("step", 1, "distance between seeds; -first 3 -step 4 selects the histories with an approval rule")
 	reportsMax = flag.Int("reports", 1, "number of violations to shrink and report before stopping")
 	shrinks    = flag.Bool("shrink", true, "shorten a failing history")
 	showPasses = flag.Bool("passes", false, "narrate each pass of the engine too")
@@ -51,7 +52,7 @@ func TestSimulation(t *testing.T) {
 		workers.Go(func() {
 			o := &observer{counts: map[event]int{}}
 			for n := int(taken.Add(1)); n <= *histories; n = int(taken.Add(1)) {
-				seed := *firstSeed + n - 1
+				seed := *firstSeed + (n-1)**seedStep
 				w := runSeed(seed, newMemory, o)
 				if done.Add(1)%2000 == 0 { // or a long run would keep growing
 					documents.Clear()
@@ -78,7 +79,7 @@ func TestSimulation(t *testing.T) {
 	for _, e := range listEvents() {
 		t.Logf("%10d  %s: %s", counts[e], e.kind, e.name)
 		switch n := int(done.Load()); {
-		case n < coveringHistories || e.kind == "exemption":
+		case n < coveringHistories || *seedStep != 1 || e.kind == "exemption":
 		case counts[e] == 0:
 			t.Errorf("the %s %q never occurred", e.kind, e.name)
 		case e.kind == onlyReason && counts[e] < n/500:
