@@ -31,7 +31,10 @@ func TestRuleAppliesAfterAPause(t *testing.T) {
 	w.expectApplied()
 
 	w.must(w.sendRequest(v1.EndPause{Pause: pause.ID}))
-	p.awaitComment("Assize: Merged")
+	w.waitUntil("the merge", func() (any, bool) {
+		r := p.latestRollout()
+		return r, r.PullRequest.Merged
+	})
 	p.awaitNotification("Apply succeeded", "Started by the rule `inputs`")
 	w.expectApplied("dns=traced")
 }
