@@ -279,6 +279,8 @@ bench: build ## compare with other tools and rewrite docs/benchmarks.md (about t
 	go run ./tools/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md $(ARGS)
 	@$(if $(call benched,clouds),tools/install cloud-providers azurite terraform-1.15)
 	$(if $(call benched,clouds),go run -exec tools/loopback-only ./tools/bench -only clouds -clouds 1 -runs $(RUNS) -page docs/benchmarks.md $(ARGS))
+	@$(if $(and $(ATLANTIS),$(call benched,atlantis)),tools/install providers moto terraform-1.15 gitea)
+	$(if $(and $(ATLANTIS),$(call benched,atlantis)),go run -exec tools/loopback-only ./tools/bench -only atlantis -atlantis '$(abspath $(ATLANTIS))' -atlantis-stacks 10 -runs $(RUNS) -page docs/benchmarks.md $(ARGS))
 
 microbench: go-version ## run the Go benchmarks
 	go test -tags integration -run '^$$' -bench . -benchmem ./...

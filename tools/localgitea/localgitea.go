@@ -48,6 +48,13 @@ ALLOWED_HOST_LIST=loopback
 ENABLED=false
 [log]
 LEVEL=warn
+logger.access.MODE=requests
+ACCESS_LOG_TEMPLATE={{.Identity}} {{.Ctx.Req.Method}} {{.Ctx.Req.URL.Path}}
+[log.requests]
+MODE=file
+LEVEL=info
+FLAGS=none
+FILE_NAME=requests.log
 `
 
 // A Server is a running Gitea with the administrator admin.
@@ -145,6 +152,20 @@ func (s *Server) Stop() []byte {
 	}
 	_ = os.RemoveAll(s.dir)
 	return s.log.Bytes()[max(0, s.log.Len()-3000):]
+}
+
+// PID returns the ID of the server's process.
+func (s *Server) PID() int { return s.web.Process.Pid }
+
+// Requests returns the requests that a user has made so far, with the API or with Git, such as "GET /api/v1/user".
+func (s *Server) Requests(login string) (routes []string, _ error) {
+	text, err := os.ReadFile(filepath.Join(s.dir, "log", "requests.log"))
+	for line := range strings.Lines(string(text)) {
+		if route, ok := strings.CutPrefix(strings.TrimSpace(line), login+" "); ok {
+			routes = append(routes, route)
+		}
+	}
+	return routes, err
 }
 
 // Call makes a request such as "GET /user" as a user. out may be nil.
