@@ -31,6 +31,10 @@ type Control struct {
 	issuer    IssuerOptions
 	checks    singleflight.Group // policy evaluations, by attempt
 
+	providers      ProviderCache      // nil unless the server runs sandboxes on its own machine
+	providerStores singleflight.Group // by organisation and digest
+	unstored       chan<- struct{}    // see [Control.UseProviderCache]
+
 	mail          *notify.MailServer // nil for none
 	oldIDs        map[string]string  // by public ID; see ShortenOldIDs
 	moduleRemotes remoteCache

@@ -60,7 +60,7 @@ func (c *Control) OpenProvider(ctx context.Context, a postgres.Attempt, digest s
 		return nil, err
 	}
 	for _, p := range packages {
-		if p.Digest == digest {
+		if p.Digest == digest && p.Artifact != "" {
 			return c.openArtifact(ctx, artifact.Name{Kind: postgres.KindProvider, Owner: a.Organisation, Digest: p.Artifact})
 		}
 	}

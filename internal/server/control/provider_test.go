@@ -4,7 +4,9 @@ package control_test
 
 import (
 	"bytes"
+	"context"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,6 +55,68 @@ func TestProviderStore(t *testing.T) {
 	w.must(w.store.ExpireRuns(ctx, 1))
 	w.startRun(run.Request{PlanOnly: true})
 	w.expectCode(api.NotFound)(w.UseProvider(ctx, w.claimAttempt(run.PhasePlan).Attempt, digest))
+}
+
+// A fakeCache has one package, once it has been taken.
+type fakeCache struct {
+	dir   string
+	taken bool
+}
+
+func (c *fakeCache) TakeProvider(_, _, _ string, from attempt.ProviderPlace) error {
+	if from.Work == "" {
+		return fs.ErrNotExist
+	}
+	c.taken = true
+	return nil
+}
+
+func (c *fakeCache) PackProvider(_ context.Context, w io.Writer, _, _ string) error {
+	if !c.taken {
+		return fs.ErrNotExist
+	}
+	return archive.PackProvider(w, c.dir)
+}
+
+func TestProviderHandOver(t *testing.T) {
+	for name, unstored := range map[string]chan struct{}{"alone": make(chan struct{}, 1), "one of several replicas": nil} {
+		t.Run(name, func(t *testing.T) {
+			w, ctx, cache := newRunWorld(t), t.Context(), &fakeCache{dir: t.TempDir()}
+			w.must(os.WriteFile(filepath.Join(cache.dir, "terraform-provider-a"), []byte("a"), 0o755))
+			digest, err := archive.HashProvider(cache.dir)
+			w.must(err)
+			w.UseProviderCache(cache, unstored)
+
+			w.startRun(run.Request{PlanOnly: true})
+			s := w.claimAttempt(run.PhasePlan)
+			w.expectCode(api.NotFound)(w.HandOverProvider(ctx, s.Attempt, digest, attempt.ProviderPlace{}))
+			w.expectCode(api.Invalid)(w.HandOverProvider(ctx, s.Attempt, "../a", attempt.ProviderPlace{Work: "a"}))
+			w.must(w.HandOverProvider(ctx, s.Attempt, digest, attempt.ProviderPlace{Work: "a"}))
+			w.succeedAttempt(s, run.FileDependencies, run.FilePlan)
+			s = w.claimAttempt(run.PhasePolicy)
+			w.expectCode(api.Forbidden)(w.HandOverProvider(ctx, s.Attempt, digest, attempt.ProviderPlace{Work: "a"}))
+
+			if unstored != nil {
+				busy, err := w.store.HasAttempts(ctx)
+				if len(unstored) != 1 || !busy {
+					t.Fatalf("got %d signals and busy %t (%v), want one signal from a busy server", len(unstored), busy, err)
+				}
+				// A package that has left the cache is no error, and is stored if it returns.
+				cache.taken = false
+				w.must(w.StoreCachedProviders(ctx))
+				w.expectCode(api.NotFound)(w.OpenProvider(ctx, s.Attempt, digest))
+				cache.taken = true
+				w.must(w.StoreCachedProviders(ctx))
+			}
+			stored, err := w.OpenProvider(ctx, s.Attempt, digest)
+			w.must(err)
+			defer stored.Close()
+			w.must(archive.VerifyProvider(stored, digest))
+			if left, err := w.store.UnstoredProviders(ctx); len(left) > 0 || err != nil {
+				t.Errorf("still unstored: %v, %v", left, err)
+			}
+		})
+	}
 }
 
 // planWithProviders ends the plan phase of a new run that uses a package for each content.

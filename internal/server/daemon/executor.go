@@ -107,7 +107,7 @@ func (s *ExecutorSettings) localBackend(p executorProcess) (*executor.Local, err
 	box.ServerHost = net.JoinHostPort(server.Hostname(), cmp.Or(server.Port(), "443"))
 	box.ServerAddress, box.ServerProxy = p.address, p.agent
 	dir := filepath.Dir(box.Dir)
-	return &executor.Local{Source: p.queue, Sandboxes: sandbox.New(box), Dir: dir, CacheSize: int64(s.ProviderCache) << 20, Log: p.log,
+	return &executor.Local{Source: p.queue, Sandboxes: sandbox.New(box), Dir: dir, Mirror: s.ProviderMirror, CacheSize: int64(s.ProviderCache) << 20, Log: p.log,
 		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(dir, "tools"), Mirror: s.ToolMirror, Keyring: s.ToolKeyring,
 			Warn: func(text string) { p.log.Warn(text) }})}, nil
 }

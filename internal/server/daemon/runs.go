@@ -42,6 +42,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.shareProviderCache(ctx, e.Backend)
 	s.startExecutor(ctx, e)
 	s.watchStorage(ctx)
 	s.registerOperatorMetrics()

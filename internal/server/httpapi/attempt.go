@@ -53,6 +53,9 @@ func (s *server) runnerRoutes() map[string]func(context.Context, runnerCall) (an
 		attempt.ProviderUploadRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			return nothing{}, c.StoreProvider(ctx, r.attempt, r.PathValue("digest"), r.Body)
 		},
+		attempt.ProviderHandOverRoute: withBody(func(ctx context.Context, r runnerCall, in attempt.ProviderPlace) (any, error) {
+			return nothing{}, c.HandOverProvider(ctx, r.attempt, r.PathValue("digest"), in)
+		}),
 		attempt.ProviderDownloadRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			return c.OpenProvider(ctx, r.attempt, r.PathValue("digest"))
 		},

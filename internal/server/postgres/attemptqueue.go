@@ -193,3 +193,12 @@ func (s *Store) ReleaseAttempt(ctx context.Context, a Attempt) error {
 	_, err := s.Release(ctx, "", attempt.Report{Attempt: a.ID, Event: attempt.Deleted})
 	return err
 }
+
+const sqlHasAttempts = `
+	SELECT EXISTS (SELECT FROM run_attempts WHERE status = 'running' AND queue = '') OR EXISTS (SELECT FROM run_attempts WHERE status = 'queued' AND queue = '')`
+
+// HasAttempts reports whether an attempt is running or waiting in the server's own queue.
+func (s *Store) HasAttempts(ctx context.Context) (has bool, err error) {
+	err = s.pool.QueryRow(ctx, sqlHasAttempts).Scan(&has)
+	return has, translateError(err)
+}

@@ -833,13 +833,14 @@ TABLE run_providers
   organisation text NOT NULL
   digest text NOT NULL
   kind text NOT NULL DEFAULT 'provider'::text
-  artifact text NOT NULL
+  artifact text
   CONSTRAINT run_providers_digest_check CHECK ((digest ~ '^[0-9a-f]{64}$'::text))
   CONSTRAINT run_providers_kind_check CHECK ((kind = 'provider'::text))
   CONSTRAINT run_providers_pkey PRIMARY KEY (run, digest)
   CONSTRAINT run_providers_reference FOREIGN KEY (run, kind, organisation, artifact) REFERENCES artifact_references(holder, kind, owner, digest) ON DELETE CASCADE
   CONSTRAINT run_providers_run_fkey FOREIGN KEY (run) REFERENCES runs(id) ON DELETE CASCADE
   CREATE INDEX run_providers_by_digest ON public.run_providers USING btree (organisation, digest)
+  CREATE INDEX run_providers_unstored ON public.run_providers USING btree (run) WHERE (artifact IS NULL)
   CREATE TRIGGER run_provider_release AFTER DELETE ON public.run_providers FOR EACH ROW EXECUTE FUNCTION run_provider_release()
 TABLE run_triggers
   id text NOT NULL
@@ -1403,7 +1404,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 62, '[]') $function$
+AS $function$ SELECT int8range(46, 63, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
@@ -44,11 +45,22 @@ func Extract(ctx context.Context, dir string, environ []string) ([]byte, error) 
 	shared := SharedSchema{executable: names[0]}
 	shared.environment, _ = describeEnvironment(environ)
 	without, with := extractionEnvironments(shared.executable, environ)
+
+	// A plan waits for the extraction, so ask both times at once.
+	var withCloud [sha256.Size]byte
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	asking.Go(func() {
+		if other, err := fetchOnce(ctx, pkg, with); err == nil {
+			withCloud = fingerprintMessage(other.encode(), 0)
+		}
+	})
 	if shared.schema, err = fetchOnce(ctx, pkg, without); err != nil {
 		return nil, err
 	}
-	other, err := fetchOnce(ctx, pkg, with)
-	shared.anyCloud = err == nil && fingerprintMessage(other.encode(), 0) == fingerprintMessage(shared.schema.encode(), 0)
+	withoutCloud := fingerprintMessage(shared.schema.encode(), 0)
+	asking.Wait()
+	shared.anyCloud = withCloud == withoutCloud
 	return shared.encode()
 }
 

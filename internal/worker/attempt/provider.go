@@ -6,7 +6,15 @@ const (
 	ProviderUseRoute      = "POST /runner/providers/{digest}" // keeps a stored package for the run, or 404
 	ProviderUploadRoute   = "PUT /runner/providers/{digest}"
 	ProviderDownloadRoute = "GET /runner/providers/{digest}"
+	ProviderHandOverRoute = "POST /runner/handovers/{digest}" // ProviderPlace; replaces the upload, or 404
 )
+
+// A ProviderPlace says where a sandbox has an unpacked provider, so that a server on the same machine can copy the
+// package itself. At most one field is set. Neither is needed for a package in the shared cache.
+type ProviderPlace struct {
+	Work   string `json:"work,omitempty"`   // a directory below the sandbox's working directory
+	Mirror string `json:"mirror,omitempty"` // a directory below the operator's provider mirror
+}
 
 // The routes for the stored schemas of provider packages.
 const (

@@ -38,6 +38,7 @@ type Local struct {
 	Sandboxes *sandbox.Local
 	Tools     *toolchain.Store
 	Dir       string // for caches
+	Mirror    string // the operator's provider mirror: a directory, a URL or ""
 	CacheSize int64  // bounds the cached providers, in bytes; 0 is the default
 	Log       *slog.Logger
 }

@@ -28,7 +28,7 @@ var unpacking singleflight.Group
 // mountProviders fills the organisation's cache, and returns the host paths from which
 // an attempt reads providers (docs/concepts/execution.md#providers).
 func (l *Local) mountProviders(ctx context.Context, s Sandbox, digests []string, b *attempt.Bootstrap) ([]string, error) {
-	b.ProviderCache = filepath.Join(ProviderCache(l.Dir, l.CacheSize).Dir, s.Organisation)
+	b.ProviderCache = l.organisationCache(s.Organisation)
 	if err := os.MkdirAll(b.ProviderCache, 0o700); err != nil {
 		return nil, err
 	}
@@ -67,6 +67,10 @@ func (l *Local) mountProviders(ctx context.Context, s Sandbox, digests []string,
 // directory for each organisation.
 func ProviderCache(dir string, size int64) providerhost.PackageCache {
 	return providerhost.PackageCache{Dir: filepath.Join(dir, "providers"), Pattern: "*/*", Size: cmp.Or(size, providerhost.PackageCacheSize)}
+}
+
+func (l *Local) organisationCache(organisation string) string {
+	return filepath.Join(ProviderCache(l.Dir, l.CacheSize).Dir, organisation)
 }
 
 // checksumCache returns the cache of the providers' verified checksums. No sandbox mounts it, so runs cannot change it.
@@ -108,8 +112,13 @@ func (l *Local) cacheProvider(ctx context.Context, s Sandbox, digest, dir string
 		return err
 	}
 	defer packed.Close()
+	return l.addProvider(digest, dir, func() error { return archive.UnpackProvider(packed, digest, dir) })
+}
+
+// addProvider adds a package to the cache. install must verify the package, and create dir.
+func (l *Local) addProvider(digest, dir string, install func() error) error {
 	l.pruneProviders() // first, in case the disk is full
-	if err := archive.UnpackProvider(packed, digest, dir); err != nil {
+	if err := install(); err != nil {
 		return err
 	}
 	l.checksumCache().Record(dir, archive.ProviderChecksum(digest))

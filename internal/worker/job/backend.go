@@ -116,7 +116,7 @@ func (w *stackWorkspace) backUpState(state []byte) error {
 
 // initRepository initialises a repository stack and records the state that the plan starts from.
 func (ph *planPhase) initRepository(ctx context.Context) error {
-	if err := ph.stack.Init.Run(ctx); err != nil {
+	if err := ph.withProviders(func() error { return ph.stack.Init.Run(ctx) }); err != nil {
 		if e, ok := errors.AsType[*problem.Error](err); ok && errors.Is(err, tofu.ErrMigration) {
 			e.Hint = `init wants to migrate a committed state file: for local state, remove the backend "local" block and list the directory in stacks.include; ` +
 				"for another backend, migrate the state in a clone and remove the file from Git"

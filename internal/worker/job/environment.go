@@ -79,21 +79,28 @@ func (w *workspace) setEnvironment() error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(config, []byte(own+w.cliConfig()), 0o600)
+	return os.WriteFile(config, []byte(own+w.cliConfig("")), 0o600)
 }
 
 // cliConfig returns the tool's CLI configuration, with the server's token and the provider mirror. The token is also in a
 // TF_TOKEN_ variable, but a shell drops that variable if its name contains a port.
-func (w *workspace) cliConfig() string {
+// The tool searches the directory placeholders, unless that is "", before a mirror on this machine.
+func (w *workspace) cliConfig(placeholders string) string {
 	config := fmt.Sprintf("credentials %q {\n  token = %q\n}\n", w.server.url.Host, w.server.toolToken)
-	const installation = "provider_installation {\n  %s {\n    %s = %q\n  }\n}\n"
-	switch mirror := w.boot.ProviderMirror; {
-	case strings.Contains(mirror, "://"):
-		config += fmt.Sprintf(installation, "network_mirror", "url", strings.TrimSuffix(mirror, "/")+"/")
-	case mirror != "":
-		config += fmt.Sprintf(installation, "filesystem_mirror", "path", mirror)
+	const method = "  %s {\n    %s = %q\n  }\n"
+	var methods string
+	if placeholders != "" {
+		methods = fmt.Sprintf(method, "filesystem_mirror", "path", placeholders)
 	}
-	return config
+	switch mirror := w.boot.ProviderMirror; {
+	case mirror == "":
+		return config
+	case strings.Contains(mirror, "://"):
+		methods += fmt.Sprintf(method, "network_mirror", "url", strings.TrimSuffix(mirror, "/")+"/")
+	default:
+		methods += fmt.Sprintf(method, "filesystem_mirror", "path", mirror)
+	}
+	return config + "provider_installation {\n" + methods + "}\n"
 }
 
 // getenv returns the value that the tool would get for an environment variable now.

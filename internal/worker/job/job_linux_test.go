@@ -221,6 +221,41 @@ func TestCachedProviderIsNotDownloaded(t *testing.T) {
 	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "1 added")
 }
 
+// The tool selects the version among placeholders, and the run still gets the mirror's own package.
+func TestLargeProviderWithoutLockFile(t *testing.T) {
+	for tool, registry := range map[string]string{"tofu": "registry.opentofu.org", "terraform": "registry.terraform.io"} {
+		t.Run(tool, func(t *testing.T) {
+			t.Parallel()
+			s := newServer(t, tool, map[string]string{"main.tf": `
+terraform {
+  required_providers {
+    random = { source = "hashicorp/random", version = "< 4" }
+  }
+}
+resource "random_pet" "a" {}`})
+			s.boot.ProviderMirror = t.TempDir()
+			testkit.Must(t, os.Chmod(s.boot.ProviderMirror, 0o755))
+			packageOf := func(version string) string {
+				return filepath.Join(s.boot.ProviderMirror, registry, "hashicorp/random", version, platform)
+			}
+			for _, version := range []string{"3.0.0", "3.1.0", "4.0.0"} {
+				testkit.Must(t, os.MkdirAll(packageOf(version), 0o755))
+				padding := filepath.Join(packageOf(version), "padding-"+version)
+				testkit.Must(t, os.WriteFile(padding, nil, 0o644))
+				testkit.Must(t, os.Truncate(padding, largeProvider))
+			}
+			testkit.Must(t, os.WriteFile(filepath.Join(packageOf("3.1.0"), "terraform-provider-random"), providerBinary(t), 0o755))
+			digest, err := archive.HashProvider(packageOf("3.1.0"))
+			testkit.Must(t, err)
+
+			// This server takes no handovers, so the runner uploads the package, and the apply has no mirror.
+			assertLacks(t, s.runPlanPhases("1 to add", "Storing provider "+registry+"/hashicorp/random 3.1.0"), "provider host")
+			testkit.Must(t, archive.VerifyProvider(bytes.NewReader(s.stored[digest]), digest))
+			s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "1 added")
+		})
+	}
+}
+
 func TestSSHKey(t *testing.T) {
 	t.Parallel()
 	// The stand-in for ssh prints its key and connects to nothing.

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
@@ -27,6 +29,8 @@ type planPhase struct {
 	pending preview.Pending // the planned outputs that the run previews
 	flags   plan.Flags      // the plan's flags from every source
 	pinned  []string        // the provider digests in the uploaded lock file
+
+	transfers errgroup.Group // the large providers that go to the server while the tool plans
 
 	excluded       bool                   // the Terragrunt unit's own configuration excludes it from the run
 	writtenByHooks []string               // the files that hooks wrote before the plan
@@ -105,6 +109,9 @@ func (ph *planPhase) uploadPlan(context.Context) error {
 	if err := ph.saveGenerated(ph.filesBefore, ph.decrypted); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
+	if err := ph.transfers.Wait(); err != nil {
+		return fmt.Errorf("cannot store the modules and providers: %w", err)
+	}
 	return ph.uploadFile(run.FilePlan, ph.saved)
 }
 
@@ -144,9 +151,6 @@ func (w *stackWorkspace) withSSHKey(download func() error) error {
 
 // runInit installs the modules and providers. For a repository stack, it also attaches the state.
 func (ph *planPhase) runInit(ctx context.Context) error {
-	if err := ph.linkStoredProviders(); err != nil {
-		return err
-	}
 	if ph.Repository != nil {
 		return ph.initRepository(ctx)
 	}
@@ -154,7 +158,7 @@ func (ph *planPhase) runInit(ctx context.Context) error {
 	if slices.Contains(ph.flags.Options, "-upgrade") {
 		flags = []string{"-upgrade"}
 	}
-	err := ph.stack.Session().Init(ctx, flags...)
+	err := ph.withProviders(func() error { return ph.stack.Session().Init(ctx, flags...) })
 	if err == nil {
 		return nil
 	}

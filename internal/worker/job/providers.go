@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
 	"os"
 	"path"
 	"path/filepath"
@@ -38,8 +37,11 @@ func (p provider) isValid() bool {
 
 // packageDir returns the directory in which the tool expects the provider's package, relative to the working directory.
 func (p provider) packageDir() string {
-	return path.Join(dataDir, "providers", p.Source, p.Version, platform)
+	return path.Join(dataDir, "providers", p.cachePath())
 }
+
+// cachePath returns the directory of the provider's package in a mirror, or in any other directory of providers.
+func (p provider) cachePath() string { return path.Join(p.Source, p.Version, platform) }
 
 // lockedProviders reads the lock file in dir. The tool reports invalid entries.
 func (ph *planPhase) lockedProviders(dir string) (providers []provider, err error) {
@@ -102,8 +104,7 @@ func (w *workspace) linkProvider(p provider, target string) error {
 	if err != nil {
 		return err
 	}
-	w.verified[resolved] = p.Digest
-	w.hostCache().Record(resolved, archive.ProviderChecksum(p.Digest))
+	w.recordDigest(resolved, p.Digest)
 	if err := w.module.MkdirAll(path.Dir(p.packageDir()), 0o755); err != nil {
 		return err
 	}
@@ -111,6 +112,27 @@ func (w *workspace) linkProvider(p provider, target string) error {
 		return err
 	}
 	return w.module.Symlink(target, p.packageDir())
+}
+
+func (w *workspace) recordDigest(dir, digest string) {
+	w.verified[dir] = digest
+	w.hostCache().Record(dir, archive.ProviderChecksum(digest))
+}
+
+// withProviders runs the plan's init, and spares it the providers that are already on this machine or on the server.
+func (ph *planPhase) withProviders(init func() error) error {
+	if err := ph.linkStoredProviders(); err != nil {
+		return err
+	}
+	if err := ph.withPlaceholders(init); err != nil {
+		return err
+	}
+	// Identify the packages now, or the provider host would hash each of them again.
+	providers, _ := ph.lockedProviders(ph.dir) // storeProviders reports any error
+	for _, p := range providers {
+		_, _, _ = ph.identifyInstalled(p)
+	}
+	return nil
 }
 
 // linkStoredProviders links the stored provider packages whose checksums are in the lock file, so that init need not
@@ -123,15 +145,29 @@ func (ph *planPhase) linkStoredProviders() error {
 	providers, err := ph.lockedProviders(dir)
 	for _, p := range providers {
 		ph.pinned = append(ph.pinned, p.allowed...)
-		for _, p.Digest = range p.allowed {
-			if dir := ph.findStored(p); dir != "" && isNative(dir) {
-				linkErr := ph.linkProvider(p, dir)
-				err = cmp.Or(err, linkErr)
-				break
-			}
+		var dir string
+		if p.Digest, dir = ph.findLocked(p); dir != "" {
+			linkErr := ph.linkProvider(p, dir)
+			err = cmp.Or(err, linkErr)
 		}
 	}
 	return err
+}
+
+// findLocked returns a verified package that has one of the provider's locked checksums. dir is "" if init must install the provider.
+func (ph *planPhase) findLocked(p provider) (digest, dir string) {
+	for _, p.Digest = range p.allowed {
+		if dir := ph.findStored(p); dir != "" && isNative(dir) {
+			return p.Digest, dir
+		}
+	}
+	// Init would hash a package of the mirror twice, and the provider host once more.
+	if dir = ph.mirroredPackage(p); p.isValid() && isLarge(dir) {
+		if digest, err := ph.identifyMirrored(dir); err == nil && slices.Contains(p.allowed, digest) {
+			return digest, dir
+		}
+	}
+	return "", ""
 }
 
 // findStored returns the directory of a package that the cache or the server has, or "".
@@ -183,52 +219,6 @@ func isNativeELF(file string) bool {
 	defer f.Close()
 	machine, known := map[string]elf.Machine{"linux_amd64": elf.EM_X86_64, "linux_arm64": elf.EM_AARCH64}[platform]
 	return known && f.Machine == machine && (f.OSABI == elf.ELFOSABI_NONE || f.OSABI == elf.ELFOSABI_LINUX)
-}
-
-// storeProviders makes sure that the server has every provider that init installed.
-func (ph *planPhase) storeProviders() ([]provider, error) {
-	providers, err := ph.lockedProviders(ph.dir)
-	for i, p := range providers {
-		if providers[i].Digest, err = ph.storeProvider(p); err != nil {
-			return nil, fmt.Errorf("provider %s %s: %w", p.Source, p.Version, err)
-		}
-	}
-	return providers, err
-}
-
-func (ph *planPhase) storeProvider(p provider) (digest string, err error) {
-	dir, err := filepath.EvalSymlinks(filepath.Join(ph.stack.Work.ToolDir(), p.packageDir()))
-	if err != nil {
-		return "", err
-	}
-	// Init has just hashed the package, so the lock file usually identifies it.
-	if len(p.allowed) == 1 {
-		digest = p.allowed[0]
-	} else if digest = ph.verified[dir]; digest == "" {
-		if digest, err = archive.HashProvider(dir); err != nil {
-			return "", err
-		}
-	}
-	if _, err := ph.module.Readlink(p.packageDir()); err != nil && (ph.boot.ProviderCache != "" || ph.downloadsFromServer()) && !slices.Contains(ph.pinned, digest) {
-		fmt.Fprintf(ph.log, "Note: every plan downloads %s. To use the server's cache, run: %s providers lock -platform=%s\n", p.Source, ph.Tool.Name, platform)
-	}
-	if err := ph.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
-		return digest, err
-	}
-	fmt.Fprintf(ph.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
-	packed, err := unnamedFile(ph.work)
-	if err != nil {
-		return "", err
-	}
-	defer packed.Close()
-	if err := archive.PackProvider(packed, dir); err != nil {
-		return "", err
-	}
-	size, err := packed.Seek(0, io.SeekCurrent)
-	if err != nil {
-		return "", err
-	}
-	return digest, ph.server.doWithRetry(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
 }
 
 // installProviders links a plan's provider packages into the working directory, and downloads any that are missing.

@@ -253,8 +253,11 @@ func (s *fakeServer) executePhase() (status any) {
 	stdin, err := json.Marshal(s.boot)
 	testkit.Must(s.t, err)
 	ctx := context.Background()
-	testkit.Must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin,
-		ReadOnly: []string{s.boot.Tool, cmp.Or(s.boot.ProviderCache, s.boot.Tool), cmp.Or(s.boot.Terragrunt, s.boot.Tool)}, Timeout: 5 * time.Minute}))
+	mounts := []string{s.boot.Tool, cmp.Or(s.boot.ProviderCache, s.boot.Tool), cmp.Or(s.boot.Terragrunt, s.boot.Tool)}
+	if s.Phase == run.PhasePlan && filepath.IsAbs(s.boot.ProviderMirror) {
+		mounts = append(mounts, s.boot.ProviderMirror)
+	}
+	testkit.Must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin, ReadOnly: mounts, Timeout: 5 * time.Minute}))
 	status, err = s.sandboxes.Wait(ctx, "run")
 	testkit.Must(s.t, cmp.Or(err, s.sandboxes.Delete(ctx, "run")))
 	return status

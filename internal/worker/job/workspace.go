@@ -48,7 +48,7 @@ type workspace struct {
 	module *os.Root // the tool's working directory
 	dir    string   // the path of module in tree
 
-	verified  map[string]string // the digests of the providers from the server or its cache, by directory
+	verified  map[string]string // the digests of the providers that need not be hashed again, by directory
 	planKey   string            // the key of an encrypted plan file; see [planPhase.encryptPlan]
 	sensitive unitmarks.Uses    // where a unit's module uses the sensitive outputs of its dependencies
 }

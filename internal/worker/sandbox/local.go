@@ -74,6 +74,15 @@ func (l *Local) sandboxPath(name string) (string, error) {
 	return filepath.Abs(filepath.Join(l.opts.Dir, name))
 }
 
+// OpenWorkDir opens the working directory of a sandbox on this machine. The sandbox's command controls the content.
+func (l *Local) OpenWorkDir(name string) (*os.Root, error) {
+	path, err := l.sandboxPath(name)
+	if err != nil {
+		return nil, err
+	}
+	return os.OpenRoot(filepath.Join(path, "work"))
+}
+
 // Check runs an empty sandbox. Its error tells the operator how to enable sandboxes.
 func (l *Local) Check(ctx context.Context) error {
 	name := checkPrefix + rand.Text()

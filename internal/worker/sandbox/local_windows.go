@@ -3,6 +3,7 @@ package sandbox
 import (
 	"context"
 	"errors"
+	"os"
 )
 
 var errUnsupported = errors.New("runs cannot execute on Windows: start the server or agent on Linux, or in WSL 2")
@@ -13,6 +14,7 @@ type Local struct{}
 func New(Options) *Local { return &Local{} }
 
 func (*Local) Check(context.Context) error                       { return errUnsupported }
+func (*Local) OpenWorkDir(string) (*os.Root, error)              { return nil, errUnsupported }
 func (*Local) CheckDisk() error                                  { return nil }
 func (*Local) RestrictsNetwork() bool                            { return false }
 func (*Local) Enforcement() string                               { return errUnsupported.Error() }

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -78,6 +79,36 @@ func TestProviderIsVerified(t *testing.T) {
 		err := UnpackProvider(bytes.NewReader(packed.Bytes()), digest, target)
 		if got, _ := HashProvider(target); err != nil || got != digest {
 			t.Errorf("got %s, %v; want %s", got, err, digest)
+		}
+	}
+}
+
+func TestSameProvider(t *testing.T) {
+	long := strings.Repeat("a", 300<<10)
+	write := func(files map[string]string) string {
+		dir := t.TempDir()
+		for name, content := range files {
+			file := filepath.Join(dir, name)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(content), 0o644)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return dir
+	}
+	original := write(map[string]string{"a": long, "b/c": ""})
+	for name, tc := range map[string]struct {
+		files map[string]string
+		same  bool
+	}{
+		"a copy":            {map[string]string{"a": long, "b/c": ""}, true},
+		"another last byte": {map[string]string{"a": long[1:] + "b", "b/c": ""}, false},
+		"a longer file":     {map[string]string{"a": long + "a", "b/c": ""}, false},
+		"a shorter file":    {map[string]string{"a": long[:128<<10], "b/c": ""}, false},
+		"another name":      {map[string]string{"a": long, "b/d": ""}, false},
+		"a further file":    {map[string]string{"a": long, "b/c": "", "d": ""}, false},
+	} {
+		if got := SameProvider(original, write(tc.files)); got != tc.same {
+			t.Errorf("%s: got %t, want %t", name, got, tc.same)
 		}
 	}
 }

@@ -2,12 +2,14 @@ package archive
 
 import (
 	"archive/tar"
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"io/fs"
 	"os"
@@ -86,12 +88,25 @@ func VerifyProvider(r io.Reader, digest string) error {
 // UnpackProvider unpacks a provider package into the new directory dir. The directory appears atomically, and only if the
 // package has the expected digest.
 func UnpackProvider(r io.Reader, digest, dir string) error {
+	return installProvider(dir, func(consume fileConsumer) error { return readProvider(r, digest, consume) })
+}
+
+// CopyProvider is [UnpackProvider] for a package that is not packed. It hashes the bytes that it copies, so the files
+// may belong to a sandbox that is still running.
+func CopyProvider(files fs.FS, digest, dir string) error {
+	return installProvider(dir, func(consume fileConsumer) error { return walkProvider(files, digest, consume) })
+}
+
+// A fileConsumer reads one file of a package to its end.
+type fileConsumer func(name string, content io.Reader) error
+
+func installProvider(dir string, read func(fileConsumer) error) error {
 	staging, err := os.MkdirTemp(filepath.Dir(dir), "tmp-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(staging)
-	err = readProvider(r, digest, func(name string, content io.Reader) error {
+	err = read(func(name string, content io.Reader) error {
 		name = filepath.Join(staging, name)
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			return err
@@ -127,27 +142,111 @@ func UnpackProvider(r io.Reader, digest, dir string) error {
 	return nil // another process has unpacked the same package first
 }
 
-// readProvider passes each file of a packed provider to consume, and verifies the package's digest. The files are in
-// sorted order, so dirhash.Hash1 can be computed in the same pass.
-func readProvider(r io.Reader, digest string, consume func(name string, content io.Reader) error) error {
+// readProvider passes each file of a packed provider to consume, and verifies the package's digest.
+func readProvider(r io.Reader, digest string, consume fileConsumer) error {
 	plain, err := zstd.NewReader(r, zstd.WithDecoderMaxWindow(window))
 	if err != nil {
 		return err
 	}
 	defer plain.Close()
-	summary, previous := sha256.New(), ""
+	v := verifier{summary: sha256.New(), consume: consume}
 	err = tarwalk.Limits{Entries: providerFilesMax, Bytes: attempt.ProviderMax}.Walk(plain, func(h *tar.Header, content io.Reader) error {
-		if h.Typeflag != tar.TypeReg || !fs.ValidPath(h.Name) || h.Name == "." || strings.Contains(h.Name, "\n") || h.Name <= previous {
-			return errors.New("the package must contain only regular files with relative paths, in sorted order")
+		return v.addFile(h.Name, h.Typeflag == tar.TypeReg, content)
+	})
+	return cmp.Or(err, v.checkDigest(digest))
+}
+
+// walkProvider is [readProvider] for an unpacked provider.
+func walkProvider(files fs.FS, digest string, consume fileConsumer) error {
+	names, err := listProviderFiles(files)
+	if err != nil {
+		return err
+	}
+	v := verifier{summary: sha256.New(), consume: consume}
+	content := &io.LimitedReader{N: attempt.ProviderMax} // a package that is cut short does not match its digest
+	for _, name := range names {
+		f, err := files.Open(name)
+		if err != nil {
+			return err
 		}
-		sum := sha256.New()
-		err := consume(h.Name, io.TeeReader(content, sum))
-		fmt.Fprintf(summary, "%x  %s\n", sum.Sum(nil), h.Name)
-		previous = h.Name
+		info, err := f.Stat()
+		if content.R = f; err == nil {
+			err = v.addFile(name, info.Mode().IsRegular(), content)
+		}
+		if err := cmp.Or(err, f.Close()); err != nil {
+			return err
+		}
+	}
+	return v.checkDigest(digest)
+}
+
+// listProviderFiles returns the sorted names of a package's files.
+func listProviderFiles(files fs.FS) (names []string, _ error) {
+	entries := 0
+	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if entries++; entries > providerFilesMax {
+			return fmt.Errorf("the package exceeds the limit of %d entries", providerFilesMax)
+		}
+		if err == nil && !entry.IsDir() {
+			names = append(names, name)
+		}
 		return err
 	})
-	if err == nil && hex.EncodeToString(summary.Sum(nil)) != digest {
+	slices.Sort(names)
+	return names, err
+}
+
+// A verifier computes dirhash.Hash1 of the files that it passes on. That is possible because the files are in sorted order.
+type verifier struct {
+	consume  fileConsumer
+	summary  hash.Hash
+	previous string
+}
+
+func (v *verifier) addFile(name string, regular bool, content io.Reader) error {
+	if !regular || !fs.ValidPath(name) || name == "." || strings.Contains(name, "\n") || name <= v.previous {
+		return errors.New("the package must contain only regular files with relative paths, in sorted order")
+	}
+	sum := sha256.New()
+	err := v.consume(name, io.TeeReader(content, sum))
+	fmt.Fprintf(v.summary, "%x  %s\n", sum.Sum(nil), name)
+	v.previous = name
+	return err
+}
+
+func (v *verifier) checkDigest(digest string) error {
+	if hex.EncodeToString(v.summary.Sum(nil)) != digest {
 		return errors.New("the package does not match its checksum")
 	}
-	return err
+	return nil
+}
+
+// SameProvider reports whether two unpacked providers have the same files, and therefore the same digest. Comparing is
+// several times faster than hashing.
+func SameProvider(dir, other string) bool {
+	names, err := listProviderFiles(os.DirFS(dir))
+	otherNames, errOther := listProviderFiles(os.DirFS(other))
+	differs := func(name string) bool { return !sameFile(filepath.Join(dir, name), filepath.Join(other, name)) }
+	return err == nil && errOther == nil && slices.Equal(names, otherNames) && !slices.ContainsFunc(names, differs)
+}
+
+func sameFile(name, other string) bool {
+	a, errA := os.Open(name)
+	b, errB := os.Open(other)
+	defer a.Close() // a nil file can be closed
+	defer b.Close()
+	if errA != nil || errB != nil {
+		return false
+	}
+	blockA, blockB := make([]byte, 128<<10), make([]byte, 128<<10)
+	for {
+		n, errA := io.ReadFull(a, blockA)
+		m, errB := io.ReadFull(b, blockB)
+		if errA != errB || !bytes.Equal(blockA[:n], blockB[:m]) {
+			return false
+		}
+		if errA != nil {
+			return errA == io.EOF || errA == io.ErrUnexpectedEOF
+		}
+	}
 }
