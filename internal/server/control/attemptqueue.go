@@ -111,7 +111,7 @@ func (q Queue) awaitAssignments(ctx context.Context, w postgres.Worker, p attemp
 			queued, interval = wake, time.Second
 		case <-queued:
 		case <-changed:
-		case <-time.After(interval):
+		case <-time.After(q.c.store.PollDelay(interval)):
 		case <-expired:
 			return out, nil
 		case <-stopping:

@@ -60,6 +60,6 @@ func (s *Server) actionsHandler() http.Handler {
 func (s *Server) startActions(ctx context.Context) {
 	e := s.newDispatcher()
 	s.metrics.registry.MustRegister(e.Dispatches)
-	s.repeatTask(ctx, "dispatch workflows", 500*time.Millisecond, e.Reconcile)
+	s.pollTask(ctx, "dispatch workflows", 500*time.Millisecond, e.Reconcile)
 	s.repeatTask(ctx, "prune dispatches", time.Hour, s.store.PruneDispatches)
 }

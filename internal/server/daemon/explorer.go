@@ -25,7 +25,7 @@ func (s *Server) runIndexer(ctx context.Context) {
 		}
 		switch {
 		case pass.Stack == "":
-			executor.Sleep(ctx, indexDelay)
+			s.store.AwaitPoll(ctx, indexDelay)
 		case pass.Busy:
 			executor.Sleep(ctx, min(indexPauseFactor*time.Since(started), indexPauseMax))
 		}

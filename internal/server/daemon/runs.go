@@ -49,7 +49,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	s.repeatTask(ctx, "prune agents", 10*time.Minute, s.store.PruneAgents)
 	s.startRollouts(ctx, rollouts)
 	s.startActions(ctx)
-	s.repeatTask(ctx, "reconcile runs", time.Second, s.runReconciler())
+	s.pollTask(ctx, "reconcile runs", time.Second, s.runReconciler())
 	s.repeatTask(ctx, "start drift runs", min(o.DriftInterval/10, time.Minute), func(ctx context.Context) error { return s.control.StartDriftRuns(ctx, o.DriftInterval) })
 	s.repeatTask(ctx, "expire provider schemas", time.Hour, s.store.ExpireSchemas)
 	if h := o.History; h != (postgres.Retention{}) {
@@ -84,8 +84,17 @@ func (s *Server) startExecutor(ctx context.Context, e *executor.Executor) {
 }
 
 func (s *Server) repeatTask(ctx context.Context, task string, every time.Duration, do func(context.Context) error) {
+	s.repeatAfter(ctx, task, func() bool { return executor.Sleep(ctx, every) }, do)
+}
+
+// pollTask is [Server.repeatTask] for a task that looks for changes in the database. It slows down while the server is idle.
+func (s *Server) pollTask(ctx context.Context, task string, every time.Duration, do func(context.Context) error) {
+	s.repeatAfter(ctx, task, func() bool { return s.store.AwaitPoll(ctx, every) }, do)
+}
+
+func (s *Server) repeatAfter(ctx context.Context, task string, wait func() bool, do func(context.Context) error) {
 	s.working.Go(func() {
-		for executor.Sleep(ctx, every) {
+		for wait() {
 			if err := do(ctx); err != nil && ctx.Err() == nil {
 				s.log.Warn("cannot "+task, "error", err)
 			}

@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"context"
+	"runtime"
+	"runtime/debug"
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/control"
@@ -29,6 +31,7 @@ func (s *Server) runBackgroundJobs(ctx context.Context) {
 		}
 	})
 	s.working.Go(func() { s.runIndexer(ctx) })
+	s.working.Go(func() { s.releaseMemory(ctx) })
 	s.working.Go(func() {
 		for executor.Sleep(ctx, firstSweep); ctx.Err() == nil; executor.Sleep(ctx, sweepEvery) {
 			swept, err := s.control.Sweep(ctx, control.SweepGrace)
@@ -39,4 +42,21 @@ func (s *Server) runBackgroundJobs(ctx context.Context) {
 			s.log.Info("swept", "artifacts", swept.Artifacts, "bodies", swept.Bodies)
 		}
 	})
+}
+
+// releaseAfter is how long a server is idle before it gives memory back, which makes its next run a little slower.
+const releaseAfter = 30 * time.Second
+
+// releaseMemory gives the memory of past runs back to the system, once in each idle period.
+// Go's collector runs when a program allocates, so an idle server would keep its heap.
+func (s *Server) releaseMemory(ctx context.Context) {
+	for wasIdle := false; executor.Sleep(ctx, 5*time.Second); {
+		idle := s.store.IdleTime() > releaseAfter
+		if idle && !wasIdle {
+			s.store.RenewConnections()
+			runtime.GC() // buffers in a sync.Pool outlive one collection
+			debug.FreeOSMemory()
+		}
+		wasIdle = idle
+	}
 }

@@ -37,10 +37,14 @@ func Handle[T river.JobArgs](s *Store, do func(context.Context, T) error) {
 
 // riverClient returns a River client, which only inserts jobs unless queues are given.
 func (s *Store) riverClient(queues map[string]river.QueueConfig, workers *river.Workers) (*river.Client[pgx.Tx], error) {
+	poll := 2 * time.Second // for retries; a notification announces each new job
+	if s.pooled {
+		poll = 500 * time.Millisecond
+	}
 	return river.NewClient(riverpgxv5.New(s.pool), &river.Config{
 		Queues: queues, Workers: workers, Logger: slog.New(warningsOnly{s.log.Handler()}),
 		JobTimeout: jobTimeout, RescueStuckJobsAfter: jobRescue,
-		PollOnly: s.pooled, FetchCooldown: 5 * time.Millisecond, FetchPollInterval: 500 * time.Millisecond,
+		PollOnly: s.pooled, FetchCooldown: 5 * time.Millisecond, FetchPollInterval: poll,
 	})
 }
 

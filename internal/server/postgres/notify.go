@@ -17,6 +17,8 @@ type listeners struct {
 	byTopic map[string]map[chan struct{}]bool
 	stop    func() // ends the LISTEN connection; nil until first needed
 
+	active time.Time // of the last notification; see [Store.IdleTime]
+
 	sender string // marks this store's notifications, which it has already delivered
 	unsent []string
 	sent   chan struct{} // closed when unsent has been sent; nil if nothing is being sent
@@ -103,6 +105,10 @@ func (u *Update) notifyListeners(topic string) {
 func (l *listeners) wakeTopics(topics ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if len(topics) > 0 {
+		l.active = time.Now()
+		topics = append(slices.Clip(topics), activityTopic)
+	}
 	for _, topic := range topics {
 		for c := range l.byTopic[topic] {
 			select {

@@ -126,6 +126,7 @@ func (s *Store) UpdateStack(ctx context.Context, stack string, fn func(*Update) 
 		u.lockStackRow(stack)
 		return fn(u)
 	})
+	s.listeners.wakeTopics(activityTopic)
 	return s.updateError(ctx, u, err)
 }
 

@@ -66,7 +66,7 @@ func (e *Engine) Run(ctx context.Context) {
 		case <-done:
 			busy--
 		case <-wake:
-		case <-time.After(min(e.Poll, time.Second)):
+		case <-time.After(min(e.Poll, e.Store.PollDelay(time.Second))):
 		case <-ctx.Done():
 		}
 	}
