@@ -81,7 +81,7 @@ func (c client) PullRequest(ctx context.Context, number int) (forge.PullRequest,
 }
 
 func (c client) OpenPullRequests(ctx context.Context) (all []forge.PullRequest, _ error) {
-	found, err := listAll[pullRequest](ctx, c.host, c.repositoryPath("/pulls?state=open&"))
+	found, err := listCounted[pullRequest](ctx, c.host, c.repositoryPath("/pulls?state=open&"))
 	for _, p := range found {
 		all = append(all, c.convertPullRequest(p))
 	}
@@ -89,7 +89,7 @@ func (c client) OpenPullRequests(ctx context.Context) (all []forge.PullRequest, 
 }
 
 func (c client) Reviews(ctx context.Context, number int) (all []forge.Review, _ error) {
-	found, err := listAll[struct {
+	found, err := listCounted[struct {
 		User      user
 		State     string
 		ID        int64

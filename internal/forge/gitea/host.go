@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -43,41 +44,60 @@ type repository struct {
 
 // callAPI sends one request. Either of in and out may be nil.
 func (h *host) callAPI(ctx context.Context, method, path string, in object, out any) error {
+	_, err := h.exchange(ctx, method, path, in, out)
+	return err
+}
+
+// exchange is [host.callAPI], and also returns the response's header.
+func (h *host) exchange(ctx context.Context, method, path string, in object, out any) (http.Header, error) {
 	var body bytes.Buffer
 	if in != nil {
 		if err := json.NewEncoder(&body).Encode(in); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	r, err := http.NewRequestWithContext(ctx, method, h.connection.URL+"/api/v1"+path, &body)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	r.Header = http.Header{"Authorization": {"token " + h.secrets.Token}, "Content-Type": {"application/json"}, "User-Agent": {"assize"}}
 	res, err := h.http.Do(r)
 	if err != nil {
-		return forgehttp.Unreachable("Gitea", err)
+		return nil, forgehttp.Unreachable("Gitea", err)
 	}
 	defer res.Body.Close()
 	if res.StatusCode >= http.StatusMultipleChoices {
 		var failure struct{ Message string }
 		_ = json.NewDecoder(res.Body).Decode(&failure) // a proxy's error page is not JSON
-		return forgehttp.Refusal("Gitea", r, res.StatusCode, strings.ReplaceAll(failure.Message, h.secrets.Token, "(token)"))
+		return nil, forgehttp.Refusal("Gitea", r, res.StatusCode, strings.ReplaceAll(failure.Message, h.secrets.Token, "(token)"))
 	}
 	if out == nil {
-		return nil
+		return res.Header, nil
 	}
 	if err := json.NewDecoder(res.Body).Decode(&out); err != nil && res.StatusCode != http.StatusNoContent {
-		return forgehttp.Unreachable("Gitea", fmt.Errorf("invalid response: %w", err))
+		return nil, forgehttp.Unreachable("Gitea", fmt.Errorf("invalid response: %w", err))
 	}
-	return nil
+	return res.Header, nil
 }
+
+const pageSize = 50
 
 // listAll reads until a page is empty, because the server's settings can shorten pages.
 func listAll[T any](ctx context.Context, h *host, path string) ([]T, error) {
 	return forgehttp.List(func(page int) (items []T, more bool, err error) {
-		err = h.callAPI(ctx, "GET", fmt.Sprintf("%slimit=50&page=%d", path, page), nil, &items)
+		err = h.callAPI(ctx, "GET", fmt.Sprintf("%slimit=%d&page=%d", path, pageSize, page), nil, &items)
 		return items, true, err
+	})
+}
+
+// listCounted is [listAll] for pull requests and reviews, and saves the request for the empty page. Gitea
+// counts these lists in full, whereas the count of some other lists, such as a timeline, is that of one page.
+func listCounted[T any](ctx context.Context, h *host, path string) ([]T, error) {
+	read := 0
+	return forgehttp.List(func(page int) (items []T, more bool, err error) {
+		header, err := h.exchange(ctx, "GET", fmt.Sprintf("%slimit=%d&page=%d", path, pageSize, page), nil, &items)
+		read += len(items)
+		return items, len(items) == pageSize || header.Get("X-Total-Count") != strconv.Itoa(read), err
 	})
 }
 

@@ -135,7 +135,7 @@ type review struct {
 
 // unmetReviewRules counts official reviews: the latest one of each permitted reviewer.
 func (c client) unmetReviewRules(ctx context.Context, pr forge.PullRequest, rule *protection) (unmet []string, _ error) {
-	reviews, err := listAll[review](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", pr.Number))
+	reviews, err := listCounted[review](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", pr.Number))
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ type Publisher struct {
 	At       time.Time `json:"at,omitzero"`        // when the sticky comment was last written
 	Headline string    `json:"headline,omitempty"` // the rollout ID and the verdict that the sticky comment shows
 	Since    time.Time `json:"since,omitzero"`     // when the sticky comment first showed Headline
+	Delayed  time.Time `json:"delayed,omitzero"`   // when an edit that only reports work in progress was first put off
 
 	// Good plans are notified only if the latest new comment has left the reader waiting for them.
 	AwaitsResult    bool `json:"awaits_result,omitempty"`    // the sticky comment was created before any result, and no result has been notified

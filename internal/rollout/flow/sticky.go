@@ -66,18 +66,17 @@ func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	return doc
 }
 
-// RenderComment returns the text of the sticky comment if the comment must be written now, or "". A new
-// verdict is written at once. Mere progress is written at growing intervals, about 25 times in an hour.
+// RenderComment returns the text of the sticky comment if the comment must be written now, or "". A result
+// is written at once. Mere progress is written at growing intervals, about 25 times in an hour.
 func (st *State) RenderComment() string {
 	r := st.Rollout
 	s := &st.Published
-	now := st.Now
 	items := len(r.Members) + len(r.Removed) + len(r.Warnings) + len(r.Lowered)
 	nothingToSay := r.Error == "" && r.PolicyChange == nil && items == 0
 	if s.Comment == 0 && (r.Retired() || nothingToSay) {
 		return ""
 	}
-	if wait := max(5*time.Second, s.At.Sub(s.Since)/3) - now.Sub(s.At); r.Busy() && s.Headline == r.ID+r.Verdict && wait > 0 {
+	if wait := s.delayEdit(r, st.Ledger.Shown.Head, st.Now); wait > 0 {
 		st.ScheduleAfter(wait)
 		return ""
 	}
@@ -88,6 +87,27 @@ func (st *State) RenderComment() string {
 		return ""
 	}
 	return body
+}
+
+// startDelay is how long the sticky comment waits before it says that plans or applies have started. Quick work then takes one edit instead of two.
+const startDelay = 3 * time.Second
+
+// delayEdit returns how much longer an edit of the sticky comment can wait for further changes. shown is the head commit that the comment names.
+func (pub *Publisher) delayEdit(r *hosted.Rollout, shown string, now time.Time) time.Duration {
+	switch {
+	case !r.Busy():
+		return 0
+	case pub.Headline == r.ID+r.Verdict:
+		return max(5*time.Second, pub.At.Sub(pub.Since)/3) - now.Sub(pub.At)
+	case pub.Comment == 0 || pub.Body == "": // the comment is missing, or another writer may have overwritten it
+		return 0
+	case r.Status == v1.RolloutPlanning && shown == r.Head: // a reader could take the earlier plans for the new plans
+		return 0
+	}
+	if pub.Delayed.IsZero() {
+		pub.Delayed = now
+	}
+	return startDelay - now.Sub(pub.Delayed)
 }
 
 // ObserveComment notes that the sticky comment has been written, so that reviewers can now see its plans.
@@ -103,6 +123,7 @@ func (pub *Publisher) observeComment(r *hosted.Rollout, now time.Time, body stri
 	}
 	pub.Body = rollout.ShortDigest(body)
 	pub.At = now
+	pub.Delayed = time.Time{}
 	if pub.Headline != r.ID+r.Verdict {
 		pub.Headline = r.ID + r.Verdict
 		pub.Since = now

@@ -2,7 +2,9 @@ package flow
 
 import (
 	"testing"
+	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 )
@@ -28,4 +30,35 @@ func TestFindSticky(t *testing.T) {
 			t.Errorf("%s: comment %d, want %d", name, got, c.want)
 		}
 	}
+}
+
+func TestCommentWaitsForQuickWork(t *testing.T) {
+	replanning := func() *State {
+		st := setup{withChanges}.build()
+		st.ObserveComment(st.RenderComment())
+		st.Rollout.ID, st.Rollout.Head, st.Rollout.Status = "next", "pushed", v1.RolloutPlanning
+		st.Rollout.Verdict = "Planning 1 stack"
+		return st
+	}
+
+	st := replanning()
+	expectEqual(t, "the edit at the start", st.RenderComment(), "")
+	expectEqual(t, "the next pass", st.Next, startDelay)
+	st.Now = st.Now.Add(startDelay - time.Second)
+	expectEqual(t, "an edit within the delay", st.RenderComment(), "")
+	st.Now = st.Now.Add(time.Second)
+	expectText(t, "slow work", []string{st.RenderComment()}, "Planning 1 stack")
+
+	st = replanning()
+	st.RenderComment()
+	st.Rollout.Status, st.Rollout.Verdict = v1.RolloutPlanned, "Ready to apply"
+	expectText(t, "a result", []string{st.RenderComment()}, "Ready to apply")
+
+	st = replanning()
+	st.Rollout.Head = "head"
+	expectText(t, "new plans of the same commit", []string{st.RenderComment()}, "Planning 1 stack")
+
+	st = replanning()
+	st.Published.SetCommentID(0)
+	expectText(t, "a new comment", []string{st.RenderComment()}, "Planning 1 stack")
 }

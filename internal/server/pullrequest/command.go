@@ -17,7 +17,7 @@ import (
 
 // fetchCommands returns the permitted commands that are new.
 func (p *pass) fetchCommands(ctx context.Context, lastRead time.Time) ([]flow.Command, error) {
-	comments, err := p.client.Comments(ctx, p.state.PullRequest.Number)
+	comments, err := p.publisher.readComments(ctx, p.state.PullRequest.Number)
 	if err != nil {
 		return nil, err
 	}

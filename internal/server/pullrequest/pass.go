@@ -71,7 +71,7 @@ func (p *pass) openRepository(ctx context.Context, id string) (err error) {
 	p.stacks = &stackKeeper{Store: p.Store, subject: &p.subject, state: &p.state}
 	linking := linkingClient{Client: p.client, site: p.engine.Manual}
 	p.publisher = &publisher{Store: p.Store, client: linking, subjects: p.subjects, state: &p.state, saveSubject: p.saveSubject, readClock: p.readClock,
-		issueReviewLink: p.engine.IssueReviewLink}
+		issueReviewLink: p.engine.IssueReviewLink, comments: map[int][]forge.Comment{}}
 	return nil
 }
 

@@ -3,6 +3,7 @@ package pullrequest
 import (
 	"context"
 	"errors"
+	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -20,6 +21,8 @@ type publisher struct {
 	saveSubject     func(context.Context) error
 	readClock       func()
 	issueReviewLink reviewLinker // may be nil
+
+	comments map[int][]forge.Comment // by pull request, the comments that this pass has read or created
 }
 
 // publishToForge updates the forge, and saves whatever succeeded.
@@ -53,14 +56,31 @@ func (p *publisher) publishReplies(ctx context.Context) error {
 
 // sendReply creates a comment, unless it is a notification that the pull request already has.
 func (p *publisher) sendReply(ctx context.Context, number int, text string) error {
-	if flow.IsNotification(text) {
-		comments, err := p.client.Comments(ctx, number)
-		if err != nil || flow.WasSent(text, comments) {
-			return err
-		}
+	if !flow.IsNotification(text) {
+		_, err := p.client.CreateComment(ctx, number, text)
+		return err
 	}
-	_, err := p.client.CreateComment(ctx, number, text)
+	comments, err := p.readComments(ctx, number)
+	if err != nil || flow.WasSent(text, comments) {
+		return err
+	}
+	delete(p.comments, number) // after an error, only the forge knows whether the comment exists
+	if _, err = p.client.CreateComment(ctx, number, text); err == nil {
+		p.comments[number] = append(slices.Clip(comments), forge.Comment{Own: true, Body: text})
+	}
 	return err
+}
+
+// readComments lists a pull request's comments, at most once in a pass. Any earlier pass that could have sent a notification has ended by then.
+func (p *publisher) readComments(ctx context.Context, number int) (_ []forge.Comment, err error) {
+	comments, isRead := p.comments[number]
+	if !isRead {
+		if comments, err = p.client.Comments(ctx, number); err != nil {
+			return nil, err
+		}
+		p.comments[number] = comments
+	}
+	return comments, nil
 }
 
 func (p *publisher) publishComment(ctx context.Context) error {

@@ -387,6 +387,7 @@ func (c client) CreateComment(_ context.Context, number int, body string) (id in
 }
 
 func (c client) EditComment(_ context.Context, _ int, id int64, body string) error {
+	c.count("forge", "edit")
 	return c.writeForge(func() {
 		p := c.commentPulls[id-1]
 		i := slices.IndexFunc(p.comments, func(other forge.Comment) bool { return other.ID == id })

@@ -106,6 +106,7 @@ func (r *replica) afterWrite() {
 }
 
 func (r *replica) callForge() error {
+	r.count("forge", "request")
 	r.beforeCall()
 	if r.strikes(forgeError) {
 		return errForge
