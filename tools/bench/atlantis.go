@@ -14,9 +14,6 @@ import (
 
 var atlantisProgram = flag.String("atlantis", "", "`PROGRAM` of Atlantis, for the section of that name")
 
-// idleTime is how long a server is left alone, once before its idle CPU time is measured and once for the measurement.
-const idleTime = 15 * time.Second
-
 // serverFigures are the results of one new server.
 type serverFigures struct {
 	firstPlan, unlockedPush, tinyStacks, workflows, idle cost
@@ -38,8 +35,8 @@ func listAtlantisRows(stacks int) []atlantisRow {
 		{fmt.Sprintf("%d tiny stacks, push to comment", stacks), "s", "0.7", func(f serverFigures) float64 { return f.tinyStacks.wall.Seconds() }},
 		{"Four tiny workflows", "CPU s", "2", func(f serverFigures) float64 { return f.workflows.cpu.Seconds() }},
 		{"Four tiny workflows", "forge requests", "1.3", func(f serverFigures) float64 { return float64(f.requests) }},
-		{"An idle minute", "CPU s", "", func(f serverFigures) float64 { return f.idle.cpu.Seconds() / f.idle.wall.Minutes() }},
-		{"Memory after those runs, with any database", "MB", "", func(f serverFigures) float64 { return float64(f.memory) / 1e6 }},
+		{"The idle minute after those runs", "CPU s", "", func(f serverFigures) float64 { return f.idle.cpu.Seconds() }},
+		{"Memory after that minute, with any database", "MB", "", func(f serverFigures) float64 { return float64(f.memory) / 1e6 }},
 	}
 }
 
@@ -127,8 +124,9 @@ func measureNewServer(a *awsBench, c contender, stacks int) (f serverFigures, er
 	f.workflows = r.measure(one.runWorkflows)
 	f.requests = len(r.listRequests()) - before
 
-	time.Sleep(idleTime)
-	f.idle = r.measure(func() { time.Sleep(idleTime) })
+	if r.err == nil {
+		f.idle = r.measure(func() { time.Sleep(time.Minute) })
+	}
 	f.memory = proportionalMemory(r.pid)
 	return f, r.err
 }
