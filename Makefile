@@ -268,7 +268,7 @@ lint-js:
 # $(call benched,SECTION) is not empty if that section will run.
 benched = $(findstring $1,$(or $(ONLY),$1))
 
-bench: build ## compare with other tools and rewrite docs/benchmarks.md (about two hours); ONLY=SECTION,..., RUNS (3) and ARGS shorten it
+bench: build ## compare with other tools and rewrite docs/benchmarks.md (about two hours); ONLY=SECTION,..., RUNS (3) and ARGS shorten it; ATLANTIS=PROGRAM adds that server
 	@$(if $(call benched,pipeline)$(call benched,chain)$(call benched,unit-runs)$(call benched,refresh)$(call benched,aws-),tools/install providers moto terraform-1.15 terragrunt-1.0)
 	@$(if $(call benched,estate),tools/install providers external-provider moto terraform-1.15)
 	@$(if $(call benched,monorepos)$(call benched,units),tools/install terragrunt-1.0)

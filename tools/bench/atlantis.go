@@ -24,19 +24,35 @@ type serverFigures struct {
 
 // An atlantisRow is one row of the comparison. A target is for Assize's figure divided by that of Atlantis.
 type atlantisRow struct {
-	work, unit, target string
-	value              func(serverFigures) float64
+	work, measure, unit string
+	target              float64 // 0 for none
+	value               func(serverFigures) float64
+}
+
+func (r atlantisRow) label() string { return r.work + ": " + r.unit }
+
+const atlantisHeading, atlantisRatio = "Beside Atlantis", "Assize / Atlantis"
+
+// listAtlantisHeadlines returns the summary's rows for the comparisons that have a target, with the ten stacks of make bench.
+func listAtlantisHeadlines() (all []headline) {
+	for _, r := range listAtlantisRows(10) {
+		if r.target > 0 {
+			all = append(all, headline{work: r.work, measure: r.measure, baseline: "Atlantis", target: r.target,
+				section: atlantisHeading, table: "OpenTofu", row: r.label(), column: atlantisRatio})
+		}
+	}
+	return all
 }
 
 func listAtlantisRows(stacks int) []atlantisRow {
 	return []atlantisRow{
-		{"A new server's first AWS plan", "s", "1.0", func(f serverFigures) float64 { return f.firstPlan.wall.Seconds() }},
-		{"A later push without a lock file", "CPU s", "0.3", func(f serverFigures) float64 { return f.unlockedPush.cpu.Seconds() }},
-		{fmt.Sprintf("%d tiny stacks, push to comment", stacks), "s", "0.7", func(f serverFigures) float64 { return f.tinyStacks.wall.Seconds() }},
-		{"Four tiny workflows", "CPU s", "2", func(f serverFigures) float64 { return f.workflows.cpu.Seconds() }},
-		{"Four tiny workflows", "forge requests", "1.3", func(f serverFigures) float64 { return float64(f.requests) }},
-		{"The idle minute after those runs", "CPU s", "", func(f serverFigures) float64 { return f.idle.cpu.Seconds() }},
-		{"Memory after that minute, with any database", "MB", "", func(f serverFigures) float64 { return float64(f.memory) / 1e6 }},
+		{"A new server's first AWS plan", "time", "wall s", 1, func(f serverFigures) float64 { return f.firstPlan.wall.Seconds() }},
+		{"A later push without a lock file", "CPU", "CPU s", 0.3, func(f serverFigures) float64 { return f.unlockedPush.cpu.Seconds() }},
+		{fmt.Sprintf("%d tiny stacks, push to comment", stacks), "time", "wall s", 0.7, func(f serverFigures) float64 { return f.tinyStacks.wall.Seconds() }},
+		{"Four tiny workflows", "CPU", "CPU s", 2, func(f serverFigures) float64 { return f.workflows.cpu.Seconds() }},
+		{"Four tiny workflows", "forge requests", "requests", 1.3, func(f serverFigures) float64 { return float64(f.requests) }},
+		{"The idle minute after those runs", "CPU", "CPU s", 0, func(f serverFigures) float64 { return f.idle.cpu.Seconds() }},
+		{"Memory after that minute, with any database", "memory", "MB", 0, func(f serverFigures) float64 { return float64(f.memory) / 1e6 }},
 	}
 }
 
@@ -64,14 +80,14 @@ func measureAgainstAtlantis(a *awsBench, n, runs int) (string, error) {
 		}
 	}
 
-	text := "\n### " + a.title + "\n\n| | unit | Atlantis | Assize | Assize / Atlantis | target |\n|---|---|---:|---:|---:|---:|\n"
+	text := "\n### " + a.title + "\n\n| | Atlantis | Assize | " + atlantisRatio + " |\n|---|---:|---:|---:|\n"
 	for _, row := range listAtlantisRows(n) {
 		theirs, ours := row.medianOf(figures[0]), row.medianOf(figures[1])
 		quotient := ""
-		if row.target != "" {
+		if row.target > 0 {
 			quotient = fmt.Sprintf("%.2f", ours/theirs)
 		}
-		text += fmt.Sprintf("| %s | %s | %.3g | %.3g | %s | %s |\n", row.work, row.unit, theirs, ours, quotient, row.target)
+		text += fmt.Sprintf("| %s | %.3g | %.3g | %s |\n", row.label(), theirs, ours, quotient)
 	}
 	return text, nil
 }

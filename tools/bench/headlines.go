@@ -18,7 +18,7 @@ func listHeadlines() []headline {
 		cpu, wall, peak   = "CPU / bare script", "wall / bare script", "peak / bare script"
 		clouds            = "Azure and Google Cloud"
 	)
-	return []headline{
+	return append([]headline{
 		{"Image bump in the estate", "CPU", bare, 0.25, "The estate", "^Image bump.*" + tofu, "assize", cpu, ""},
 		{"Image bump in the estate", "CPU", plain, 0, "The estate", "^Image bump.*" + tofu, "assize", "CPU / plan and apply", ""},
 		{"Default tag in the estate", "CPU", bare, 0.3, "The estate", "^Default tag.*" + tofu, "assize", cpu, ""},
@@ -41,5 +41,5 @@ func listHeadlines() []headline {
 		{"Rego on 100 changes", "memory", "conftest", 0, "Plans", "^100 ", "assize, Rego", "peak MB", "conftest"},
 		{"Affected among 1,500 units", "time", "terragrunt", 0.33, "Terragrunt units", "^1500 ", "assize affected, cold", "wall s", "terragrunt find --dag"},
 		{"Write of a 10 KB state", "time", "`pg` backend", 0, "States on the server", " 10 KB$", "assize, 1 client", "p50 ms", "pg, 1 client"},
-	}
+	}, listAtlantisHeadlines()...)
 }

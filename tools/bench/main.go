@@ -54,7 +54,7 @@ func main() {
 		{"aws-entries", "Finished moves", flag.String("aws-entries", "100", "numbers of finished moved entries"), 1, aws.forEachTool(measureFinishedEntries)},
 		{"aws-remote", "Remote AWS runs", flag.String("aws-remote", "1", "numbers of AWS stacks that a server applies in turn"), 1, aws.forEachTool(measureRemoteRun)},
 		{"aws-pr", "AWS pull requests", flag.String("aws-pr", "50", "numbers of AWS stacks in a pull request"), 1, aws.forEachTool(measureAWSPullRequest)},
-		{"atlantis", "Beside Atlantis", flag.String("atlantis-stacks", "", "numbers of tiny stacks in a pull request; needs -atlantis and tools/loopback-only"), 2, aws.forEachTool(measureAgainstAtlantis)},
+		{"atlantis", atlantisHeading, flag.String("atlantis-stacks", "", "numbers of tiny stacks in a pull request; needs -atlantis and tools/loopback-only"), 2, aws.forEachTool(measureAgainstAtlantis)},
 		{"plans", "Plans", flag.String("sizes", "100,1000,10000,100000", "numbers of changes of plans"), len(resources), benchPolicies},
 		{"aws-plans", "AWS plans", flag.String("aws-plans", "3000", "numbers of changes of AWS plans"), 10, measureAWSPlan},
 		{"library", "Rego library", flag.String("library", "20", "numbers of small plans"), 1, measureLibrary},
