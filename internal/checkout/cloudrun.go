@@ -17,7 +17,7 @@ import (
 // endCloudRun discards the server's run for a plan that the checkout has dropped. It works after an interrupt too.
 func (j *Job) endCloudRun(b cloudrun.Bookmark) {
 	const reason = "Its plan was replaced, denied or discarded in its author's checkout."
-	if err := b.Discard(context.Background(), j.findCloudToken(b), reason); err != nil {
+	if err := b.Discard(context.Background(), j.findCloudToken(b.Host), reason); err != nil {
 		j.warn(fmt.Sprintf("a dropped plan remains on the server, where it can be applied (%v); remove it with assize run discard %s", err, b.Run))
 	}
 }
@@ -44,14 +44,14 @@ func (j *Job) describeCloudRun(ctx context.Context, planned *runner.Planned) {
 	if changes, err := checkout.Changes(ctx, git.Base{Commits: []string{head}}); err == nil && len(changes.Paths) > 0 {
 		text += ", with uncommitted changes"
 	}
-	_ = b.Comment(ctx, j.findCloudToken(b), text) // if the comment fails, the run keeps its default title
+	_ = b.Comment(ctx, j.findCloudToken(b.Host), text) // if the comment fails, the run keeps its default title
 }
 
-func (j *Job) findCloudToken(b cloudrun.Bookmark) string {
+func (j *Job) findCloudToken(host string) string {
 	if j.driver.FindToken == nil {
 		return ""
 	}
-	return j.driver.FindToken(b.Host, j.Stack.Work.Tool().Getenv)
+	return j.driver.FindToken(host, j.Stack.Work.Tool().Getenv)
 }
 
 // reportPhases passes the activities of a rollout's stack to phase, including the waits of its run on a server.

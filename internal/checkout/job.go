@@ -115,6 +115,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	s.Binder.Written = func() []string { return d.graph.get(cfg).Written() }
 	s.Binder.FirstApply = &d.firstApply
 	s.EndCloudRun = j.endCloudRun
+	s.FindToken = j.findCloudToken
 	return j, nil
 }
 

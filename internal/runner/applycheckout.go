@@ -34,6 +34,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	if err != nil {
 		return nil, err
 	}
+	lock := s.chooseApplyLock(ctx, session, v)
 	was := d.Warrant().Binding.State
 	session, flush := s.Secrets.MaskAppliedOutputs(s.Wrapper.CaptureOutput(session))
 	if err := s.Session().UseCurrentLogin(v.File); err != nil {
@@ -54,7 +55,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		session = cloudrun.WatchWaits(session, s.ReportWait)
 	}
 	stopWatching := s.watchErroredState()
-	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary))
+	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary, lock...))
 	stopWatching()
 	flush()
 	defer s.Wrapper.Finish(ctx, err) // a unit's after hooks run last, because a hook may end the access to the state

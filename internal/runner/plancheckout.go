@@ -260,7 +260,7 @@ func (c *checkoutSite) Bind(ctx context.Context) (_ api.State, err error) {
 	return p.Binding.State, nil
 }
 
-func (c *checkoutSite) OpenStage(context.Context) (stage Stage, err error) {
+func (c *checkoutSite) OpenStage(ctx context.Context) (stage Stage, err error) {
 	p := c.planned
 	p.file = filepath.Join(p.private.Path, planstore.PlanName)
 	c.session = c.stack.Session()
@@ -269,6 +269,8 @@ func (c *checkoutSite) OpenStage(context.Context) (stage Stage, err error) {
 		if stage.Args, err = c.enterOverlay(); err != nil {
 			return Stage{}, err
 		}
+	} else {
+		stage.Args = c.stack.choosePlanLock(ctx, p.Binding.Workspace)
 	}
 
 	annotated, note := c.stack.Spec.AnnotateDiagnostics(c.session)

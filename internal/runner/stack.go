@@ -47,7 +47,9 @@ type Stack struct {
 	SkipFinalState bool // do not read the state after a successful apply
 
 	EndCloudRun func(cloudrun.Bookmark) // called when a plan that a server made is dropped; may be nil
-	ReportWait  func(cloudrun.Wait)     // called when a run on a server starts or stops waiting; may be nil
+	// FindToken returns the token that the tool has for a server, or "". It may be nil.
+	FindToken  func(host string) string
+	ReportWait func(cloudrun.Wait) // called when a run on a server starts or stops waiting; may be nil
 
 	// Work, Env and Secrets are the base on which the stack's other parts build.
 	Work    *workdir.Dir

@@ -33,7 +33,7 @@ func (b Bookmark) Comment(ctx context.Context, token, text string) error {
 // post calls the Terraform Cloud API, which Assize's server shares with HCP Terraform.
 func (b Bookmark) post(ctx context.Context, token, path string, document any) (status int, _ error) {
 	if token == "" {
-		return 0, fmt.Errorf("no token for %s is in TF_TOKEN_ variables or credentials.tfrc.json", b.Host)
+		return 0, noTokenError(b.Host)
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -43,11 +43,7 @@ func (b Bookmark) post(ctx context.Context, token, path string, document any) (s
 	if err != nil {
 		return 0, err
 	}
-	request.Header.Set("Authorization", "Bearer "+token)
-	request.Header.Set("Content-Type", "application/vnd.api+json")
-
-	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	response, err := client.Do(request)
+	response, err := sendRequest(request, token)
 	if err != nil {
 		return 0, err
 	}
@@ -56,4 +52,17 @@ func (b Bookmark) post(ctx context.Context, token, path string, document any) (s
 		return response.StatusCode, fmt.Errorf("%s responded with status %d", b.Host, response.StatusCode)
 	}
 	return response.StatusCode, nil
+}
+
+// sendRequest follows no redirect, so that the token stays with its server.
+func sendRequest(request *http.Request, token string) (*http.Response, error) {
+	request.Header.Set("Authorization", "Bearer "+token)
+	request.Header.Set("Content-Type", "application/vnd.api+json")
+
+	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return client.Do(request)
+}
+
+func noTokenError(host string) error {
+	return fmt.Errorf("no token for %s is in TF_TOKEN_ variables or credentials.tfrc.json", host)
 }

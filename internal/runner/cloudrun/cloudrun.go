@@ -98,16 +98,16 @@ func ExplainFailure(err error, output *OutputHead) error {
 
 // Apply runs the tool's apply command. The tool refuses to apply a remote plan without changes,
 // although it accepts a local plan without changes. Apply treats that refusal as success.
-func Apply(ctx context.Context, session tofu.Session, planFile string, summary api.Summary) error {
+func Apply(ctx context.Context, session tofu.Session, planFile string, summary api.Summary, flags ...string) error {
 	if summary.BlastRadius > 0 || ID(planFile) == "" {
-		return session.Apply(ctx, planFile)
+		return session.Apply(ctx, planFile, flags...)
 	}
 	var earlier diagnostic.Report
 	if session.Recorder() != nil {
 		earlier = session.Recorder().Report
 	}
 	var stderr bytes.Buffer
-	err := session.WithErr(&stderr).Apply(ctx, planFile)
+	err := session.WithErr(&stderr).Apply(ctx, planFile, flags...)
 	if err != nil && ctx.Err() == nil && strings.Contains(stderr.String(), "Saved plan has no changes") {
 		if session.Recorder() != nil {
 			session.Recorder().Report = earlier

@@ -375,3 +375,23 @@ func (u *Update) ForceUnlock(ctx context.Context, who identity.Principal, stack,
 	}
 	return *l, nil
 }
+
+// LockStatus says what a tool that the caller is about to start can do about a stack's lock.
+func (v *View) LockStatus(ctx context.Context, who identity.Principal, stack string) (state.LockStatus, error) {
+	l, err := v.StackLock(ctx, who, stack)
+	if err != nil {
+		return "", err
+	}
+	var pauses []v1.Pause
+	if err := v.tx.QueryRow(ctx, sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Scan(&pauses); err != nil {
+		return "", err
+	}
+
+	switch {
+	case len(pauses) > 0:
+		return state.LockPaused, nil
+	case l.heldBy(who, "") && l.Session == "":
+		return state.LockShared, nil
+	}
+	return state.LockRequired, nil
+}

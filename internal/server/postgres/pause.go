@@ -178,7 +178,7 @@ const sqlPausesOfLock = `
 func pausedLockError(pauses []v1.Pause, purpose LockPurpose) error {
 	w := wait.Explain(wait.Facts{Pauses: pauses})
 	if purpose == LockForAnyCommand {
-		w.Hint = "a plan or another command that only reads needs -lock=false; " + w.Hint
+		w.Hint = "assize plan works during the pause, but an apply has to wait; " + w.Hint
 	}
 	return pausedError(w)
 }

@@ -156,3 +156,13 @@ func (r *request) lockedDoc(v *postgres.View, stack string) (*workspaceDoc, erro
 	}
 	return d, nil
 }
+
+// addLockStatus adds the lock's status to a workspace's document, if the client asks for it.
+func (r *request) addLockStatus(v *postgres.View, stack string, doc *workspaceDoc) error {
+	if r.Header.Get(state.LockStatusHeader) == "" {
+		return nil
+	}
+	status, err := v.LockStatus(r.Context(), r.who, stack)
+	doc.LockStatus = string(status)
+	return err
+}

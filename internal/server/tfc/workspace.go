@@ -128,8 +128,10 @@ func readWorkspace(r *request) (apiResponse, error) {
 		if err != nil {
 			return err
 		}
-		doc, err = r.workspaceDoc(v, s)
-		return err
+		if doc, err = r.workspaceDoc(v, s); err != nil {
+			return err
+		}
+		return r.addLockStatus(v, s.ID, doc)
 	})
 	if r.who.Kind == identity.Runner && problem.Code(err) == api.NotFound {
 		return apiResponse{}, stateNotShared(cmp.Or(r.PathValue("name"), r.PathValue("workspace")))

@@ -23,6 +23,7 @@ type workspaceDoc struct {
 	Operations        bool                 `jsonapi:"attr,operations"`
 	SettingOverwrites workspaceOverwrites  `jsonapi:"attr,setting-overwrites"`
 	Locked            bool                 `jsonapi:"attr,locked"`
+	LockStatus        string               `jsonapi:"attr,assize-lock-status,omitempty"` // only if the request has state.LockStatusHeader
 	LockedReason      string               `jsonapi:"attr,locked-reason,omitempty"`
 	Source            string               `jsonapi:"attr,source"`
 	Actions           workspaceActions     `jsonapi:"attr,actions"`
