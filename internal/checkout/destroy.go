@@ -69,6 +69,29 @@ func (d *Driver) findOrdinaryPlan(cfg repo.Config, last api.Rollout, keys []stac
 	return "", replanned
 }
 
+// refuseFinishedDestroy refuses to resume a destroy that has finished, for stacks that have since got ordinary plans.
+// It leaves the record as it is, so that the destroy stays finished.
+func (r *Rollout) refuseFinishedDestroy(keys []stack.Key, start applyStart) error {
+	if !r.record.isDestroy() || slices.ContainsFunc(r.record.state.Stacks, rollout.Unfinished) {
+		return nil
+	}
+	planned := slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool {
+		w, saved := start.warrants[k]
+		return !saved || rollout.Destroys(w)
+	})
+	if len(planned) == 0 {
+		return nil
+	}
+
+	hint := "to apply new plans as a rollout, run assize plan with a pattern or --all, then assize apply"
+	if len(planned) == 1 && r.needsPlan(planned[0]) {
+		hint = "assize apply " + problem.ShellWord(planned[0].String())
+	}
+	return problem.New(api.Stale, "the last rollout has finished, and the new plan of %s is not part of it", planned[0]).
+		WithRefusal("replaced_plan").
+		WithHint("%s", hint)
+}
+
 func abandonedDestroyError(kept string) error {
 	return problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
 		WithRefusal("replaced_plan").

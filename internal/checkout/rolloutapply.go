@@ -172,7 +172,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		return api.Rollout{}, err
 	}
 	kind, start := api.RolloutApply, r.readSavedPlans(keys)
-	if err := cmp.Or(r.checkAllShown(keys, o, start), r.checkCompletable(keys, o, start)); err != nil {
+	if err := cmp.Or(r.refuseFinishedDestroy(keys, start), r.checkAllShown(keys, o, start), r.checkCompletable(keys, o, start)); err != nil {
 		return api.Rollout{}, err
 	}
 	if err := o.confirmDestroys(start.warrants); err != nil {

@@ -159,6 +159,9 @@ func runApply(ctx context.Context, g *globals, o applyOptions) error {
 
 func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, error) {
 	j, err := o.at.openJob(g, settings.Apply)
+	if err == nil {
+		err = o.at.checkPlanArgument(ctx, j.Config, o.file)
+	}
 	if err != nil {
 		return run.NewResult(), err
 	}

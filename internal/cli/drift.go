@@ -53,7 +53,7 @@ func runDrift(ctx context.Context, g *globals, c stackSelection, json bool) erro
 			keys = r.selectUnits(r.Repository.Keys())
 		}
 		if len(keys) == 0 {
-			return r.finishEmpty(explainNoStacks(r.Repository))
+			return r.finishWithoutStacks()
 		}
 		if keys, err = g.narrow(c, r.Repository, keys); err != nil {
 			return err

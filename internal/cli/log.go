@@ -8,10 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/cli/habit"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const logHelp = `Show the applies, imports and state edits run on a stack from this checkout. Each has
@@ -32,6 +35,9 @@ func newLogCmd(g *globals) *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			j, err := at.withArgs(args).openJob(g, settings.Plan)
+			if problem.Code(err) == api.NotFound && len(args) == 1 {
+				return problem.New(api.NotFound, "%w", err).WithHint("name one of the stacks that `assize stacks` lists; %s", habit.SearchChanges)
+			}
 			if err != nil {
 				return err
 			}
@@ -70,9 +76,17 @@ func printLog(g *globals, entries []identity.Entry, json bool) error {
 		if reason := e.Detail["reason"]; reason != "" {
 			why = ": " + reason
 		}
-		fmt.Fprintf(g.Out, "%s  %-6s  %s  %s%s\n", e.At.Format(time.RFC3339), e.Outcome, page.Visible(describeAction(e)), page.Visible(e.Principal.Name), page.Visible(why))
+		fmt.Fprintf(g.Out, "%s  %-7s  %s  %s%s\n", e.At.Format(time.RFC3339), describeOutcome(e), page.Visible(describeAction(e)), page.Visible(e.Principal.Name), page.Visible(why))
 	}
 	return nil
+}
+
+// describeOutcome returns an entry's outcome. A successful apply has the word that a rollout's status uses.
+func describeOutcome(e identity.Entry) string {
+	if e.Action == "apply" && e.Outcome == "done" {
+		return string(api.StackApplied)
+	}
+	return e.Outcome
 }
 
 // describeAction describes an entry's action. An applied plan is identified by its run.

@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/machine"
@@ -128,10 +129,19 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 	if err != nil {
 		return err
 	}
+	if c.isSingleStack() && len(found[0]) == 0 && mayBeModule(jobs[0]) {
+		report.Problem(g.Err, "note", jobs[0].Key.String()+" has no backend and no state, so it is a module or has never been applied; assize stacks lists the stacks")
+	}
 	if err := o.selectValues(all); err != nil {
 		return err
 	}
 	return o.write(g.Out, all, c.isSingleStack())
+}
+
+// mayBeModule reports whether a job's directory has neither a backend nor a local state.
+func mayBeModule(j *checkout.Job) bool {
+	kind, config, err := j.Stack.Work.Backend()
+	return err == nil && kind == "local" && config == nil && !hasLocalState(j.Stack.Dir()) && !j.Stack.IsUnit()
 }
 
 func (g *globals) readOutputs(ctx context.Context, j *checkout.Job) (stackOutputs, error) {

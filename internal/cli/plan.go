@@ -228,6 +228,13 @@ func (o planOptions) describeForecast() string {
 	return ""
 }
 
+// finishWithoutStacks ends a command that has found no stack. The exit code is 0, so the warning goes to standard error,
+// where a script's log has it even with --json.
+func (r *rolloutCommand) finishWithoutStacks() error {
+	r.g.printWarnings("nothing was checked, because there is no stack in " + r.Repository.Config.Root + "; for another repository, use -C DIR")
+	return r.finishEmpty(explainNoStacks(r.Repository))
+}
+
 func explainNoStacks(r *repo.Repository) string {
 	if len(r.Scan.Terragrunt) > 0 && !r.Config.Settings.Terragrunt.Enabled.Value {
 		return "No stacks found.\nRun assize init, which makes the Terragrunt units stacks."
@@ -248,7 +255,7 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	case len(r.Repository.Scan.Problems) > 0:
 		return planned, r.finishEmpty("Nothing was planned, and the scan is incomplete.")
 	case len(r.Repository.Keys()) == 0:
-		return planned, r.finishEmpty(explainNoStacks(r.Repository))
+		return planned, r.finishWithoutStacks()
 	case len(r.choice.skip) > 0 || r.choice.filtersAffected():
 		return planned, r.finishEmpty("The selection leaves no stack; there is nothing to plan.")
 	case r.publish != nil:

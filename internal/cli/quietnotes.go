@@ -81,9 +81,13 @@ func listQuietNotes(verdicts []api.Verdict) []string {
 func printHiddenWarnings(w io.Writer, verdicts []api.Verdict, output diagnostic.Report) {
 	var summaries []string
 	for _, d := range output.WithoutErrors().Diagnostics {
-		if !slices.Contains(summaries, d.Summary) {
-			summaries = append(summaries, d.Summary)
-			report.Problem(w, "warning", d.Summary)
+		text := d.Summary
+		if position := report.DiagnosticPosition(d); position != "" {
+			text += " (" + position + ")"
+		}
+		if !slices.Contains(summaries, text) {
+			summaries = append(summaries, text)
+			report.Problem(w, "warning", text)
 		}
 	}
 

@@ -168,6 +168,8 @@ func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
 		return "This is a destroy that was discarded, and it replaced any earlier rollout.\nNext: " + plan + inDir(dir)
 	case r.Incomplete && !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "These stacks have finished, but " + incompleteRollout + "."
+	case len(r.Stacks) == 0:
+		return "The last plan selected no stack, so there is nothing to apply. To list the stacks, run assize stacks" + inDir(dir)
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
 	case suspectsMove(r):

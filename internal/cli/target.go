@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -90,6 +91,34 @@ func savedPlan(dir string, args []string) (w stackRef, file string) {
 	}
 	w.key = args[0]
 	return w, ""
+}
+
+// checkPlanArgument refuses an apply's only argument if it is neither a stack nor a file, and the working directory
+// is not a stack either. The user has then misspelt a stack, or has named a plan file without its stack.
+func (w stackRef) checkPlanArgument(ctx context.Context, cfg repo.Config, file string) error {
+	if file == "" || filepath.IsAbs(file) || w.requireStack() == nil {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(w.dir, file)); err == nil {
+		return nil
+	}
+
+	var commands []string
+	if repository, err := repo.Load(ctx, cfg); err == nil { // without a scan, the argument is reported as a stack
+		for _, k := range repository.Keys() {
+			if fileOf(w.dir, []string{file, k.String()}) {
+				commands = append(commands, applyCommandLine(file, stackRef{w.dir, k.String()}))
+			}
+		}
+	}
+	if len(commands) > 0 {
+		return problem.New(api.NotFound, "there is no saved plan %s here, but a stack's directory has that file", file).
+			WithHint("name the stack too: %s", stack.Abbreviate(commands, 3))
+	}
+	if _, err := stackKey(cfg, w.dir, []string{file}); problem.Code(err) == api.NotFound {
+		return err
+	}
+	return nil
 }
 
 // openJob resolves the named stack and prints the warnings about its settings.

@@ -38,7 +38,7 @@ func (r *Repository) findStacks(arg string) ([]stack.Key, error) {
 			if faults := r.Scan.Faults[path.Clean(arg)]; len(faults) > 0 {
 				return nil, faults[0]
 			}
-			err = cmp.Or(r.ExplainLeftOut(arg), err)
+			err = cmp.Or(r.ExplainLeftOut(arg), r.suggestKey(arg, err))
 		}
 		return []stack.Key{s.Key}, err
 	}
@@ -64,6 +64,23 @@ func (r *Repository) explainNoMatch(arg string) error {
 	}
 	return problem.New(api.NotFound, "no stack matches %q%s", arg, r.suggestPattern(arg)).
 		WithHint("list the stacks with assize stacks; patterns start at the root, without ./, and ** crosses directories, so '**:prod' matches every prod instance")
+}
+
+// suggestKey adds the nearest key to the error for a stack that was not found, unless the stack's directory is right.
+func (r *Repository) suggestKey(arg string, notFound error) error {
+	k, err := stack.ParseKey(arg)
+	if err != nil || k.Repo != "" || len(r.Graph.In(k.Path)) > 0 {
+		return notFound
+	}
+	var keys []string
+	for _, known := range r.Keys() {
+		keys = append(keys, known.String())
+	}
+	remark := strict.Near(arg, keys)
+	if remark == "" {
+		return notFound
+	}
+	return problem.New(api.NotFound, "%w%s", notFound, remark).WithHintOf(notFound)
 }
 
 // suggestPattern returns a remark about the key, directory or instance that is nearest to a misspelt one, or "".

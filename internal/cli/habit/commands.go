@@ -4,6 +4,9 @@ package habit
 // one word. A word also matches its plural. In a table, the first match counts.
 type pointer struct{ words, hint string }
 
+// SearchChanges is the hint for a question about the changes of several stacks, or of a period.
+const SearchChanges = "`assize search changes --project PROJECT --since 7d` lists what changed on a server, and can also select stacks by --tag or --pattern"
+
 const (
 	listStacks   = "`assize stacks` lists the stacks of this repository, and `assize stack list` lists those on a server"
 	selectStacks = "`assize plan --all` plans every stack, and `assize plan DIR` plans the stacks below a directory; `assize apply` then applies the plans"
@@ -15,7 +18,7 @@ const (
 	listResources  = "`assize state list STACK` lists the resources of a stack, and `assize search TERM` finds a resource in all stacks on a server"
 	showSettings   = "`assize config STACK` shows a stack's effective settings"
 	showPlans      = "`assize status` lists the plans of the last rollout, and `assize show STACK` prints a plan"
-	showHistory    = "`assize log STACK` lists the applies from this checkout, and `assize run list STACK` lists the runs on a server"
+	showHistory    = SearchChanges + "; for one stack, `assize log STACK` lists the applies from this checkout"
 	showLocks      = "`assize stack show STACK` shows a stack's lock on a server, and `assize rollout list` lists the pull requests that may hold one"
 	overridePolicy = "run `assize override STACK --justification TEXT`, or `assize run override RUN --justification TEXT` on a server"
 	showGraph      = "`assize graph` shows the stacks and their dependencies"

@@ -38,6 +38,7 @@ var flagPointers = []flagPointer{
 	{"graph", "type|plan|draw-cycles", "for the graph of one stack's resources, run `assize exec STACK -- graph`"},
 	{"stacks", "affected|changed|base", "run `assize affected --base REF`"},
 	{"stacks|affected|graph|status|stack list|run list", "all|A|a|all-namespaces|recursive", "omit the flag, because the command covers every stack by default"},
+	{"log|run list|rollout list|state versions|status", "since|until|after|before", SearchChanges},
 	{"unlock", "force|f|d|p|w", breakLock},
 	{"check", "policy|p|all", "`assize plan` checks each plan against the policies, and `assize policy check PLAN.json` checks a plan file"},
 	{"state list", "all", "run `assize exec --all -- state list`"},

@@ -83,6 +83,13 @@ func newRunListCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			switch {
+			case len(runs) > 0:
+			case flags.isGiven():
+				g.noteEmptySelection(ctx, r, in, selection)
+			case len(args) == 1 && status == "":
+				report.Problem(g.Err, "note", "an apply that runs outside the server is not a run; for the history of the state, run assize state versions "+problem.ShellWord(args[0]))
+			}
 			return printTable(g, r, runs, "ID,STACK,STATUS,CHANGES,CREATED,BY", func(x v1.Run) []string {
 				return []string{x.ID, x.StackName, x.Status, runChanges(x), command.FormatTime(x.Created), x.Creator.Name}
 			})

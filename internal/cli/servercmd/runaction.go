@@ -27,6 +27,12 @@ func (g *globals) changeRun(ctx context.Context, r *connection, request httpbind
 	if err := r.Ask(ctx, request, &x); err != nil {
 		return err
 	}
+	if run.Stage(x.Status) == run.StageApplyQueued && x.Waiting == "" { // only a later read knows what the apply waits for
+		var now v1.Run
+		if r.Ask(ctx, v1.ShowRun{Run: x.ID}, &now) == nil { // the change has succeeded regardless
+			x.Waiting = now.Waiting
+		}
+	}
 	return g.showRun(ctx, r, x)
 }
 

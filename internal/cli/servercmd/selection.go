@@ -8,6 +8,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -47,4 +49,22 @@ func (f *selectionFlags) resolve(ctx context.Context, r *connection) (v1.StackSe
 	project, err := r.findProject(ctx, organisation, s.Project)
 	s.Project = project.ID
 	return s, err
+}
+
+const emptySelection = "no stack matches the selection; assize stack list shows the names, and assize stack show STACK shows the tags"
+
+// noteEmptySelection explains an empty list if its selection has no stack, which usually means a typing mistake.
+func (g *globals) noteEmptySelection(ctx context.Context, r *connection, organisation string, s v1.StackSelection) {
+	stacks, err := r.listSelected(ctx, organisation, "", s, 1)
+	if err == nil && len(stacks) == 0 {
+		report.Problem(g.Err, "note", emptySelection)
+	}
+}
+
+// listSelected returns up to limit selected stacks that have search in their names. A limit of 0 means all.
+func (r *connection) listSelected(ctx context.Context, organisation, search string, s v1.StackSelection, limit int) ([]v1.Stack, error) {
+	filter := s.Filter()
+	return listItems[v1.Stack](ctx, r, limit, func(p v1.Paging) httpbind.Request {
+		return v1.ListStacks{Organisation: organisation, Search: search, Project: filter.Project, Tags: filter.Tags, Pattern: filter.Pattern, Paging: p}
+	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -52,12 +52,12 @@ func (g *globals) stackList(ctx context.Context, r *connection, search string, f
 	if err != nil {
 		return err
 	}
-	filter := selection.Filter()
-	stacks, err := listItems[v1.Stack](ctx, r, 0, func(p v1.Paging) httpbind.Request {
-		return v1.ListStacks{Organisation: in, Search: search, Project: filter.Project, Tags: filter.Tags, Pattern: filter.Pattern, Paging: p}
-	})
+	stacks, err := r.listSelected(ctx, in, search, selection, 0)
 	if err != nil {
 		return err
+	}
+	if len(stacks) == 0 && flags.isGiven() {
+		report.Problem(g.Err, "note", emptySelection)
 	}
 	projects := r.projectNames(ctx)
 	return printTable(g, r, stacks, "NAME,ID,PROJECT,UPDATED", func(s v1.Stack) []string {
