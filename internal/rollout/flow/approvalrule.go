@@ -81,7 +81,9 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	r.ApprovalRule = nil
 	if d.Approves() || d.Outcome == v1.RuleNeedsReview {
 		r.ApprovalRule = new(d.Document(commit))
-		mayStart := st.PullRequest.Open && r.Appliable() && !r.Rules.OnMerge && st.RuleHeld != r.Head
+		// A cancel outlasts the head, because bots rebase without being asked.
+		isHeld := st.RuleHeld == r.Head || st.KeptOpen
+		mayStart := st.PullRequest.Open && r.Appliable() && !r.Rules.OnMerge && !isHeld
 		r.ApprovalRule.AutoApply = d.Approves() && d.Rule.AutoApply && mayStart && r.AuthorMayApply(users)
 	}
 	st.ruleWaits = d.Waits

@@ -15,7 +15,7 @@ import (
 type Gate struct {
 	Waiting    *waitingApply `json:"waiting,omitempty"`
 	Merge      pendingMerge  `json:"merge,omitzero"`
-	KeptOpen   bool          `json:"kept_open,omitempty"`   // the latest apply command has turned off the automatic merge
+	KeptOpen   bool          `json:"kept_open,omitempty"`   // a cancel or the latest apply command has turned off the automatic merge, and applies by rule
 	MergeApply bool          `json:"merge_apply,omitempty"` // the pull request is merged, and the apply that follows the merge still waits for plans or locks
 
 	MergeCancelled bool `json:"merge_cancelled,omitempty"` // a comment has cancelled that apply, and MergeApply is not cleared yet
@@ -43,9 +43,12 @@ func (g *Gate) observeStart(r *hosted.Rollout, a *Apply) {
 		g.MergeApply = false
 	}
 	g.RuleApplied = a.rule != ""
-	if a.request == nil && r.Rules.AutoMerge != "" && !a.keepOpen {
+	if a.request != nil || a.keepOpen {
+		return
+	}
+	g.KeptOpen = false
+	if r.Rules.AutoMerge != "" {
 		g.Merge = pendingMerge{Head: r.Head}
-		g.KeptOpen = false
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -89,7 +90,11 @@ func (st *State) announceRelease() {
 	waited := st.AwaitsRelease
 	st.AwaitsRelease = isLocked(r.Members.Needed(nil))
 	if waited && !st.AwaitsRelease && st.Waiting == nil && st.Cancelled == nil {
-		st.queueReply("**The lock is released.** Assize's comment above has the new plans. If it says that they are ready to apply, comment `assize apply`.")
+		next := "If it says that they are ready to apply, comment `assize apply`."
+		if slices.ContainsFunc(st.listRules(true), func(rule settings.ApprovalRule) bool { return rule.AutoApply }) {
+			next = "If an approval rule approves them, it also applies them. Otherwise that comment has the next step."
+		}
+		st.queueReply("**The lock is released.** Assize's comment above has the new plans. " + next)
 	}
 }
 

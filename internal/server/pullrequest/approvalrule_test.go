@@ -39,6 +39,36 @@ func TestRuleAppliesAfterAPause(t *testing.T) {
 	w.expectApplied("dns=traced")
 }
 
+func TestPersonStopsAWaitingRule(t *testing.T) {
+	const base = oneApproval + "  auto_merge: squash\n"
+	for name, stop := range map[string]func(*pull){
+		"the rule is removed": func(p *pull) {
+			p.Commit("main", files{"assize.yaml": base})
+			p.awaitComment("need 1 approval")
+		},
+		"the bot pushes after a cancel": func(p *pull) {
+			p.postComment("ann", "assize cancel", "Cancelled")
+			p.pushChanges(setDNS("traced2"))
+			p.awaitComment("**Approved** by the rule `inputs`", "assize apply")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, files{"assize.yaml": base + annsRule})
+			pause := mustCall[v1.Pause](w, v1.CreatePause{LaunchControls: v1.LaunchControls{PauseApplies: true}})
+			p := w.openPull("bump", setDNS("traced"))
+			p.awaitComment("**Approved** by the rule `inputs`", "Waiting for the server's operator")
+
+			stop(p)
+			w.must(w.sendRequest(v1.EndPause{Pause: pause.ID}))
+			p.postComment("ann", "assize help", "assize plan") // a pass has now seen the end of the pause
+			if r := p.latestRollout(); r.Status != v1.RolloutPlanned {
+				t.Errorf("the rollout is %s", r.Status)
+			}
+			w.expectApplied()
+		})
+	}
+}
+
 func TestNewRuleNeedsAReviewAndCanBeReplayed(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "{}\n", "dns/.assize.yaml": "apply: {require_approvals: 1}\n"})
 	p := w.openPull("bump", setDNS("d2"))
@@ -48,6 +78,7 @@ func TestNewRuleNeedsAReviewAndCanBeReplayed(t *testing.T) {
 
 	for settings, want := range map[string]string{
 		annsRule: v1.RuleApproved,
+		strings.Repeat("# remark\n", 1000) + annsRule:              v1.RuleApproved,
 		strings.Replace(annsRule, "path: input", "path: other", 1): v1.RuleNeedsReview,
 		strings.Replace(annsRule, "ann", "bob", 1):                 v1.RuleNotCovered,
 	} {
