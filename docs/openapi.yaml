@@ -4066,7 +4066,7 @@ paths:
               properties:
                 settings:
                   description: the text of an assize.yaml with approval_rules
-                  maxLength: 255
+                  maxLength: 500000
                   type: string
               required:
                 - settings

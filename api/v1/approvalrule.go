@@ -29,7 +29,7 @@ func (d RuleDecision) Describe() string {
 // ReplayApprovalRules evaluates proposed approval rules against the stored plans of a pull request's rollout.
 type ReplayApprovalRules struct {
 	Rollout  string `path:"rollout" json:"-" doc:"id of the rollout"`
-	Settings string `json:"settings" doc:"the text of an assize.yaml with approval_rules"`
+	Settings string `json:"settings" max:"500000" doc:"the text of an assize.yaml with approval_rules"`
 }
 
 // Route returns the method and path.
