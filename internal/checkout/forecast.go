@@ -26,6 +26,8 @@ type Forecast struct {
 	rules  []settings.ApprovalRule
 	mu     sync.Mutex
 	change approvalrule.Change
+
+	otherState bool // see NoteOtherState
 }
 
 // NewForecast returns nil unless a rule of the base concerns an affected stack. It reads nothing if the work tree has no rules.
@@ -139,10 +141,20 @@ func (f *Forecast) observe(j *Job, result PlanResult, failure error) {
 	}
 }
 
+// NoteOtherState records that a pull request would be planned with another state than the checkout's, so that the plans prove nothing.
+func (f *Forecast) NoteOtherState() {
+	if f != nil {
+		f.otherState = true
+	}
+}
+
 // Describe returns the forecast as a sentence, or "". Call it after the plans.
 func (f *Forecast) Describe() string {
 	if f == nil {
 		return ""
+	}
+	if f.otherState {
+		return "Only the pull request can show whether an approval rule approves this change, because the server holds the state."
 	}
 	d := approvalrule.Decide(f.rules, f.change)
 	rule := "The approval rule " + d.Rule.ID

@@ -165,7 +165,9 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 		}
 		return asExitCode(err)
 	}
-	g.warnJobServerState(ctx, j)
+	if g.warnJobServerState(ctx, j) {
+		o.forecast.NoteOtherState()
+	}
 	if r.Refusal != nil {
 		return r.Refusal
 	}
@@ -246,7 +248,9 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	r.planning = true
 	planned, err := r.Plan(ctx, keys, o.toLocal())
 	resume := r.pauseOutput()
-	r.g.warnServerState(ctx, r.Repository.Config, withLocalBackend(r.Repository.Graph, keys)...)
+	if r.g.warnServerState(ctx, r.Repository.Config, withLocalBackend(r.Repository.Graph, keys)...) {
+		o.forecast.NoteOtherState()
+	}
 	resume()
 
 	switch {

@@ -22,22 +22,22 @@ const (
 	serverStateStacks  = 20
 )
 
-// warnServerState warns if the user's server holds the state of stacks with the local backend.
+// warnServerState warns, and returns true, if the user's server holds the state of stacks with the local backend.
 // A checkout would create their resources a second time.
-func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...stack.Key) {
+func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...stack.Key) bool {
 	server := command.Connection{Version: g.Version}
 	if len(keys) == 0 || server.Connect() != nil {
-		return
+		return false
 	}
 	origin := cfg.Origin(ctx)
 	if origin == "" {
-		return
+		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, serverStateTimeout)
 	defer cancel()
 	organisation, err := server.ResolveOrganisation(ctx)
 	if err != nil {
-		return
+		return false
 	}
 	var held []string
 	for _, key := range keys[:min(len(keys), serverStateStacks)] {
@@ -50,13 +50,13 @@ func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...
 		g.printWarnings(fmt.Sprintf("%s holds the state of %s, but the local backend reads this checkout's own file; "+
 			"apply through a pull request, and read the state with assize state pull", server.Address(), stack.Abbreviate(held, 5)))
 	}
+	return len(held) > 0
 }
 
 // warnJobServerState is warnServerState for an initialised stack.
-func (g *globals) warnJobServerState(ctx context.Context, j *checkout.Job) {
-	if kind, _, err := j.Stack.Work.Backend(); err == nil && kind == "local" {
-		g.warnServerState(ctx, j.Config, j.Key)
-	}
+func (g *globals) warnJobServerState(ctx context.Context, j *checkout.Job) bool {
+	kind, _, err := j.Stack.Work.Backend()
+	return err == nil && kind == "local" && g.warnServerState(ctx, j.Config, j.Key)
 }
 
 func withLocalBackend(graph stack.Graph, keys []stack.Key) (found []stack.Key) {

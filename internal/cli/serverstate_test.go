@@ -43,8 +43,8 @@ func TestServerState(t *testing.T) {
 	}
 	var out strings.Builder
 	g := &globals{Globals: &command.Globals{Err: &out}}
-	g.warnServerState(t.Context(), repo.Config{Root: dir}, stack.Key{Path: "empty"}, stack.Key{Path: "held"})
-	if want := "holds the state of acme/infra//held, but"; !strings.Contains(out.String(), want) {
+	held := g.warnServerState(t.Context(), repo.Config{Root: dir}, stack.Key{Path: "empty"}, stack.Key{Path: "held"})
+	if want := "holds the state of acme/infra//held, but"; !held || !strings.Contains(out.String(), want) {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
 
