@@ -28,6 +28,9 @@ func Prose(text string) string {
 		inList = inList || strings.HasPrefix(word, "[{") // a setting to copy
 		if inCommand || inList || !isPlainWord(word) || i == 0 && listMarker().MatchString(word) {
 			code = append(code, word)
+			if !inCommand && !inList && strings.HasSuffix(word, ",") { // the next name has a span of its own
+				endSpan()
+			}
 		} else {
 			endSpan()
 			parts = append(parts, word)

@@ -11,6 +11,7 @@ func TestProse(t *testing.T) {
 		"DENY size (policy, soft_mandatory) a.b: too big": "DENY size (policy, `soft_mandatory`) `a.b`: too big",
 		"a.b (c.d, or others) wait":                       "`a.b` (`c.d`, or others) wait",
 		"x [a](b c) f(x.y)":                               "x `[a](b` c) `f(x.y)`",
+		"in dev/b, input.cpu changes":                     "in `dev/b`, `input.cpu` changes",
 		"a ` b":                                           "a `` ` `` b",
 	} {
 		if got := Prose(text); got != want {

@@ -122,9 +122,12 @@ func rankDecision(d Decision, c Change) (rank int) {
 	for _, s := range c.Stacks {
 		for _, change := range s.listChanges() {
 			if findExcess(d.Rule, change, false) == "" {
-				rank++
+				rank += 2
 			}
 		}
+	}
+	if namesAuthor(d.Rule, c.Author) { // among equals, the rule that was written for this author
+		rank++
 	}
 	return rank
 }

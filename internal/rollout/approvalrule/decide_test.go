@@ -140,6 +140,7 @@ func TestDecide(t *testing.T) {
 func TestDecideChoosesARule(t *testing.T) {
 	entries := map[string]string{
 		"none":    `authors: bot, allow: [{type: other}]`,
+		"tags":    `authors: "*", allow: [{type: "*", path: tags}]`,
 		"first":   `authors: bot, allow: [{type: task, actions: replace}]`,
 		"second":  `authors: bot, allow: [{type: service}]`,
 		"both":    `authors: bot, allow: [{type: task, actions: replace}, {type: service}]`,
@@ -155,6 +156,7 @@ func TestDecideChoosesARule(t *testing.T) {
 	}{
 		{rules: "first second", want: "needs_review first"}, // rules do not add up
 		{rules: "none second", want: "needs_review second"},
+		{rules: "tags none", edit: func(c *Change) { c.AuthorIsWriter = true }, want: "needs_review none"},
 		{rules: "first both same", want: "approved both"},
 		{rules: "both applies same", want: "approved applies"},
 		{rules: "first both", edit: func(c *Change) { c.Stacks = append(c.Stacks, Stack{Key: "b"}) }, want: "undecided both"},
