@@ -20,7 +20,8 @@ const specImportHelp = `Convert an applied HCL stack to a CUE specification in a
 stack is planned but not changed.
 
 Values come from the state. A reference is kept when its target has the same value.
-Sensitive values are never written; they are listed with the other omissions.
+Sensitive values are never written. Each omission, and each value that no longer follows
+its expression, is listed and becomes a comment in the specification.
 
 With --check, nothing is written. The command fails if the specification lacks an
 attribute or a block that the stack sets, which a plan does not always show.

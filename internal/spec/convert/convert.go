@@ -3,7 +3,8 @@
 //
 // Plan JSON records each attribute's references but not its expression. Values
 // therefore come from the state, and become references or interpolations where a
-// referenced attribute has a matching value (docs/guides/spec.md).
+// referenced attribute has a matching value (docs/reference/spec.md#conversion-from-hcl). The source
+// then tells which of the values no longer follow their inputs.
 package convert
 
 import (
@@ -84,15 +85,14 @@ func Convert(s Stack) (*Converted, error) {
 		return nil, problem.New(api.Invalid, "nothing to import: the stack's state has no resources").WithHint("apply the stack first, or write the specification by hand")
 	}
 	c.collectProviders()
-	// The first pass finds the needed and conflicting names; the second writes.
+	c.recordMissing()
+	// The first pass finds the omissions, and the needed and conflicting names; the second writes.
 	_ = c.renderSpecification()
 	c.assignAliases()
-	c.left = nil
 	text, err := format.Source([]byte(c.renderSpecification()))
 	if err != nil {
 		return nil, problem.New(api.Internal, "the generated specification is not valid CUE: %w", err)
 	}
-	c.recordMissing()
 	out := &Converted{Text: text, Left: c.sortedOmissions(), from: c}
 	for _, i := range c.items {
 		if i.Mode == native.Managed {
@@ -133,18 +133,27 @@ func (c *converter) recordOmission(address, do, what string, args ...any) {
 }
 
 func (c *converter) sortedOmissions() []Omission {
-	slices.SortStableFunc(c.left, func(a, b Omission) int { return cmp.Compare(a.Address, b.Address) })
+	slices.SortStableFunc(c.left, func(a, b Omission) int { return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.What, b.What)) })
 	return c.left
 }
 
 // recordMissing lists the items that are in the configuration but not the state, and vice versa.
 func (c *converter) recordMissing() {
 	for _, change := range c.doc.Changes {
-		if actions := strings.Join(change.Change.Actions, " and "); actions != "no-op" && actions != "read" {
+		actions := strings.Join(change.Change.Actions, " and ")
+		if actions == "no-op" && change.Previous != "" {
+			actions = "move"
+		} else if actions == "no-op" && change.Change.Importing != nil {
+			actions = "import"
+		}
+		if actions != "no-op" && actions != "read" {
 			c.recordOmission(change.Address, "apply the stack, then import it again", "the original stack has a pending change: %s", actions)
 		}
 	}
 	for _, s := range c.sources {
+		for _, block := range s.Migrations {
+			c.recordOmission(block, "", "blocks omitted: they matter only to a state to which they were not yet applied")
+		}
 		for _, block := range s.Others {
 			if strings.Contains("."+block, ".ephemeral.") {
 				c.recordOmission(block, "declare it by hand, from the provider's #Ephemeral", "block omitted: it is not stored in the state")
@@ -153,6 +162,7 @@ func (c *converter) recordMissing() {
 			}
 		}
 	}
+	c.recordUnusedProviders()
 	c.recordUninstantiated("", c.doc.Configuration.Root)
 }
 

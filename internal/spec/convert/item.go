@@ -16,12 +16,20 @@ func (c *converter) itemText(i *item) string {
 		kind = "#Data"
 	}
 	text := i.provider.name + "." + kind + stepSelector(step{name: i.Type})
+	i.taken, i.omitted = map[string][]string{}, map[string]bool{}
 	fields := c.blockFields(i, "", i.Values, i.Sensitive, []map[string]any{i.config.Expressions}, &i.schema.Block, c.sourceOf(i))
 	fields = append(fields, c.metaArguments(i)...)
-	if len(fields) > 0 {
-		text += " & " + cueStruct(fields)
+	c.recordFrozenBlock(i, "", c.sourceOf(i), &i.schema.Block)
+	c.recordLoops(i)
+	// CUE's formatter moves a comment out of an empty struct, to where it breaks the expression.
+	i.hasComments = len(fields) > 0
+	if !i.hasComments {
+		return text
 	}
-	return text
+	if notes := c.commentOn(func(address string) bool { return address == i.Address }); notes != "" {
+		return text + " & {\n" + notes + strings.Join(fields, "\n") + "\n}"
+	}
+	return text + " & " + cueStruct(fields)
 }
 
 // sourceKey returns the key of an item in the details of its module's source.
@@ -59,6 +67,7 @@ func (c *converter) lifecycleFields(i *item, l *native.Lifecycle) []string {
 	for _, name := range l.Ignore {
 		ignored = append(ignored, cueQuoted(name))
 	}
+	c.recordIgnoredChanges(i, l)
 	if l.IgnoreAll {
 		fields = append(fields, `ignore_changes: "all"`)
 	} else if len(ignored) > 0 {
@@ -192,6 +201,7 @@ func mergeExpressions(exprs []map[string]any, name string) (e native.Expression,
 func (c *converter) attributeValue(i *item, name string, value, marks any, e native.Expression, a *schema.Attribute) string {
 	secretly := "set it in an uncommitted file, such as secrets.cue: " + valueAtPath(i.path, strings.ReplaceAll(name, ".", ": ")+": ...")
 	if a.WriteOnly {
+		i.omitted[name] = true
 		c.recordOmission(i.Address, secretly, "%s omitted: write-only values are not stored in the state", name)
 		return ""
 	}
@@ -213,11 +223,12 @@ func (c *converter) attributeValue(i *item, name string, value, marks any, e nat
 	w := &valueWriter{reach: c.traceReferences(e.References, i.at, i), c: c}
 	text := w.writeValue(value, marks)
 	if w.secret {
+		i.omitted[name] = true
 		c.recordOmission(i.Address, secretly, "%s omitted: the value is sensitive", name)
 		return ""
 	}
 	i.used = append(i.used, w.used...)
-	c.explainLiteral(i.Address, name, w, e)
+	i.taken[name] = append(i.taken[name], w.taken...)
 	return text
 }
 

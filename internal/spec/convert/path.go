@@ -23,7 +23,10 @@ type item struct {
 	path     []step // in the specification
 	used     []*item
 
-	fromSource [][]string // the references in blocks that the plan does not describe
+	fromSource  [][]string          // the references in blocks that the plan does not describe
+	taken       map[string][]string // by attribute path, the source of each reference that was written
+	omitted     map[string]bool     // the attribute paths that are recorded as omitted
+	hasComments bool                // its omissions are written within it, and not at the top of the file
 }
 
 // A scope is an instance of a module.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
-	"github.com/assize-iac/assize/internal/spec/schema"
 )
 
 // A provider is one configuration of a provider, as a field of the specification.
@@ -20,6 +19,7 @@ type provider struct {
 	pkg    string // the import's name
 	config *native.ProviderConfig
 	at     scope // whose references its expressions have
+	block  *native.Body
 }
 
 // defaultName returns the name of a provider's default configuration (docs/reference/spec.md#providers).
@@ -72,9 +72,15 @@ func (c *converter) providerConfiguration(i *item) *provider {
 	if p.config == nil {
 		p.config = &native.ProviderConfig{}
 	}
-	if !strings.Contains(p.key, ":") {
-		p.at = scope{module: c.doc.Configuration.Root}
+	// A module's configuration is also inherited by the modules that it calls.
+	module, name, inModule := strings.Cut(p.key, ":")
+	if !inModule {
+		module, name = "", p.key
 	}
+	for p.at.up != nil && p.at.address() != module && p.at.staticAddress() != module {
+		p.at = *p.at.up
+	}
+	p.block = c.sources[p.at.staticAddress()].Body("provider." + name)
 	p.key = i.Provider + " " + p.key // two modules may use one name for different providers
 	return p
 }
@@ -85,17 +91,13 @@ func (c *converter) providerText(p *provider) string {
 	if p.config.Version != "" {
 		fields = append(fields, "$version: "+cueQuoted(p.config.Version))
 	}
-	s := c.stack.Providers[p.source]
-	for _, name := range slices.Sorted(maps.Keys(p.config.Expressions)) {
-		if text := c.providerSetting(p, name, s); text != "" {
-			c.nested[name] = true
-			fields = append(fields, text)
-		}
-	}
-	source := c.sources[p.at.staticAddress()].Body("provider." + p.config.Name + p.aliasSuffix())
-	for _, name := range slices.Sorted(maps.Keys(s.Config.Block.Blocks)) {
-		if blocks := source.Blocks(name); blocks != nil && blocks.Dynamic {
-			c.recordOmission(p.address(), "set it by hand: "+p.name+": "+cueField(name)+": ...", "dynamic block %s omitted", name)
+	b := &c.stack.Providers[p.source].Config.Block
+	fields = append(fields, c.providerFields(p, []step{{name: p.name}}, p.block, b)...)
+	for name := range p.config.Expressions {
+		isDefined := b.Attributes[name] != nil || b.Blocks[name] != nil
+		isWritten := p.block.Attribute(name) != nil || p.block.Blocks(name) != nil
+		if !isDefined || !isWritten {
+			c.recordOmission(p.address(), "set it by hand: "+p.name+": "+cueField(name)+": ...", "%s omitted: it was not found in the source and the provider schema", name)
 		}
 	}
 	text := p.name + ": " + p.pkg + ".#Provider"
@@ -115,29 +117,12 @@ func (p *provider) aliasSuffix() string {
 	return "." + p.config.Alias
 }
 
-// providerSetting formats a provider setting. The state has no value for it, so only constants and bare
-// references can be converted.
-func (c *converter) providerSetting(p *provider, name string, s *schema.Provider) string {
-	address := p.address()
-	a := s.Config.Block.Attributes[name]
-	e := native.ExpressionOf(p.config.Expressions[name])
-	hint := "set it by hand: " + p.name + ": " + cueField(name) + ": ..."
-	switch {
-	case a == nil:
-		c.recordOmission(address, hint, "block %s omitted", name)
-	case a.Sensitive || c.stack.Secret(name):
-		c.recordOmission(address, "set it with an environment variable or in an uncommitted file: "+p.name+": "+cueField(name)+": ...", "%s omitted: it may be a secret", name)
-	case e.IsConstant:
-		w := &valueWriter{reach: &reach{}, c: c}
-		return cueField(name) + ": " + w.writeValue(e.Constant, nil)
-	default:
-		r := c.traceReferences(e.References, p.at, nil)
-		exact := c.sources[p.at.staticAddress()] != nil && c.sources[p.at.staticAddress()].Providers[strings.TrimPrefix(strings.TrimPrefix(address, "provider."), p.at.staticAddress())+"."+name]
-		if exact && len(r.all) == 1 {
-			w := &valueWriter{reach: r, c: c}
-			return cueField(name) + ": " + w.takeCandidate(r.all[0])
+// recordUnusedProviders lists the provider configurations that have settings but no item.
+func (c *converter) recordUnusedProviders() {
+	for key, config := range c.doc.Configuration.Providers {
+		isUsed := slices.ContainsFunc(c.providers, func(p *provider) bool { return strings.HasSuffix(p.key, " "+key) })
+		if !isUsed && len(config.Expressions) > 0 {
+			c.recordOmission("provider."+key, "", "omitted: no resource in the state uses it")
 		}
-		c.recordOmission(address, hint, "%s omitted: it is computed from %s, and the plan does not record its value", name, strings.Join(native.Longest(e.References), ", "))
 	}
-	return ""
 }

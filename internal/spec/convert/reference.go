@@ -15,18 +15,17 @@ import (
 // attribute's value.
 type candidate struct {
 	value     any
+	source    string // the variable, or the resource's address without keys
 	sensitive bool
 	of        *item // nil for a variable
 	whole     bool  // match only the whole value, since the reference names no attribute
 	write     func() string
 }
 
-// A reach holds the targets of some references, and those that did not resolve.
+// A reach holds the targets of some references.
 type reach struct {
-	all     []candidate
-	items   []*item  // every referenced instance
-	opaque  []string // references that the tools print nothing further of
-	secrets []string // sensitive variables
+	all   []candidate
+	items []*item // every referenced instance
 }
 
 // traceReferences follows references from a place; i is the item that refers, or nil.
@@ -49,10 +48,7 @@ func (c *converter) followReferences(r *reach, refs []string, at scope, i *item,
 		case all[0].name == "var" && len(all) > 1:
 			c.followVariable(r, all[1].name, at, i, depth)
 		case all[0].name == "local" && len(all) > 1:
-			inner, known := c.sources[at.staticAddress()].Local(all[1].name)
-			if !known {
-				r.opaque = append(r.opaque, ref)
-			}
+			inner := c.sources[at.staticAddress()].Local(all[1].name)
 			c.followReferences(r, inner, at, i, depth+1)
 		case all[0].name == "module" && len(all) > 1:
 			c.followOutput(r, all[1:], at, i, depth)
@@ -71,19 +67,19 @@ func (c *converter) followReferences(r *reach, refs []string, at scope, i *item,
 
 // followVariable follows a variable. A module's variable leads to the call's argument.
 func (c *converter) followVariable(r *reach, name string, at scope, i *item, depth int) {
-	config := at.module.Variables[name]
-	if config != nil && config.Sensitive {
-		r.secrets = append(r.secrets, "var."+name)
-	}
 	if at.call != nil {
 		c.followReferences(r, native.ExpressionOf(at.call.Expressions[name]).References, *at.up, i, depth+1)
 		return
 	}
+	config := at.module.Variables[name]
 	v, known := c.doc.Variables[name]
 	if !known || v.Value == nil || config == nil || config.Sensitive {
 		return
 	}
-	r.all = append(r.all, candidate{value: v.Value, write: func() string {
+	if _, isSecret := c.formatLiteral(v.Value); isSecret {
+		return
+	}
+	r.all = append(r.all, candidate{value: v.Value, source: "var." + name, write: func() string {
 		if c.variables[name] == "" {
 			c.variables[name] = "_" + strings.ReplaceAll(name, "-", "_")
 		}
@@ -218,7 +214,7 @@ func (c *converter) attributeCandidates(i *item, way []step) []candidate {
 		}
 		path = append(path, s)
 	}
-	return []candidate{{value: value, sensitive: sensitive == true, of: i, write: func() string { return c.referenceTo(path) }}}
+	return []candidate{{value: value, sensitive: sensitive == true, of: i, source: i.inputSource(), write: func() string { return c.referenceTo(path) }}}
 }
 
 // elementCandidates handles an element of a computed list, which only the tool can index.
@@ -227,7 +223,7 @@ func (c *converter) elementCandidates(i *item, path []step, rest []step, value, 
 	if !ok || len(rest) > 1 {
 		return nil
 	}
-	return []candidate{{value: value, sensitive: sensitive == true, of: i, whole: true, write: func() string {
+	return []candidate{{value: value, sensitive: sensitive == true, of: i, source: i.inputSource(), whole: true, write: func() string {
 		c.functions = true
 		return fmt.Sprintf("(tofu.#element & {#args: [%s, %d]}).result", c.referenceTo(path), n)
 	}}}

@@ -22,6 +22,8 @@ func TestSettings(t *testing.T) {
 		{Backend{Kind: "local", Workspace: "blue"}, nil, "[]"},
 		{Backend{Kind: "s3", Config: map[string]any{"bucket": "b", "profile": nil, "secret": "x"}, Workspace: "default"},
 			[]string{"$settings: state: s3: {bucket: \"b\"}"}, "[backend.s3: secret omitted: it may be a secret\n    set it with an environment variable]"},
+		{Backend{Kind: "s3", Config: map[string]any{"login": map[string]any{"secret": "x"}, "role": map[string]any{"arn": "a", "secret": nil}}},
+			[]string{"$settings: state: s3: {role: {arn: \"a\"}}"}, "[backend.s3: login omitted: it may be a secret\n    set it with an environment variable]"},
 		{Backend{Kind: "s3", Config: map[string]any{"bucket": "b"}, Workspace: "blue"}, []string{"$settings: state: s3: {bucket: \"b\"}"},
 			"[backend.s3: the stack uses workspace blue, which a specification cannot select\n    configure the stack in assize.yaml with workspace: blue]"},
 		{Backend{Kind: "cloud", Config: map[string]any{"workspaces": map[string]any{"name": "blue"}}, Workspace: "blue"},

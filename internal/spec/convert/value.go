@@ -14,15 +14,49 @@ type valueWriter struct {
 	*reach
 	c      *converter
 	used   []*item
-	secret bool // has a sensitive part that is not a reference, so it cannot be written
-	taken  bool // has a reference
-	plain  bool // has a literal part
+	taken  []string // the source of each reference
+	secret bool     // has a sensitive part that is not a reference, so it cannot be written
+}
+
+// formatLiteral formats a value without references, and reports whether it contains a sensitive text.
+func (c *converter) formatLiteral(v any) (text string, isSecret bool) {
+	w := &valueWriter{reach: &reach{}, c: c}
+	text = w.writeValue(v, nil)
+	return text, w.secret
+}
+
+// hasSecretName reports whether the name of a setting, or of a value within it, suggests a secret.
+func (c *converter) hasSecretName(name string, v any) bool {
+	switch v := v.(type) {
+	case nil, bool: // such as skip_credentials_validation
+		return false
+	case map[string]any:
+		for key, e := range v {
+			if c.hasSecretName(key, e) {
+				return true
+			}
+		}
+	case []any:
+		return slices.ContainsFunc(v, func(e any) bool { return c.hasSecretName(name, e) })
+	}
+	return c.stack.Secret(name)
+}
+
+// isMarked reports whether sensitivity marks cover any part of a value.
+func isMarked(marks any) bool {
+	switch marks := marks.(type) {
+	case map[string]any:
+		return slices.ContainsFunc(slices.Collect(maps.Values(marks)), isMarked)
+	case []any:
+		return slices.ContainsFunc(marks, isMarked)
+	}
+	return marks == true
 }
 
 // writeValue formats a value as CUE: a reference to a matching candidate, an interpolated string or a
 // literal. marks are its sensitivity marks.
 func (w *valueWriter) writeValue(v, marks any) string {
-	if r := w.findReference(v); r != "" {
+	if r := w.findReference(v, marks); r != "" {
 		return r
 	}
 	if marks == true {
@@ -41,7 +75,6 @@ func (w *valueWriter) writeValue(v, marks any) string {
 	case string:
 		return w.writeText(v)
 	}
-	w.plain = true
 	text, _ := json.Marshal(v) // decoded JSON always encodes
 	return string(text)
 }
@@ -59,12 +92,15 @@ func (w *valueWriter) writeFields(v map[string]any, marks any) string {
 }
 
 // findReference returns the reference to the candidate with this value.
-func (w *valueWriter) findReference(v any) string {
+func (w *valueWriter) findReference(v, marks any) string {
 	if text, ok := v.(string); v == nil || ok && text == "" {
 		return ""
 	}
 	for _, candidate := range w.all {
 		if !equalJSON(candidate.value, v) {
+			continue
+		}
+		if candidate.of == nil && isMarked(marks) { // a variable's value is written to the specification
 			continue
 		}
 		return w.takeCandidate(candidate)
@@ -73,7 +109,7 @@ func (w *valueWriter) findReference(v any) string {
 }
 
 func (w *valueWriter) takeCandidate(candidate candidate) string {
-	w.taken = true
+	w.taken = append(w.taken, candidate.source)
 	if candidate.of != nil {
 		w.used = append(w.used, candidate.of)
 	}
@@ -106,7 +142,6 @@ func (w *valueWriter) writeText(v string) string {
 		parts = append(parts, cueInner(rest[:at]), `\(`+w.takeCandidate(best)+`)`)
 		rest = rest[at+len(best.value.(string)):]
 	}
-	w.plain = w.plain || rest != "" && len(parts) == 0
 	w.checkSensitive(rest)
 	if len(parts) == 0 && strings.Count(v, "\n") > 1 && strings.HasSuffix(v, "\n") {
 		return literal.String.WithOptionalTabIndent(1).Quote(v)

@@ -23,11 +23,23 @@ func (c *converter) renderSpecification() string {
 	outputs := c.renderOutputs()
 	// The referenced variables are known only now.
 	for _, name := range slices.Sorted(maps.Keys(c.variables)) {
-		w := &valueWriter{reach: &reach{}, c: c}
-		body = append(body, c.variables[name]+": "+w.writeValue(c.doc.Variables[name].Value, nil))
+		body = append(body, c.renderVariable(name))
 	}
 	body = append(body, c.renderSettings()...)
-	return "package estate\n\n" + c.renderImports() + "\n" + strings.Join(append(body, fields...), "\n\n") + "\n\n" + outputs
+	notes := c.commentOn(func(address string) bool {
+		return !slices.ContainsFunc(c.items, func(i *item) bool { return i.Address == address && i.hasComments })
+	})
+	return "package estate\n\n" + c.renderImports() + "\n" + notes + "\n" + strings.Join(append(body, fields...), "\n\n") + "\n\n" + outputs
+}
+
+// renderVariable returns the hidden field of a variable.
+func (c *converter) renderVariable(name string) string {
+	value := c.doc.Variables[name].Value
+	if !equalJSON(value, c.doc.Configuration.Root.Variables[name].Default) {
+		c.recordOmission("var."+name, "", "its current value is set outside the HCL, and is now fixed in the field %s", c.variables[name])
+	}
+	text, _ := c.formatLiteral(value) // a variable that holds a secret is never referred to
+	return c.variables[name] + ": " + text
 }
 
 func (c *converter) renderImports() string {
@@ -62,13 +74,12 @@ func (c *converter) renderSettings() []string {
 	}
 	var fields []string
 	for _, name := range slices.Sorted(maps.Keys(b.Config)) {
-		switch v := b.Config[name]; {
-		case v == nil:
-		case c.stack.Secret(name):
+		v := b.Config[name]
+		text, isSecret := c.formatLiteral(v)
+		if isSecret || c.hasSecretName(name, v) {
 			c.recordOmission("backend."+b.Kind, "set it with an environment variable", "%s omitted: it may be a secret", name)
-		default:
-			w := &valueWriter{reach: &reach{}, c: c}
-			fields = append(fields, cueField(name)+": "+w.writeValue(v, nil))
+		} else if v != nil {
+			fields = append(fields, cueField(name)+": "+text)
 		}
 	}
 	return []string{"$settings: state: " + cueField(b.Kind) + ": " + cueStruct(fields)}
@@ -95,7 +106,7 @@ func (c *converter) renderOutputs() string {
 		case w.secret || shown:
 			c.recordOmission(address, "", "omitted: the specification would expose this sensitive value; the next apply removes the output")
 		default:
-			c.explainLiteral(address, "the value", w, e)
+			c.recordFrozen(address, "the value", c.sources[""].Body(address).Attributes("value"), origin{at: at}, w.taken)
 			c.nested[name] = true
 			fields = append(fields, cueField(name)+": "+text)
 		}
@@ -106,20 +117,15 @@ func (c *converter) renderOutputs() string {
 	return "$output: {\n" + strings.Join(fields, "\n") + "\n}\n"
 }
 
-// explainLiteral records that a reference was converted to a literal.
-func (c *converter) explainLiteral(address, what string, w *valueWriter, e native.Expression) {
-	var refs []string
-	for _, ref := range native.Longest(e.References) {
-		if strings.HasPrefix(ref, "path.") && w.plain {
-			c.recordOmission(address, `use "\(tofu.#root)" for the specification's directory`, "%s uses %s: the converted path is relative to .assize/spec", what, ref)
-		}
-		if first := parseSteps(ref)[0].name; !slices.Contains([]string{"each", "count", "path", "terraform", "tofu", "self"}, first) {
-			refs = append(refs, ref)
+// commentOn formats the omissions of the matching addresses as a CUE comment.
+func (c *converter) commentOn(matches func(address string) bool) string {
+	var b strings.Builder
+	for _, l := range c.sortedOmissions() {
+		if matches(l.Address) {
+			b.WriteString("// " + strings.ReplaceAll(l.String(), "\n", "\n// ") + "\n")
 		}
 	}
-	if w.plain && !w.taken && len(refs) > 0 {
-		c.recordOmission(address, "", "%s was replaced by its current value; the original is computed from %s", what, strings.Join(refs, ", "))
-	}
+	return b.String()
 }
 
 // A tree holds nested fields in insertion order.

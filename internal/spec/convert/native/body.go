@@ -1,6 +1,7 @@
 package native
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -12,10 +13,50 @@ import (
 type Body struct {
 	bodies  []hcl.Body
 	loops   []string // the references of the dynamic blocks' for_each
+	merged  bool     // the bodies are those of one block, and later ones override earlier ones
 	Dynamic bool     // some of the blocks are dynamic
 }
 
 func (b *Body) add(body hcl.Body) { b.bodies = append(b.bodies, body) }
+
+// Attributes returns the expression of an attribute in each block that sets it.
+func (b *Body) Attributes(name string) []*Term {
+	if b == nil {
+		return nil
+	}
+	var terms []*Term
+	for _, body := range b.bodies {
+		content, _, _ := body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: name}}})
+		a := content.Attributes[name]
+		if a == nil {
+			continue
+		}
+		if b.merged {
+			terms = nil
+		}
+		t := parseTerm(a.Expr)
+		t.Position = fmt.Sprintf("%s:%d", a.Range.Filename, a.Range.Start.Line)
+		terms = append(terms, t)
+	}
+	return terms
+}
+
+// Attribute returns the expression of an attribute of a single block, or nil.
+func (b *Body) Attribute(name string) *Term {
+	if terms := b.Attributes(name); len(terms) > 0 {
+		return terms[0]
+	}
+	return nil
+}
+
+// Split returns each of several nested blocks as a body of its own.
+func (b *Body) Split() []*Body {
+	var all []*Body
+	for _, body := range b.bodies {
+		all = append(all, &Body{bodies: []hcl.Body{body}})
+	}
+	return all
+}
 
 // Blocks returns the nested blocks of a type, static and dynamic, or nil if there are none.
 func (b *Body) Blocks(name string) *Body {
@@ -25,10 +66,14 @@ func (b *Body) Blocks(name string) *Body {
 	found := &Body{loops: b.loops}
 	for _, body := range b.bodies {
 		content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: name}, {Type: "dynamic", LabelNames: []string{"type"}}}})
-		for _, block := range content.Blocks {
+		blocks := slices.DeleteFunc(content.Blocks, func(block *hcl.Block) bool { return block.Type != name && block.Labels[0] != name })
+		if b.merged && len(blocks) > 0 {
+			found = &Body{}
+		}
+		for _, block := range blocks {
 			if block.Type == name {
 				found.add(block.Body)
-			} else if block.Labels[0] == name {
+			} else {
 				found.addDynamic(block.Body)
 			}
 		}

@@ -26,8 +26,12 @@ type Document struct {
 		} `json:"values"`
 	} `json:"prior_state"`
 	Changes []struct {
-		Address string                     `json:"address"`
-		Change  struct{ Actions []string } `json:"change"`
+		Address  string `json:"address"`
+		Previous string `json:"previous_address"`
+		Change   struct {
+			Actions   []string
+			Importing any
+		} `json:"change"`
 	} `json:"resource_changes"`
 	Configuration struct {
 		Providers map[string]*ProviderConfig `json:"provider_config"`
@@ -88,6 +92,7 @@ type Output struct {
 // A VariableConfig is a variable's configuration.
 type VariableConfig struct {
 	Sensitive bool `json:"sensitive"`
+	Default   any  `json:"default"`
 }
 
 // A Call is a module call.

@@ -9,19 +9,16 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// A Source holds details that are in a module's files but not in a plan: local values, lifecycle
-// settings, and whether an attribute is a bare reference.
+// A Source holds details that are in a module's files but not in a plan, such as expressions and lifecycle settings.
 type Source struct {
-	Locals     map[string][]string   // each local's references
 	Lifecycles map[string]*Lifecycle // by mode.type.name
-	Providers  map[string]bool       // provider.attribute or provider.alias.attribute, if it is a bare reference
-	Bodies     map[string]*Body      // of resources and data sources, by mode.type.name, and of providers, by provider.name or provider.name.alias
+	Bodies     map[string]*Body      // by mode.type.name, provider.name, provider.name.alias, or type and label, as in output.id and locals
 	Others     []string              // the addresses of blocks and settings that are not converted
+	Migrations []string              // the addresses of moved and import blocks
 }
 
 // A Lifecycle is a resource's lifecycle block.
@@ -32,21 +29,17 @@ type Lifecycle struct {
 	Left      []string // settings with no equivalent in a specification
 }
 
-// Local returns a local value's references; known is false if no file declares it.
-func (s *Source) Local(name string) (refs []string, known bool) {
-	if s == nil {
-		return nil, false
-	}
-	refs, known = s.Locals[name]
-	return refs, known
+// Local returns a local value's references.
+func (s *Source) Local(name string) []string {
+	return ExpressionOf(s.Body("locals").Expressions([]string{name})[name]).References
 }
 
 // Read reads the modules' files. An unreadable one is listed as not converted.
 func Read(modules map[string]map[string][]byte) map[string]*Source {
 	all := map[string]*Source{}
 	for module, files := range modules {
-		s := &Source{Locals: map[string][]string{}, Lifecycles: map[string]*Lifecycle{}, Providers: map[string]bool{}, Bodies: map[string]*Body{}}
-		for _, name := range slices.Sorted(maps.Keys(files)) {
+		s := &Source{Lifecycles: map[string]*Lifecycle{}, Bodies: map[string]*Body{}}
+		for _, name := range tfconfig.Files(slices.Sorted(maps.Keys(files)), "tofu") {
 			if body, diags := tfconfig.ParseUnbounded(files[name], name); !diags.HasErrors() {
 				s.readBody(body, module)
 			} else {
@@ -64,20 +57,22 @@ var (
 		{Type: "provider", LabelNames: []string{"name"}}, {Type: "check", LabelNames: []string{"name"}},
 		{Type: "data", LabelNames: []string{"type", "name"}}, {Type: "ephemeral", LabelNames: []string{"type", "name"}},
 		{Type: "variable", LabelNames: []string{"name"}}, {Type: "output", LabelNames: []string{"name"}},
-		{Type: "terraform"}, {Type: "removed"}}}
+		{Type: "module", LabelNames: []string{"name"}}, {Type: "action", LabelNames: []string{"type", "name"}},
+		{Type: "terraform"}, {Type: "removed"}, {Type: "moved"}, {Type: "import"}}}
 	ofResource  = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "lifecycle"}}}
-	ofLifecycle = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "precondition"}, {Type: "postcondition"}}}
+	ofLifecycle = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "precondition"}, {Type: "postcondition"}, {Type: "action_trigger"}}}
 )
 
 func (s *Source) readBody(body hcl.Body, module string) {
 	content, _, _ := body.PartialContent(ofFile)
 	for _, b := range content.Blocks {
+		key := strings.Join(append([]string{b.Type}, b.Labels...), ".")
+		address := tfconfig.ModulePrefix(module) + key
 		switch b.Type {
-		case "locals":
-			all, _ := b.Body.JustAttributes()
-			for name, a := range all {
-				s.Locals[name] = listTraversals(a.Expr)
-			}
+		case "locals", "module", "variable", "output":
+			s.body(key).add(b.Body)
+		case "moved", "import":
+			s.Migrations = append(s.Migrations, address)
 		case "resource":
 			s.readResource(Managed, b)
 		case "data":
@@ -85,8 +80,7 @@ func (s *Source) readBody(body hcl.Body, module string) {
 		case "provider":
 			s.readProvider(b)
 		}
-		address := tfconfig.ModulePrefix(module) + strings.Join(append([]string{b.Type}, b.Labels...), ".")
-		if slices.Contains([]string{"check", "ephemeral", "removed"}, b.Type) {
+		if slices.Contains([]string{"action", "check", "ephemeral", "removed"}, b.Type) {
 			s.Others = append(s.Others, address)
 		}
 		inner, _, _ := b.Body.PartialContent(notConverted(b.Type))
@@ -105,6 +99,8 @@ func notConverted(blockType string) *hcl.BodySchema {
 	case "terraform":
 		return &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "required_version"}},
 			Blocks: []hcl.BlockHeaderSchema{{Type: "encryption"}, {Type: "provider_meta", LabelNames: []string{"name"}}}}
+	case "module":
+		return ofResource
 	case "variable":
 		return &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "validation"}}}
 	case "output":
@@ -118,7 +114,7 @@ func notConverted(blockType string) *hcl.BodySchema {
 // body returns the body with a key of Bodies. The bodies of override files are added to it.
 func (s *Source) body(key string) *Body {
 	if s.Bodies[key] == nil {
-		s.Bodies[key] = &Body{}
+		s.Bodies[key] = &Body{merged: true}
 	}
 	return s.Bodies[key]
 }
@@ -149,11 +145,11 @@ func formatTraversal(t hcl.Traversal) string {
 		case hcl.TraverseAttr:
 			b.WriteString("." + part.Name)
 		case hcl.TraverseIndex:
-			if part.Key.Type().FriendlyName() == "string" {
-				b.WriteString(Bracket(part.Key.AsString()))
-			} else {
-				b.WriteString("[" + part.Key.AsBigFloat().String() + "]")
+			key, _ := evaluateScalar(hcl.StaticExpr(part.Key, part.SrcRange))
+			if flag, isBool := key.(bool); isBool { // HCL converts it to a string
+				key = strconv.FormatBool(flag)
 			}
+			b.WriteString(Bracket(key))
 		}
 	}
 	return b.String()
@@ -168,11 +164,6 @@ func (s *Source) readProvider(b *hcl.Block) {
 		}
 	}
 	s.body("provider." + name).add(b.Body)
-	for attribute, a := range all {
-		if _, ok := a.Expr.(*hclsyntax.ScopeTraversalExpr); ok {
-			s.Providers[name+"."+attribute] = true
-		}
-	}
 }
 
 func (s *Source) readResource(mode string, b *hcl.Block) {
