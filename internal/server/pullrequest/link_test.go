@@ -273,7 +273,7 @@ func TestLinkOfEarlierRelease(t *testing.T) {
 	w.awaitLink("witness", w.Tip(), "")
 
 	// The tfe provider sends the unchanged value with every update.
-	if got := w.editWorkspace("old", `"description":"text",`+infraRepo).warning; !strings.Contains(got, "earlier release") {
+	if got := w.editWorkspace("old", `"description":"text",`+infraRepo).warning; !strings.Contains(got, "has not been activated") {
 		t.Errorf("got the warning %q", got)
 	}
 	tip := w.Commit("main", files{"web/extra.tf": "# text\n"})
