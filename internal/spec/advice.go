@@ -38,6 +38,10 @@ func (s *source) hintFor(e errors.Error, message string) string {
 		return "a value cannot contain itself; use a for comprehension over a list instead of recursion"
 	case strings.Contains(message, "out of bound"):
 		return "use a value that satisfies the constraint, or ask the constraint's owner to change it"
+	case strings.Contains(message, "does not satisfy"):
+		return "use a value that satisfies the constraint; for values that are known only after apply, check the plan with a policy instead"
+	case isUnresolvedCollection(message):
+		return "CUE cannot choose an alternative, perhaps because a value that is known only after apply could rule out the default; " + undecidedDefaultHint
 	case isIncompleteMessage(message):
 		return s.notKnown(e)
 	case strings.Contains(message, "reference") && strings.Contains(message, "not found"):
@@ -52,6 +56,16 @@ func (s *source) hintFor(e errors.Error, message string) string {
 		return "check the function's arguments; for one that is known only after apply, call an OpenTofu function, as in (tofu.#jsonencode & {#args: [x]}).result"
 	case strings.Contains(message, "cannot call non-function"):
 		return "call OpenTofu functions as in (tofu.#upper & {#args: [x]}).result"
+	}
+	return ""
+}
+
+// generalHint returns a hint for errors whose messages do not show that an unknown value may be the cause.
+func generalHint(messages string) string {
+	for _, text := range []string{"invalid interpolation", "empty disjunction", "want list or struct"} {
+		if strings.Contains(messages, text) {
+			return "check the operands; to compute with one that is known only after apply, call an OpenTofu function, as in (tofu.#upper & {#args: [x]}).result"
+		}
 	}
 	return ""
 }
@@ -84,6 +98,12 @@ func mismatchHint(message string) string {
 		return "expected a single value, not a struct: select a resource attribute (name.id) or a function's .result; $from takes the path as a string"
 	}
 	return "use the expected type; CUE does not convert between strings and numbers"
+}
+
+// isUnresolvedCollection reports whether a message is about a disjunction of different structs or lists.
+func isUnresolvedCollection(message string) bool {
+	match := unresolved().FindStringSubmatch(describeUnknown(message))
+	return match != nil && (match[2] == "struct" || match[2] == "list")
 }
 
 // isIncompleteMessage reports whether a message is about an incomplete value.

@@ -1,6 +1,9 @@
 package spec
 
 import (
+	"errors"
+	"maps"
+	"reflect"
 	"slices"
 
 	"cuelang.org/go/cue"
@@ -13,6 +16,7 @@ const surveysMax = 20
 // An attempt is one way to evaluate a surveyed specification.
 type attempt struct {
 	translate bool          // leave loops and functions over unknown values to the tool
+	strict    bool          // let no failure that an unknown value causes go unnoticed (strict.go)
 	partial   []declaration // the declared structs that must not be looped over
 	complete  []declaration // the declared structs whose fields the tool must check
 }
@@ -26,25 +30,33 @@ func (s *source) compileSpecification(tools Toolbox) (*Specification, error) {
 	if err := s.survey(tools); err != nil {
 		return nil, err
 	}
-	a := attempt{partial: s.unknowns.declared}
-	value, err := s.evaluateAttempt(tools, a)
-	if err != nil { // a conflict, which no other attempt resolves
+	c, err := s.compileInAttempts(tools)
+	if err != nil {
 		return nil, err
 	}
-	compiled, err := s.compileValue(tools, value, a)
+	return c.finish()
+}
+
+func (s *source) compileInAttempts(tools Toolbox) (*compiler, error) {
+	a := attempt{partial: s.unknowns.declared}
+	c, err := s.compileAttempt(tools, a)
 	if err == nil || !s.constructs.loopsOrCalls && len(a.partial) == 0 {
-		return compiled, err
+		return c, err
 	}
+	first, _ := errors.AsType[*Error](err)
 	a.translate = true
-	if compiled, err = s.compileAttempt(tools, a); err == nil || len(a.partial) == 0 {
-		return compiled, err
+	if c, err = s.compileAttempt(tools, a); err != nil && len(a.partial) > 0 {
+		c, err = s.compileWithDeclaredFields(tools)
 	}
-	return s.compileWithDeclaredFields(tools)
+	if err != nil && first != nil && first.isConflict { // the first message is closest to the user's text
+		return nil, first
+	}
+	return c, err
 }
 
 // compileWithDeclaredFields compiles a specification that may loop over declared structs. It finds them by
 // forbidding loops over one struct at a time.
-func (s *source) compileWithDeclaredFields(tools Toolbox) (*Specification, error) {
+func (s *source) compileWithDeclaredFields(tools Toolbox) (*compiler, error) {
 	a := attempt{translate: true}
 	if _, err := s.compileAttempt(tools, a); err != nil {
 		return nil, err
@@ -74,33 +86,70 @@ func (s *source) survey(tools Toolbox) error {
 		if !s.constructs.testsExistence || earlier != nil && slices.Equal(earlier.marks, s.unknowns.marks) {
 			return nil
 		}
-		files, rewrite = map[string][]byte{unknownFile: s.unknowns.file(nil)}, s.newRewriter(attempt{})
+		files, rewrite = map[string][]byte{unknownFile: s.unknowns.file(attempt{})}, s.newRewriter(attempt{})
 	}
 	return invalidError("evaluating %s: more than %d components in a chain depend on whether a value exists", s.Name, surveysMax).
 		WithHint("decide with a boolean parameter instead of a comparison with _|_ or null")
 }
 
-func (s *source) evaluateAttempt(tools Toolbox, a attempt) (cue.Value, error) {
-	files := map[string][]byte{addressFile: s.addresses, unknownFile: s.unknowns.file(a.partial)}
-	v, err := s.evaluateValue(tools, false, files, s.newRewriter(a))
-	if err != nil {
-		return v, err
+// compileAttempt compiles a specification twice if a guard could make a difference. The first evaluation assumes that
+// each computation with an unknown value fails, and that no unknown value rules out a default. The strict evaluation
+// assumes the opposite. If both give the same configuration, it does not depend on those assumptions.
+func (s *source) compileAttempt(tools Toolbox, a attempt) (*compiler, error) {
+	first, hasGuards, err := s.compileOnce(tools, a)
+	if err != nil || !hasGuards {
+		return first, err
 	}
-	if err := v.Validate(cue.Concrete(false)); err != nil {
-		return v, s.convertError(err)
-	}
-	return v, nil
-}
-
-func (s *source) compileAttempt(tools Toolbox, a attempt) (*Specification, error) {
-	value, err := s.evaluateAttempt(tools, a)
+	assumed, places := first.out, first.result.Places // only these are kept, to free the first evaluation
+	a.strict = true
+	c, _, err := s.compileOnce(tools, a)
 	if err != nil {
 		return nil, err
 	}
-	return s.compileValue(tools, value, a)
+	c.result.Places = places
+	return c, c.compareWith(assumed)
 }
 
-func (s *source) compileValue(tools Toolbox, value cue.Value, a attempt) (*Specification, error) {
-	c := &compiler{src: s, tools: tools, value: value, items: map[string]*item{}, providers: map[string]*provider{}, targets: map[string]cue.Value{}}
-	return c.compileSpecification(a.complete)
+func (s *source) compileOnce(tools Toolbox, a attempt) (c *compiler, hasGuards bool, err error) {
+	r := s.newRewriter(a)
+	value, err := s.evaluateValue(tools, false, map[string][]byte{addressFile: s.addresses, unknownFile: s.unknowns.file(a)}, r)
+	if err != nil {
+		return nil, false, err
+	}
+	if err := value.Validate(cue.Concrete(false)); err != nil {
+		conflict := s.convertError(err)
+		conflict.isConflict = true
+		return nil, false, conflict
+	}
+	c = &compiler{src: s, tools: tools, value: value, items: map[string]*item{}, providers: map[string]*provider{}, targets: map[string]cue.Value{}}
+	return c, r.hasGuards, c.emitSpecification(a)
+}
+
+// compareWith refuses a specification whose configuration differs from that of another evaluation.
+func (c *compiler) compareWith(other configuration) error {
+	if reflect.DeepEqual(c.out, other) {
+		return nil
+	}
+	const what = "a value that is known only after apply decides whether a default or a comparison with _|_ applies"
+	const hint = undecidedDefaultHint + "; for a fallback, call tofu.#try or tofu.#lookup"
+	for _, at := range slices.Sorted(maps.Keys(c.items)) {
+		if i := c.items[at]; !reflect.DeepEqual(c.out.blockOf(i), other.blockOf(i)) {
+			return c.src.valueError(i.value, what).WithHint(hint)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.out.Outputs)) {
+		if !reflect.DeepEqual(c.out.Outputs[name], other.Outputs[name]) {
+			return c.src.valueError(fieldOf(fieldOf(c.value, "$output"), name), what).WithHint(hint)
+		}
+	}
+	return invalidError("%s", withPositions("evaluating "+c.src.Name+":\n"+what, c.src.fallbackPositions())).WithHint(hint)
+}
+
+// fallbackPositions returns the positions of the defaults and comparisons that an unknown value could decide.
+func (s *source) fallbackPositions() []string {
+	var all []string
+	for _, p := range s.constructs.fallbacks[:min(len(s.constructs.fallbacks), 10)] {
+		all = append(all, s.displayPosition(p))
+	}
+	return all
 }

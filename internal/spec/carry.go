@@ -49,11 +49,7 @@ func (w *fileRewriter) withParts(n *ast.Interpolation) ast.Expr {
 	whole := s.arg(n)
 	s.when("if "+whole+" != _|_", whole)
 	s.when(ifAllExist, "__string & "+schema.Unknown)
-	var otherwise ast.Expr = ast.NewIdent("__string")
-	if w.guarded[n] { // a fallback must see the failure of a part
-		otherwise = n
-	}
 	// The cases are elements of a list, because a loop in CUE 0.17 loses errors about a value that embeds comprehensions.
-	value := s.arg(s.orElse(otherwise))
+	value := s.arg(s.orElse(n))
 	return s.parse("{#parts: " + s.arg(parts) + ", " + value + "}")
 }

@@ -94,6 +94,27 @@ func members(v cue.Value) []cue.Value {
 	return all
 }
 
+// A labelledValue is a field, or a pattern constraint, with its label.
+type labelledValue struct {
+	label cue.Selector
+	value cue.Value
+}
+
+// fieldsOfKind returns the pattern constraints of a struct, or its optional or required fields.
+func fieldsOfKind(v cue.Value, kind cue.SelectorType) []labelledValue {
+	if v.IncompleteKind() != cue.StructKind {
+		return nil
+	}
+	var all []labelledValue
+	it, err := v.Fields(cue.Patterns(true), cue.Optional(true))
+	for err == nil && it.Next() {
+		if it.Selector().ConstraintType()&kind != 0 {
+			all = append(all, labelledValue{it.Selector(), it.Value()})
+		}
+	}
+	return all
+}
+
 // isOpenEmptyList reports whether a value is only the type of a list, such as [...string].
 func isOpenEmptyList(v cue.Value) bool {
 	return v.IncompleteKind() == cue.ListKind && len(members(v)) == 0 && v.LookupPath(cue.MakePath(cue.AnyIndex)).Exists()

@@ -24,12 +24,15 @@ type compiler struct {
 	value     cue.Value
 	providers map[string]*provider // by the path of their struct
 	items     map[string]*item     // by the tool's address
-	emitting  string               // the address of the item, or the provider
+	emitting  string               // the address of the item or the output, or the provider
 	needs     map[string][]need    // keyed by the emitted thing
 	targets   map[string]cue.Value // the values that were looked up, by the tool's address
 	loops     map[string]int       // the depths of the loops around the value being emitted, by their positions
 	counts    Counts
 	out       configuration
+	result    Specification
+
+	requirements []requirement // added to the configuration by finish
 }
 
 // A provider is one configuration of a provider.
@@ -63,49 +66,62 @@ type configuration struct {
 	Imports   []map[string]any                     `json:"import,omitempty"`
 }
 
-// compileSpecification emits the configuration. The tool checks that the structs in complete have only their declared fields.
-func (c *compiler) compileSpecification(complete []declaration) (*Specification, error) {
-	found := surveySpecification(c.value, c.tools)
+// blockOf returns the block of a resource or a data source, or nil.
+func (c configuration) blockOf(i *item) map[string]any {
+	section := map[string]map[string]map[string]map[string]any{"managed": c.Resources, "data": c.Data, "ephemeral": c.Ephemeral}[i.kind]
+	return section[i.typ][naming.Tool(i.path)]
+}
+
+// emitSpecification emits the configuration of an attempt.
+func (c *compiler) emitSpecification(a attempt) error {
+	found := &surveyResult{tools: c.tools, hasOwnPaths: a.strict}
+	found.walkFields(c.value, nil)
 	if err := c.checkFieldsKnown(c.value); err != nil {
-		return nil, err
+		return err
 	}
 	if err := c.src.checkUnusedFields(); err != nil {
-		return nil, err
+		return err
 	}
 	for _, t := range found.undecided {
-		return nil, c.src.valueError(t.value, "cannot decide which resources this field declares").
+		return c.src.valueError(t.value, "cannot decide which resources this field declares").
 			WithHint("use only values set in the specification in the loops, conditions and disjunctions that declare resources, and mark a default with *")
 	}
 	for _, t := range found.strays {
-		return nil, c.checkDollarFields(t)
+		return c.checkDollarFields(t)
 	}
 	if err := c.configureProviders(found.providers); err != nil {
-		return nil, err
+		return err
 	}
 	for _, t := range found.items {
 		if err := c.addItem(t); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := c.emitAll(found.providers); err != nil {
-		return nil, err
+		return err
 	}
 	if err := c.emitOutputs(); err != nil {
-		return nil, err
+		return err
 	}
-	for _, d := range complete {
+	c.emitting = ""
+	for _, d := range a.complete {
 		if err := c.requireDeclared(d); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	s := &Specification{Places: c.sourcePositions()}
-	if err := c.compileSettings(s); err != nil {
+	c.result = Specification{Places: c.sourcePositions(), Counts: c.counts}
+	return c.compileSettings(&c.result)
+}
+
+// finish adds the conditions on unknown values to the configuration, and returns the specification.
+func (c *compiler) finish() (*Specification, error) {
+	if err := c.emitRequirements(); err != nil {
 		return nil, err
 	}
-	s.Counts = c.counts
+	s := c.result
 	var err error
 	s.Config, err = c.encodeConfiguration()
-	return s, err
+	return &s, err
 }
 
 // encodeConfiguration serialises the configuration deterministically.
@@ -128,11 +144,11 @@ func (c *compiler) checkFieldsKnown(v cue.Value) error {
 	}
 	for _, member := range members(v) {
 		field := choose(member)
+		if field.has("failed") {
+			return c.src.computationError(member, fieldNames(definition(field.Value, "failed")))
+		}
 		if v.IncompleteKind() == cue.ListKind && !field.isList() && len(fieldNames(field.Value)) == 0 {
 			continue // an element that declares nothing is checked where it is used
-		}
-		if field.has("failed") && field.isStruct() {
-			return c.src.computationError(member, fieldNames(definition(field.Value, "failed")))
 		}
 		switch field.IncompleteKind() {
 		case cue.BottomKind:

@@ -117,8 +117,14 @@ func (c *compiler) compileLoop(id string, v cue.Value) (expression, error) {
 		over = asList(over)
 	}
 	outer := c.loops
-	defer func() { c.loops = outer }()
 	l := loop{over: over, depth: len(outer) + 1}
+	before := len(c.requirements)
+	defer func() {
+		c.loops = outer
+		for i := before; i < len(c.requirements); i++ { // the body's conditions must hold for every element
+			c.requirements[i].condition = forAll(loop{over: over, depth: l.depth, value: c.requirements[i].condition})
+		}
+	}()
 	c.loops = map[string]int{id: l.depth}
 	maps.Copy(c.loops, outer)
 	if key := fieldOf(v, "key"); key.Exists() {

@@ -3,6 +3,7 @@
 package spec
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -13,7 +14,9 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 
@@ -29,7 +32,7 @@ var specifications = flag.Int("specifications", 150, "the number of specificatio
 // batchSize is the number of specifications in one apply.
 const batchSize = 250
 
-const standardImports = "package estate\nimport (\"encoding/json\", \"list\", \"strings\")\n"
+const standardImports = "package estate\nimport (\"encoding/json\", \"list\", network \"net\", \"strings\")\n"
 
 // sharedSources are the resources that generated specifications refer to.
 const sharedSources = standardImports + `import (
@@ -48,7 +51,7 @@ web: $forge.#Resource.forge_server & {name: "web", tags: zone: "north"}
 net: $tf.#Data.terraform_remote_state & {
 	backend: "local"
 	config: path: "net.tfstate"
-	outputs: {vpc: string, mode: string | *"shared", subnets: [...string], pair: [string, string], ids: {db: string, web: string}, tags: [string]: string, rules: [...{id: string, port: int}]}
+	outputs: {vpc: string, mode: string | *"shared", subnets: [...string], pair: [string, string], ids: {db: string, web: string}, tags: [string]: string, rules: [...{id: string, port: int}], hosts: [string]: {...}}
 }
 ` + components
 
@@ -57,24 +60,32 @@ const upstreamState = `{"version": 4, "terraform_version": "1.6.0", "serial": 1,
 	"vpc": {"value": "blue", "type": "string"}, "mode": {"value": "private", "type": "string"},
 	"subnets": {"value": ["a", "b", "c"], "type": ["set", "string"]}, "pair": {"value": ["left", "a"], "type": ["list", "string"]},
 	"ids": {"value": {"db": "sg-1", "web": "sg-2"}, "type": ["map", "string"]}, "tags": {"value": {"cost": "7", "team": "shop"}, "type": ["map", "string"]},
+	"hosts": {"value": {"db": {"ip": "10.0.0.1"}}, "type": ["map", ["object", {"ip": "string"}]]},
 	"rules": {"value": [{"id": "r", "port": 80}, {"id": "s", "port": 443}], "type": ["list", ["object", {"id": "string", "port": "number"}]]}}}`
 
 // plainSources stands for sharedSources in CUE alone, once the state's values are added.
 const plainSources = standardImports + `
 $tf: #Resource: terraform_data: {...}
 $random: #Resource: random_pet: {keepers?: [string]: string, ...}
-tofu: {#root: "", #upper: {#args: [string], result: strings.ToUpper(#args[0])}}
+tofu: {#root: "", #upper: {#args: [string], result: strings.ToUpper(#args[0])}, #jsondecode: {#args: [string], result: json.Unmarshal(#args[0])}}
 ` + components
 
-// A sample is one generated specification.
+// A sample is one specification.
 type sample struct {
 	name, body string
-	want       any // the argument of its resource, according to CUE; nil if CUE rejects it
+	outcome    string // required by testdata/samples.txt; "" for a generated sample
+	want       any    // the argument of its resource, according to CUE; nil if CUE rejects it
 	config     map[string]any
 	refusal    error
 }
 
-// TestAgreesWithCUE applies generated specifications with the real tool. Each must be refused, or give its resource
+// A result is the state after an apply.
+type result struct {
+	resources map[string]map[string]any // the attributes, by the names of the resources
+	outputs   map[string]struct{ Value any }
+}
+
+// TestAgreesWithCUE applies listed and generated specifications with the real tool. Each must be refused, or give its resource
 // the value that CUE alone computes from the state's values.
 func TestAgreesWithCUE(t *testing.T) {
 	t.Parallel()
@@ -87,7 +98,7 @@ func TestAgreesWithCUE(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "net.tfstate"), []byte(upstreamState))
 	known := plainSources
-	for name, attributes := range applyConfiguration(t, dir, shared) {
+	for name, attributes := range applyConfiguration(t, dir, shared).resources {
 		text, _ := json.Marshal(attributes)
 		known += fmt.Sprintf("%s: %s\n", name, text)
 	}
@@ -96,17 +107,25 @@ func TestAgreesWithCUE(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	runBatch := func(batch []*sample) (refused int) {
+		compileSamples(batch, tools)
+		writeFile(t, filepath.Join(dir, "terraform.tfstate"), sharedState)
+		return compareSamples(t, batch, applyConfiguration(t, dir, combineSamples(t, shared, batch)))
+	}
+	listed := readSamples(t, known)
+	runBatch(listed)
+	checkStopped(t, dir, listed[slices.IndexFunc(listed, func(s *sample) bool { return s.outcome == "stopped" })])
+
 	refused, next := 0, seed*1_000_000
 	for done := 0; done < *specifications; done += batchSize {
 		var batch []*sample
 		for ; len(batch) < min(batchSize, *specifications-done); next++ {
-			if s := newSample(next, known); s.want != nil {
+			name, body := generate(next)
+			if s := newSample(name, body, known); s.want != nil {
 				batch = append(batch, s)
 			}
 		}
-		compileSamples(batch, tools)
-		writeFile(t, filepath.Join(dir, "terraform.tfstate"), sharedState)
-		refused += compareSamples(t, batch, applyConfiguration(t, dir, combineSamples(t, shared, batch)))
+		refused += runBatch(batch)
 	}
 	t.Logf("%d of %d specifications were refused; %d more were skipped as invalid CUE", refused, *specifications, int(next-seed*1_000_000)-*specifications)
 	if refused*3 > *specifications {
@@ -114,10 +133,40 @@ func TestAgreesWithCUE(t *testing.T) {
 	}
 }
 
-// newSample generates a specification and evaluates it with CUE alone.
-func newSample(seed uint64, known string) *sample {
-	s := &sample{}
-	s.name, s.body = generate(seed)
+func readSamples(t *testing.T, known string) []*sample {
+	data, err := os.ReadFile("testdata/samples.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []*sample
+	for i, line := range strings.Split(string(data), "\n") {
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		outcome, rest, _ := strings.Cut(line, " ")
+		declarations, input, _ := strings.Cut(rest, "=> ")
+		name := fmt.Sprintf("line%d", i+1)
+		s := newSample(name, declarations+"\n"+name+": $tf.#Resource.terraform_data & {input: "+input+"}\n", known)
+		s.outcome = outcome
+		if (s.want == nil) != (outcome == "stopped") {
+			t.Errorf("%s\nis listed as %s, but CUE gives %v", s.body, outcome, s.want)
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// checkStopped checks that a condition which does not hold fails the plan.
+func checkStopped(t *testing.T, dir string, s *sample) {
+	writeConfiguration(t, dir, s.config)
+	if err := runTool(t, dir, "plan", "-refresh=false"); err == nil || !strings.Contains(err.Error(), "The value of "+s.name+".input (estate.cue:") {
+		t.Errorf("%s\nwas planned with the error %v", s.body, err)
+	}
+}
+
+// newSample evaluates a specification with CUE alone.
+func newSample(name, body, known string) *sample {
+	s := &sample{name: name, body: body}
 	v := cuecontext.New().CompileString(known + s.body)
 	data, err := v.LookupPath(cue.ParsePath(s.name)).MarshalJSON()
 	var attributes map[string]any
@@ -147,46 +196,85 @@ func compileSamples(batch []*sample, tools Toolbox) {
 	running.Wait()
 }
 
-// combineSamples returns the shared configuration with the resource of each compiled sample.
+// combineSamples returns the shared configuration with the resource of each compiled sample. An output tells whether
+// a sample's conditions hold, because one that does not would end the apply of all.
 func combineSamples(t *testing.T, shared map[string]any, batch []*sample) map[string]any {
-	resources := map[string]map[string]any{}
+	resources, outputs := map[string]map[string]any{}, map[string]any{}
 	for typ, named := range shared["resource"].(map[string]any) {
 		resources[typ] = maps.Clone(named.(map[string]any))
 	}
 	for _, s := range batch {
+		declared, _ := s.config["output"].(map[string]any)
+		conditions := conditionsOf(declared[checksOutput])
+		if len(conditions) > 0 && s.outcome == "applied" {
+			outputs["checks_"+s.name] = declared[checksOutput]
+		}
 		compiled, _ := s.config["resource"].(map[string]any)
 		for typ, named := range compiled {
 			for name, body := range named.(map[string]any) {
 				if name == s.name {
-					resources[typ][name] = body
-				} else if !reflect.DeepEqual(body, resources[typ][name]) {
+					block := maps.Clone(body.(map[string]any))
+					conditions = append(conditions, conditionsOf(block["lifecycle"])...)
+					if s.outcome != "applied" {
+						delete(block, "lifecycle")
+					}
+					resources[typ][name] = block
+				} else if earlier := resources[typ][name]; earlier != nil && !reflect.DeepEqual(body, earlier) {
 					t.Errorf("%s\nchanges the shared resource %s to %v", s.body, name, body)
 				}
 			}
 		}
+		if len(conditions) > 0 {
+			outputs[s.name] = map[string]any{"value": "${!alltrue([" + strings.Join(conditions, ", ") + "])}"}
+		}
 	}
 	all := maps.Clone(shared)
 	all["resource"] = resources
+	if len(outputs) > 0 {
+		all["output"] = outputs
+	}
+	return all
+}
+
+// conditionsOf returns the expressions of a block's preconditions.
+func conditionsOf(block any) []string {
+	fields, _ := block.(map[string]any)
+	preconditions, _ := fields["precondition"].([]any)
+	var all []string
+	for _, p := range preconditions {
+		template := p.(map[string]any)["condition"].(string)
+		all = append(all, template[len("${"):len(template)-len("}")])
+	}
 	return all
 }
 
 // compareSamples checks the applied resources, and returns the number of refused samples.
-func compareSamples(t *testing.T, batch []*sample, state map[string]map[string]any) (refused int) {
+func compareSamples(t *testing.T, batch []*sample, state result) (refused int) {
 	for _, s := range batch {
-		if s.refusal == nil {
-			if got := argumentOf(state[s.name]); !reflect.DeepEqual(got, s.want) {
-				t.Errorf("%s\nwas applied as %#v, but CUE gives %#v", s.body, got, s.want)
-			}
-			continue
+		outcome := "applied"
+		switch got := argumentOf(state.resources[s.name]); {
+		case s.refusal != nil:
+			outcome = "refused"
+			refused++
+			checkRefusal(t, s)
+		case state.outputs[s.name].Value == true:
+			outcome = "stopped"
+		case !reflect.DeepEqual(got, s.want):
+			t.Errorf("%s\nwas applied as %#v, but CUE gives %#v", s.body, got, s.want)
 		}
-		refused++
-		if _, isRefusal := errors.AsType[*Error](s.refusal); !isRefusal || problem.Hint(s.refusal) == "" || !position.MatchString(s.refusal.Error()) {
-			t.Errorf("%s\nis refused without a position or a hint: %v", s.body, s.refusal)
-		} else if testing.Verbose() {
-			t.Logf("%s\nis refused: %v", s.body, s.refusal)
+		if s.outcome != outcome && (s.outcome != "" || outcome == "stopped") {
+			t.Errorf("%s\nwas %s, want %s: %v", s.body, outcome, cmp.Or(s.outcome, "applied or refused"), s.refusal)
 		}
 	}
 	return refused
+}
+
+func checkRefusal(t *testing.T, s *sample) {
+	if _, isRefusal := errors.AsType[*Error](s.refusal); !isRefusal || problem.Hint(s.refusal) == "" || !position.MatchString(s.refusal.Error()) {
+		t.Errorf("%s\nis refused without a position or a hint: %v", s.body, s.refusal)
+	} else if testing.Verbose() {
+		t.Logf("%s\nis refused: %v", s.body, s.refusal)
+	}
 }
 
 var position = regexp.MustCompile(`estate\.cue:\d+`)
@@ -218,19 +306,27 @@ func compileText(text string, tools Toolbox) (config map[string]any, err error) 
 	return config, nil
 }
 
-// applyConfiguration applies a configuration, and returns the attributes in the state by the names of the resources.
-func applyConfiguration(t *testing.T, dir string, config map[string]any) map[string]map[string]any {
+func writeConfiguration(t *testing.T, dir string, config map[string]any) {
 	text, err := json.MarshalIndent(config, "", " ")
 	if err != nil {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(dir, "main.tf.json"), text)
+}
+
+func applyConfiguration(t *testing.T, dir string, config map[string]any) result {
+	writeConfiguration(t, dir, config)
 	if _, err := os.Stat(filepath.Join(dir, ".terraform")); err != nil {
-		runTool(t, dir, "init")
+		if err := runTool(t, dir, "init"); err != nil {
+			t.Fatal(err)
+		}
 	}
-	runTool(t, dir, "apply", "-auto-approve", "-refresh=false", "-parallelism=50")
+	if err := runTool(t, dir, "apply", "-auto-approve", "-refresh=false", "-parallelism=50"); err != nil {
+		t.Fatal(err)
+	}
 
 	var state struct {
+		Outputs   map[string]struct{ Value any }
 		Resources []struct {
 			Name      string
 			Instances []struct{ Attributes map[string]any }
@@ -249,19 +345,18 @@ func applyConfiguration(t *testing.T, dir string, config map[string]any) map[str
 			}
 		}
 	}
-	return all
+	return result{resources: all, outputs: state.Outputs}
 }
 
-func runTool(t *testing.T, dir string, args ...string) {
+func runTool(t *testing.T, dir string, args ...string) error {
 	cmd := exec.CommandContext(t.Context(), tooltest.Path(t, "tofu"), append(args, "-no-color")...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "TF_CLI_CONFIG_FILE="+tooltest.Path(t, "tofurc"))
-	if _, err := cmd.Output(); err != nil {
-		if exit, is := errors.AsType[*exec.ExitError](err); is {
-			t.Fatalf("tofu %s: %v\n%s", args[0], err, exit.Stderr)
-		}
-		t.Fatal(err)
+	_, err := cmd.Output()
+	if exit, is := errors.AsType[*exec.ExitError](err); is {
+		return fmt.Errorf("tofu %s: %w\n%s", args[0], err, exit.Stderr)
 	}
+	return err
 }
 
 func writeFile(t *testing.T, name string, data []byte) {

@@ -20,7 +20,10 @@ import (
 const lineMax = 400
 
 // An Error reports that a specification failed to evaluate.
-type Error struct{ problem *problem.Error }
+type Error struct {
+	problem    *problem.Error
+	isConflict bool // CUE rejected the specification, before the compiler looked at it
+}
 
 func (e *Error) Error() string { return e.problem.Error() }
 
@@ -38,8 +41,8 @@ func (s *source) convertError(err error) *Error {
 		all = append(all, withPositions(describeUnknown(message), s.errorPositions(e)))
 	}
 	p := problem.New(api.Invalid, "evaluating %s:\n%s", s.Name, strings.Join(dropRepeats(all), "\n"))
-	p.Cause, p.Hint = err, hint
-	return &Error{p}
+	p.Cause, p.Hint = err, cmp.Or(hint, generalHint(p.Message))
+	return &Error{problem: p}
 }
 
 // unresolved matches CUE's description of an ambiguous value.
@@ -178,7 +181,7 @@ func (s *source) valueError(v cue.Value, format string, args ...any) *Error {
 			positions = append(positions, at)
 		}
 	}
-	return &Error{problem.New(api.Invalid, "%s", withPositions(message, positions))}
+	return &Error{problem: problem.New(api.Invalid, "%s", withPositions(message, positions))}
 }
 
 // computationError returns the error for a value that was computed from an unknown value, at these positions.
@@ -201,5 +204,5 @@ func (e *Error) WithHint(format string, args ...any) *Error {
 
 // invalidError returns a specification error whose message already includes its location.
 func invalidError(format string, args ...any) *Error {
-	return &Error{problem.New(api.Invalid, format, args...)}
+	return &Error{problem: problem.New(api.Invalid, format, args...)}
 }

@@ -123,7 +123,7 @@ func (e *Evaluation) processError(err error) error {
 	if code == api.Limited {
 		p.Message = withPositions(p.Message, e.heavy)
 	}
-	return (&Error{p}).WithHint("%s", problem.Hint(err))
+	return (&Error{problem: p}).WithHint("%s", problem.Hint(err))
 }
 
 // Operations of the child process.
@@ -176,7 +176,7 @@ func (f *failure) toError() error {
 	}
 	p := &problem.Error{Code: f.Code, Message: f.Message, Hint: f.Hint}
 	if f.Specification {
-		return &Error{p}
+		return &Error{problem: p}
 	}
 	return p
 }

@@ -18,7 +18,8 @@ type generator struct {
 }
 
 // These are the forms of each type of expression. A word in braces, such as {S}, stands for another expression: a
-// string, list, map, number or condition. {H:x} puts x in a hidden field or a let clause, and {K} is a new key.
+// string, list, map, number or condition, a string that may fail (U), a list of rules (R), a disjunction of
+// structs (D), or a struct that may be incomplete (P). {H:x} puts x in a hidden field or a let clause, and {K} is a new key.
 var forms = map[byte][]string{
 	'S': {
 		`"shared"`, `"a"`, `"$"`, `"{x}"`, `key.id`, `key.id`, `pet.id`, `pet.prefix`, `net.outputs.vpc`, `net.outputs.ids.web`, `net.outputs.pair[1]`, `net.outputs.mode`, `web.endpoint.host`,
@@ -29,9 +30,20 @@ var forms = map[byte][]string{
 		`{RARE}strings.ToUpper({S})`, `{RARE}({S} + "z")`, `{RARE}[if {B} {{S}}, "no"][0]`, `{RARE}(*{M}.team | "none")`, `{RARE}(*_table[{S}] | "none")`,
 		`{RARE}json.Marshal({L})`, `{RARE}(*strings.ToUpper({S}) | "none")`, `{RARE}(*{H:U} | "none")`,
 		`{RARE}((*{kind: "blue", v: "1"} | {kind: string, v: "2"}) & {kind: {S}}).v`, `{RARE}((*[key.id] | [...string]) & [{S}])[0]`,
+		`({S} & !="never")`, `({S} & strings.MaxRunes(2000))`, `((*#Blue | #Any) & {name: {S}}).name`, `{RARE}((*#Blue | #Any) & {kind: {S}}).size`, `{RARE}{H:D}.size`,
+		`{RARE}(*{H:P}["v"] | "none")`, `{RARE}{H:P}.v`, `{RARE}(*{H:P} | {w: "other"}).w`, `{RARE}[for x in {H:P} {*x | "none"}][0]`,
 	},
 	'U': {`strings.ToUpper(key.id)`, `net.outputs.tags.team`, `strings.ToUpper({S})`, `{if {B} {v: "yes"}}.v`, `[for x in {L} if x != "a" {x}][0]`},
+	'D': {
+		`((*#Blue | #Any) & {kind: "blue"})`, `((*#Blue | #Any) & {kind: {S}})`, `((*#Blue | #Any) & {name: {S}})`, `((*#Short | #Any) & {kind: {S}})`,
+		`((*{kind: {S}, size: "3"} | #Any) & {kind: {S}})`,
+	},
+	'P': {
+		`{v: key.id, w: "w"}`, `{v: {U}, w: "w"}`, `{v: {S}, w: "w"}`, `{v: string | *"no", w: "w", if {B} {v: "yes"}}`,
+		`{v: blue, w: "w", blue: string | *"no", [{S}]: "yes"}`, `{v: blue, w: "w", blue: string | *"no", ({S}): "yes"}`,
+	},
 	'L': {
+		`({L} & [...!="never"])`, `({L} & list.MaxItems(99))`, `(([...string] | *["a", "b"]) & [{S}, {S}])`,
 		`[]`, `["a", "b"]`, `net.outputs.subnets`, `net.outputs.subnets`, `net.outputs.pair`, `web.zones`, `base.input.names`,
 		`[{S}, {S}]`, `({L} & [...string])`, `({L} & ([...string] | *[]))`, `({L} & (*["z"] | [...string]))`, `({L} & (*[key.id] | [...string]))`, `{H:L}`,
 		`[for x in {L} {"<\(x)>"}]`, `[for i, x in {L} {"\(i)=\(x)"}]`, `[{S}, for x in {L} {x}]`, `list.Concat([{L}, {L}])`,
@@ -43,12 +55,13 @@ var forms = map[byte][]string{
 		`{}`, `{team: "shop"}`, `pet.keepers`, `web.tags`, `net.outputs.tags`, `net.outputs.ids`, `base.input.labels`,
 		`{{K}: {S}}`, `({M} & {{K}: {S}})`, `({M} & {{K}: {S}})`, `{{M}, {K}: {S}}`, `({M} & {team: string | *"none"})`, `({M} & {[string]: string})`,
 		`({M} & ({[string]: string} | *{}))`, `{H:M}`, `{for k, v in {M} {"p-\(k)": v}}`, `{for x in net.outputs.subnets {(x): {S}}, {K}: "y"}`, `(#Tags & {#tags: {M}}).out`,
+		`({M} & {[string]: !="never"})`, `{RARE}{blue: string | *"no", [{S}]: "yes"}`, `{RARE}{blue: string | *"no", [=~"^\(net.outputs.vpc)"]: {S}}`,
 		`{RARE}({M} & {M})`, `{RARE}{if {B} {{K}: {S}}}`,
 	},
 	'N': {`2`, `pet.length`, `web.endpoint.port`, `({N} & (int | *7))`, `len({L})`, `len({M})`, `{RARE}({N} + 1)`},
 	'B': {
 		`true`, `{S} == "shared"`, `{S} == "blue"`, `{H:S} != _|_`, `{H:U} != _|_`, `{S} != null`, `len({L}) > 0`, `{M}.team != _|_`,
-		`list.Contains({L}, "a")`, `list.Contains([{S}], "blue")`, `({S} & =~"^b") != _|_`,
+		`list.Contains({L}, "a")`, `list.Contains([{S}], "blue")`, `({S} & =~"^b") != _|_`, `(#Blue & {kind: {S}}) != _|_`, `{H:P}["v"] != _|_`, `"\({U})" != _|_`,
 	},
 }
 
@@ -59,8 +72,11 @@ const components = `
 #Optional: {#key?: string, #other: *null | string, out: [if #key != _|_ {#key}, "none"][0], other: [if #other != null {#other}, "none"][0]}
 #Each: {#all: [...string] | *["one"], out: [for x in #all {"e-\(x)"}]}
 #Tags: {#tags: [string]: string, out: #tags & {managed: "yes"}}
+#Blue: {kind: "blue", name: string | *"none", size: "1"}
+#Short: {kind: !~"-", name: string | *"none", size: "0"}
+#Any: {kind: string, name: string | *"none", size: "2"}
 _table: {blue: "sky", a: "first"}
-_used: [strings.ToUpper("a"), list.Concat([]), json.Marshal(1), tofu.#root]
+_used: [strings.ToUpper("a"), list.Concat([]), json.Marshal(1), tofu.#root, network.IPv4len]
 `
 
 // generate returns the specification of a seed.
@@ -105,4 +121,4 @@ func (g *generator) fill(word string, depth int) string {
 	return g.expression(word[1], depth)
 }
 
-var placeholder = regexp.MustCompile(`\{(H:)?[SULRMNBK]\}`)
+var placeholder = regexp.MustCompile(`\{(H:)?[SULRMNBKDP]\}`)

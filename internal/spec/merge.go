@@ -33,7 +33,12 @@ func (c *compiler) compileMerge(v choice, refs []string, at string) (expression,
 		}
 		holders := slices.DeleteFunc(slices.Clone(m.targets), func(t choice) bool { return !fieldOf(t.Value, name).Exists() })
 		differs := func(t choice) bool { return !c.memberStandsFor(fieldOf(t.Value, name), fieldOf(v.Value, name), at) }
+		isDeclared := slices.ContainsFunc(holders, choice.isOpen)
 		if len(holders) > 0 && !slices.ContainsFunc(holders, differs) {
+			c.requireWithin(entry, own)
+			if !isDeclared {
+				c.requireSameEntry(entry, name, m.open, own)
+			}
 			continue
 		}
 		e, err := c.compileChosen(entry, own)
@@ -50,8 +55,12 @@ func (c *compiler) compileMerge(v choice, refs []string, at string) (expression,
 			defaults[name] = e
 		default:
 			added[name] = e
+			if !isDeclared {
+				c.requireSameEntry(entry, name, m.open, own)
+			}
 		}
 	}
+	c.requireSameEntries(v, m.open)
 	args := slices.DeleteFunc(slices.Concat(tuple{defaults}, m.known, m.open, tuple{added}), func(e expression) bool {
 		o, isObject := e.(object)
 		return isObject && len(o) == 0

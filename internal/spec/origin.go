@@ -2,10 +2,12 @@ package spec
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 
 	"cuelang.org/go/cue"
+	"cuelang.org/go/cue/literal"
 )
 
 // A value's origins are its references and its derivations. Unification keeps the origins of both sides, so a
@@ -138,18 +140,51 @@ func (c *compiler) fieldsStandFor(part, whole choice, own string) bool {
 // fillsElements reports whether a collection sets a field in its elements, as [...{port: *80 | int}] does.
 // In an unknown collection, that would need an edit of every element.
 func fillsElements(v cue.Value) bool {
-	elements := []cue.Value{v.LookupPath(cue.MakePath(cue.AnyString))}
+	var elements []cue.Value
+	for _, pattern := range fieldsOfKind(v, cue.PatternConstraint) {
+		elements = append(elements, pattern.value)
+	}
 	if v.IncompleteKind() == cue.ListKind {
 		elements = append(members(v), v.LookupPath(cue.MakePath(cue.AnyIndex)))
 	}
 	return slices.ContainsFunc(elements, func(e cue.Value) bool { return e.Exists() && setsField(choose(e)) })
 }
 
+// setsField reports whether the type of an element gives a field a value, or derives a value from the element or its key.
 func setsField(v choice) bool {
-	return slices.ContainsFunc(members(v.Value), func(member cue.Value) bool {
+	if v.Err() != nil || v.has("usesKey") || v.isStruct() && copiesField(v.Value) {
+		return true
+	}
+	return fillsElements(v.Value) || v.isStruct() && slices.ContainsFunc(members(v.Value), func(member cue.Value) bool {
 		m := choose(member)
-		return v.isStruct() && (m.isScalar() || m.isUnknown()) || setsField(m)
+		return m.isScalar() || m.isUnknown() || setsField(m)
 	})
+}
+
+// copiesField reports whether a field of a struct is a reference to another. It marks each field, and looks for one with two marks.
+func copiesField(v cue.Value) bool {
+	names := fieldNames(v)
+	if len(names) < 2 {
+		return false
+	}
+	var marks strings.Builder
+	for i, name := range names {
+		fmt.Fprintf(&marks, "%s: {_, #marks: {\"%d\": true, ...}}\n", literal.String.Quote(name), i)
+	}
+	marked := v.Unify(v.Context().CompileString(marks.String()))
+	return slices.ContainsFunc(members(marked), func(field cue.Value) bool { return len(fieldNames(definition(choose(field).Value, "marks"))) > 1 })
+}
+
+// hasSeveralOrigins reports whether an unknown scalar or list is unified from several expressions. refs are its nearest references.
+func (c *compiler) hasSeveralOrigins(v choice, refs []string, own string) bool {
+	if !v.isUnknown() || v.isStruct() {
+		return false
+	}
+	if len(refs) == 1 {
+		return c.target(refs[0]).isUnknown() && c.addsOrigin(c.target(refs[0]), v, own)
+	}
+	carried := slices.DeleteFunc(slices.Clone(derivations), func(name string) bool { return !v.has(name) })
+	return len(refs) > 1 || len(carried) > 1
 }
 
 // decide chooses a value's alternative for the address own. CUE keeps a default that an unknown value may yet
@@ -171,22 +206,6 @@ func (c *compiler) decide(v cue.Value, own string) (chosen choice, isSafe bool) 
 		}
 	}
 	return best, !best.byDefault || !hasRival || !isDoubtful(chosen)
-}
-
-// isOverridden reports whether an unknown member of a default was unified with another value. CUE has kept the
-// default, although the two values probably differ.
-func (c *compiler) isOverridden(v choice, own string) bool {
-	if !v.isUnknown() {
-		return false
-	}
-	if v.isScalar() {
-		return true
-	}
-	refs := c.nearestReferences(c.references(v, own))
-	if len(refs) == 0 {
-		return v.has("call") && v.has("parts")
-	}
-	return c.addsOrigin(c.target(refs[0]), v, own)
 }
 
 func holdsUnknown(v choice) bool {

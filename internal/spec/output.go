@@ -33,6 +33,7 @@ func (c *compiler) emitOutputs() error {
 			return c.src.valueError(it.Value(), "invalid output name").
 				WithHint("use letters, digits, _ and -, starting with a letter or _")
 		}
+		c.emitting = outputPrefix + name
 		e, err := c.compileArgument(it.Value())
 		if err != nil {
 			return err
@@ -46,6 +47,9 @@ func (c *compiler) emitOutputs() error {
 	}
 	return nil
 }
+
+// outputPrefix begins the address of an output.
+const outputPrefix = "output."
 
 // outputName matches a valid output name.
 var outputName = lazy.Regexp(`^[\pL_][\pL\pM\pN_-]*$`)

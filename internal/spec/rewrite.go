@@ -9,7 +9,6 @@ import (
 
 	"cuelang.org/go/cue/ast"
 	"cuelang.org/go/cue/ast/astutil"
-	"cuelang.org/go/cue/literal"
 	"cuelang.org/go/cue/parser"
 	"cuelang.org/go/cue/token"
 
@@ -17,36 +16,37 @@ import (
 )
 
 // A rewriter changes the user's files so that unknown values keep their meaning. An interpolation carries its
-// parts (carry.go), an operation that would hide an unknown value fails instead (guard.go), and some loops and
-// functions are left to the tool (translate.go). With known operands, every expression has its own value.
+// parts (carry.go), an operation that would hide an unknown value fails instead (guard.go, strict.go), and some loops
+// and functions are left to the tool (translate.go). With known operands, every expression has its own value.
 type rewriter struct {
 	src        *source
 	translate  bool
-	hasPartial bool            // some value may be marked #partial
-	watched    map[string]bool // names of the fields whose failure a fallback could hide
+	hasPartial bool // some value may be marked #partial
+	strict     bool // add the guards of strict.go
+	hasGuards  bool // set if a strict evaluation has anything to guard
+	prober     prober
+	lets       int // the number of generated let clauses
 }
 
 func (s *source) newRewriter(a attempt) *rewriter {
-	return &rewriter{src: s, translate: a.translate, watched: s.constructs.watchedNames(),
+	return &rewriter{src: s, translate: a.translate, strict: a.strict, prober: prober{constructs: &s.constructs, byName: map[string][]probe{}},
 		hasPartial: a.translate || len(a.partial) > 0 || s.unknowns.hasMaps}
 }
 
 // A fileRewriter rewrites one file.
 type fileRewriter struct {
 	*rewriter
-	imports map[string]string // the paths of the imported packages, by their names in the file
-	guarded map[ast.Node]bool // see [rewriter.findGuarded]
-	made    map[ast.Node]bool // the replacements
-	fields  map[*ast.ForClause][][]string
-	err     error
+	guards    map[ast.Node]guard            // see [fileRewriter.planGuard]
+	made      map[ast.Node]bool             // generated clauses and declarations
+	labels    map[*ast.Field]ast.Label      // the user's labels, where a guard has replaced them
+	outerLets map[ast.Node][]*ast.LetClause // see [fileRewriter.bindClauses]
+	fields    map[*ast.ForClause][][]string
+	err       error
 }
 
 func (r *rewriter) rewriteFile(f *ast.File) error {
-	w := &fileRewriter{rewriter: r, imports: map[string]string{}, guarded: r.findGuarded(f), made: map[ast.Node]bool{}, fields: map[*ast.ForClause][][]string{}}
-	for spec := range f.ImportSpecs() {
-		path, _ := literal.Unquote(spec.Path.Value) // the loader reports an invalid one
-		w.imports[importName(spec, path)] = path
-	}
+	w := &fileRewriter{rewriter: r, guards: map[ast.Node]guard{}, made: map[ast.Node]bool{}, labels: map[*ast.Field]ast.Label{},
+		outerLets: map[ast.Node][]*ast.LetClause{}, fields: map[*ast.ForClause][][]string{}}
 	astutil.Apply(f, w.enter, w.leave)
 
 	// Expressions now occur several times, in different scopes, so each occurrence needs identifiers of its own.
@@ -96,6 +96,10 @@ func (w *fileRewriter) enter(c astutil.Cursor) bool {
 		if clause, is := n.Clauses[0].(*ast.ForClause); is && w.translate {
 			w.fields[clause] = selectedFields(n.Value, clause.Value)
 		}
+	case ast.Expr:
+		if g := w.planGuard(n, c); g != nil && !isLabel(c) {
+			w.guards[n], w.hasGuards = g, true
+		}
 	}
 	return true
 }
@@ -103,38 +107,48 @@ func (w *fileRewriter) enter(c astutil.Cursor) bool {
 // leave replaces a node whose children have been rewritten.
 func (w *fileRewriter) leave(c astutil.Cursor) bool {
 	if n, is := c.Node().(*ast.Comprehension); is {
+		w.bindClauses(n, c.Parent().Node())
 		w.guardLoops(n)
 	}
 	original, is := c.Node().(ast.Expr)
 	if !is || isLabel(c) {
 		return true
 	}
-	e := original
-	switch n := original.(type) {
+	rewrite := func() ast.Expr { return w.rewriteExpression(original, c.Parent().Node()) }
+	var e ast.Expr
+	if g := w.guards[original]; g != nil && w.strict {
+		e = g(rewrite)
+	} else {
+		e = rewrite()
+	}
+	if e != original {
+		c.Replace(e)
+	}
+	return true
+}
+
+// rewriteExpression makes the changes that every evaluation needs.
+func (w *fileRewriter) rewriteExpression(e ast.Expr, parent ast.Node) ast.Expr {
+	call, inCall := parent.(*ast.CallExpr)
+	if name, _ := collectionValidator(e); name != "" && !(inCall && call.Fun == e) {
+		return w.carryValidator(e)
+	}
+	switch n := e.(type) {
 	case *ast.Interpolation:
-		e = w.withParts(n)
+		return w.withParts(n)
 	case *ast.CallExpr:
-		e = w.translateCall(n, w.guardCall(n))
+		return w.translateCall(n, w.guardCall(n))
 	case *ast.BinaryExpr:
-		e = w.guardComparison(n)
-	case *ast.UnaryExpr:
-		w.guardDefault(n)
+		return w.guardComparison(n)
 	case *ast.ListLit:
-		e = w.translateList(n)
+		return w.translateList(n)
 	case *ast.StructLit:
-		if _, isBody := c.Parent().Node().(*ast.Comprehension); !isBody {
+		if _, isBody := parent.(*ast.Comprehension); !isBody {
 			keepStruct(n)
 		}
 		w.translateStruct(n)
 	}
-	if w.guarded[original] {
-		e = w.guardFailure(original, e)
-	}
-	if e != original {
-		w.made[e] = true
-		c.Replace(e)
-	}
-	return true
+	return e
 }
 
 // isLabel reports whether the node is a field's name, which must be known before an apply and stays as it is.
@@ -147,20 +161,6 @@ func isLabel(c astutil.Cursor) bool {
 		return is && ast.Node(field.Label) == ast.Node(parent)
 	}
 	return false
-}
-
-// calledName returns the name of a predeclared function or of one in CUE's library, such as len or strings.Join.
-func (w *fileRewriter) calledName(call *ast.CallExpr) string {
-	switch f := call.Fun.(type) {
-	case *ast.Ident:
-		return f.Name
-	case *ast.SelectorExpr:
-		if pkg, is := f.X.(*ast.Ident); is {
-			name, _, _ := ast.LabelName(f.Sel)
-			return w.imports[pkg.Name] + "." + name
-		}
-	}
-	return ""
 }
 
 // A snippet is generated CUE around expressions of the user. Its own labels are quoted or are definitions, so that
@@ -225,6 +225,11 @@ func ifUnknown(x string) string {
 	return ifFails("[for e in "+x+" {0}]") + ifHoldsUnknown(x)
 }
 
+// ifCarries holds if x exists and carries a definition.
+func ifCarries(x, name string) string {
+	return " if " + x + " != _|_" + ifFails("("+x+" & {_, #"+name+": 0})")
+}
+
 // ifMarked holds if e carries a definition. Selecting it is cheap, but in CUE 0.17 that fails for good on a
 // disjunction that is not a field. Any other expression is therefore tested by a conflict with the definition.
 func (s *snippet) ifMarked(e ast.Expr, name string) string {
@@ -232,7 +237,7 @@ func (s *snippet) ifMarked(e ast.Expr, name string) string {
 	if isFieldPath(e) {
 		return " if " + x + ".#" + name + " != _|_"
 	}
-	return " if " + x + " != _|_" + ifFails("("+x+" & {_, #"+name+": 0})")
+	return ifCarries(x, name)
 }
 
 // isFieldPath reports whether e is the name of a field, or a chain of selectors from such a name.

@@ -22,6 +22,8 @@ type surveyResult struct {
 	items     []entity
 	undecided []entity // fields whose resources depend on an open disjunction or an unknown value
 	strays    []entity // fields that begin with $ and are invalid at their position
+
+	hasOwnPaths bool // tell a resource from its aliases by its #path, because guards hide the references
 }
 
 // An entity is a value at a path.
@@ -97,7 +99,7 @@ func (f *surveyResult) visitValue(v cue.Value, at []cue.Selector) {
 		f.providers = append(f.providers, t)
 	case t.kind != "":
 		t.typ = definitionText(v, "type")
-		if !isAlias(v) {
+		if f.isDeclaration(t, v) {
 			f.items = append(f.items, t)
 		}
 	case strings.HasPrefix(selectorName(at[len(at)-1]), "$"): // cannot contain resources
@@ -107,6 +109,15 @@ func (f *surveyResult) visitValue(v cue.Value, at []cue.Selector) {
 	case chosen.isStruct(), chosen.isList():
 		f.walkFields(chosen.Value, at)
 	}
+}
+
+// isDeclaration reports whether a field declares its resource, instead of being an alias.
+func (f *surveyResult) isDeclaration(t entity, v cue.Value) bool {
+	if !f.hasOwnPaths {
+		return !isAlias(v)
+	}
+	path := definitionText(v, "path")
+	return path == "" || path == t.String()
 }
 
 // isUndecided reports whether resources are in one of several alternatives, in a loop that only the tool can run, or

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,10 +24,11 @@ func (w *fileRewriter) translateCall(n *ast.CallExpr, guarded ast.Expr) ast.Expr
 	}
 	s := &snippet{at: n.Pos()}
 	ifFailed, first := ifFails(s.arg(n)), s.arg(n.Args[0])
-	switch name := w.calledName(n); {
+	switch name := functionName(n.Fun); {
 	case name == "strings.Join" && len(n.Args) == 2:
 		args := "[" + s.arg(n.Args[1]) + ", " + first + "]"
-		s.when(ifFailed+" if "+first+" != _|_"+ifHoldsUnknown(args), unknownWith(`__string, #call: {"name": "join", "args": `+args+"}"))
+		ifAllExist := " if " + first + " != _|_ if len([if [for e in " + first + " {0}] != _|_ for e in " + first + ifFails("e") + " {0}]) == 0"
+		s.when(ifFailed+ifAllExist+ifHoldsUnknown(args), unknownWith(`__string, #call: {"name": "join", "args": `+args+"}"))
 	case name == "list.Concat":
 		s.when(ifFailed+ifHoldsUnknown(first), concatenation(first))
 	case name == "len": // the tool counts the characters of a string, and CUE its bytes
@@ -67,10 +69,18 @@ func (l translatedLoop) isUnknown() ast.Expr {
 	return s.orElse(ast.NewBool(false))
 }
 
+// skipIfUnknown leaves the loop to its translation if its collection is unknown.
+func (w *fileRewriter) skipIfUnknown(l translatedLoop) {
+	s := &snippet{at: l.Pos()}
+	isKnown := s.parse("!" + s.arg(l.isUnknown()))
+	w.made[isKnown] = true
+	l.Clauses = slices.Insert(l.Clauses, 0, ast.Clause(&ast.IfClause{If: l.Pos(), Condition: isKnown}))
+}
+
 // describeLoop returns the #loops declaration for a loop. CUE evaluates the body once, for an unknown key and element.
 // body has the placeholders of the fields "value" and, for a struct, "key".
 func (w *fileRewriter) describeLoop(s *snippet, l translatedLoop, body string) string {
-	id := literal.String.Quote(w.src.displayPosition(l.Pos()))
+	id := w.quotedPosition(l)
 	clauses := "for " + l.clause.Value.Name + " in [" + loopVariable(id, "item", "", w.fields[l.clause]) + "]"
 	indexed := ""
 	if key := l.clause.Key; key != nil && key.Name != "_" {
@@ -130,10 +140,12 @@ func (w *fileRewriter) translateList(n *ast.ListLit) ast.Expr {
 	for _, element := range n.Elts {
 		segment := s.arg(&ast.ListLit{Elts: []ast.Expr{element}})
 		if l, is := w.loopIn(element); is {
-			w.made[l.Comprehension] = true
 			condition := "if " + s.arg(l.isUnknown())
 			translated = unknownWith("[...], " + w.describeLoop(s, l, `"value": `+s.arg(l.Value)))
 			conditions = append(conditions, condition)
+			if w.strict { // its guard would refuse the loop
+				w.skipIfUnknown(l)
+			}
 			segment = "[" + condition + " {" + translated + "}, " + segment + "][0]"
 		}
 		segments = append(segments, segment)
@@ -159,30 +171,34 @@ func (w *fileRewriter) translateStruct(n *ast.StructLit) {
 			continue
 		}
 		s := &snippet{at: l.Pos()}
-		isUnknown := s.arg(l.isUnknown())
 		loop := w.describeLoop(s, l, `"key": `+s.arg(key)+`, "value": `+s.arg(value))
-		translated := s.parseDecl("if " + isUnknown + " {" + loop + ", " + schema.Unknown + "}")
+		translated := s.parseDecl("if " + s.arg(l.isUnknown()) + " {" + loop + ", " + schema.Unknown + "}")
 		n.Elts = append(n.Elts, translated)
-		l.Clauses = slices.Insert(l.Clauses, 0, ast.Clause(&ast.IfClause{Condition: s.parse("!" + isUnknown)}))
-		w.made[l.Comprehension], w.made[translated] = true, true
+		w.made[translated] = true
+		w.skipIfUnknown(l)
 	}
 }
 
 // onlyDynamicField returns the name and the value of a body such as {(k): v}, and otherwise nil.
 func (w *fileRewriter) onlyDynamicField(body ast.Expr) (name, value ast.Expr) {
 	fields, is := body.(*ast.StructLit)
-	if !is || len(fields.Elts) != 1 {
+	if !is || len(fields.Elts) == 0 || slices.ContainsFunc(fields.Elts[1:], func(d ast.Decl) bool { return !w.made[d] }) {
 		return nil, nil
 	}
 	field, is := fields.Elts[0].(*ast.Field)
 	if !is || field.Constraint != token.ILLEGAL {
 		return nil, nil
 	}
-	switch label := field.Label.(type) {
+	return w.dynamicLabel(field), field.Value
+}
+
+// dynamicLabel returns the expression for the name of a field such as (k): v, and otherwise nil.
+func (w *fileRewriter) dynamicLabel(field *ast.Field) ast.Expr {
+	switch label := cmp.Or(w.labels[field], labelOf(field)).(type) {
 	case *ast.ParenExpr:
-		return label.X, field.Value
+		return label.X
 	case *ast.Interpolation:
-		return w.withParts(label), field.Value
+		return w.withParts(label)
 	}
-	return nil, nil
+	return nil
 }

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -22,7 +23,10 @@ var sections = []string{"#Data", "#Ephemeral", "#Function", "#Resource"}
 // $random.#Resource.random_pett.
 func (s *source) undefinedHint(e errors.Error) string {
 	const nothing = "the field does not exist; check the spelling"
-	sel := s.selectorAt(e.Position())
+	var sel *ast.SelectorExpr
+	for _, p := range errors.Positions(e) { // in an interpolation, the first is that of the string
+		sel = cmp.Or(sel, s.selectorAt(p))
+	}
 	if sel == nil || s.found == nil {
 		return nothing
 	}

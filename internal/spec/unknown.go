@@ -9,7 +9,6 @@ import (
 	"cuelang.org/go/cue"
 	"cuelang.org/go/cue/literal"
 
-	"github.com/assize-iac/assize/internal/spec/naming"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
 
@@ -22,14 +21,19 @@ const (
 	// declaredStruct takes a pattern that matches the names of the undeclared fields.
 	declaredStruct = `{#open: true, [%s]: {_, #undeclared: true} & ` + schema.Unknown + `}`
 	partialStruct  = `{#partial: true}`
+
+	// sourceMark numbers an unknown value, so that a guard can see that two were unified.
+	sourceMark = `{_, #sources: {"%d": true, ...}}`
 )
 
 // unknowns lists the attributes whose values only the tool knows. Only attributes that the source names are listed,
 // because a disjunction is expensive and no other attribute can be computed with.
 type unknowns struct {
 	words    map[string]bool
-	marks    []string      // CUE declarations
-	declared []declaration // structs without a schema, such as another state's outputs
+	marks    []string         // CUE declarations
+	paths    [][]cue.Selector // of the marks
+	readOnly [][]cue.Selector // of the read-only attributes
+	declared []declaration    // structs without a schema, such as another state's outputs
 	hasMaps  bool
 }
 
@@ -67,17 +71,23 @@ func (t Toolbox) functionOf(name string) *schema.Function {
 	return nil
 }
 
-// file returns the CUE file with the marks. Loops over the structs in partial fail.
-func (u *unknowns) file(partial []declaration) []byte {
+// file returns the CUE file with the marks for an attempt.
+func (u *unknowns) file(a attempt) []byte {
 	lines := slices.Clone(u.marks)
-	for _, d := range partial {
+	for _, d := range a.partial {
 		lines = append(lines, constraintAt(d.path, partialStruct))
+	}
+	if a.strict {
+		for i, path := range u.paths {
+			lines = append(lines, constraintAt(path, fmt.Sprintf(sourceMark, i)))
+		}
 	}
 	return fmt.Appendf(nil, "package %s\n\n%s\n", Package, strings.Join(lines, "\n"))
 }
 
 func (u *unknowns) mark(path []cue.Selector, text string) {
 	u.marks = append(u.marks, constraintAt(path, text))
+	u.paths = append(u.paths, path)
 }
 
 // constraintAt returns a declaration that constrains the value at a path without creating it.
@@ -110,6 +120,9 @@ func (u *unknowns) markBlock(v cue.Value, b *schema.Block, path []cue.Selector) 
 func (u *unknowns) markAttributes(v cue.Value, all map[string]*schema.Attribute, path []cue.Selector) {
 	for _, name := range namedIn(all, u.words) {
 		a, field, path := all[name], fieldOf(v, name), below(path, cue.Str(name))
+		if a.Computed && !a.Optional {
+			u.readOnly = append(u.readOnly, path)
+		}
 		switch {
 		case a.Nesting == nil && a.Computed:
 			u.markValue(field, &a.Type, !a.Optional, path)
@@ -208,17 +221,6 @@ func (c *compiler) requireDeclared(d declaration) error {
 	message := fmt.Sprintf("The specification loops over %s, which has more fields than it declares. Declare all of them, or declare a map, as in [string]: string.",
 		entity{path: d.path})
 
-	section := map[string]map[string]map[string]map[string]any{"managed": c.out.Resources, "data": c.out.Data, "ephemeral": c.out.Ephemeral}[i.kind]
-	config := section[i.typ][naming.Tool(i.path)]
-	lifecycle, _ := config["lifecycle"].(map[string]any)
-	if lifecycle == nil {
-		lifecycle = map[string]any{}
-	}
-	conditions, _ := lifecycle["postcondition"].([]any)
-	lifecycle["postcondition"] = append(conditions, object{
-		"condition":     code(fmt.Sprintf("length(setsubtract(keys(%s), %s)) == 0", self, names.toHCL())),
-		"error_message": plain(message),
-	}.toJSON())
-	config["lifecycle"] = lifecycle
+	c.addCondition(i, "postcondition", code(fmt.Sprintf("length(setsubtract(keys(%s), %s)) == 0", self, names.toHCL())), message)
 	return nil
 }

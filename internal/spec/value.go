@@ -21,7 +21,9 @@ func (c *compiler) compileExpression(v cue.Value, at string) (expression, error)
 		return c.compileChosen(chosen, at)
 	}
 	if refs := carriedReferences(chosen.Value, at); len(refs) > 0 { // an entry of an unknown map
-		return c.withDefault(c.compileReference(slices.Min(refs), chosen), chosen), nil
+		e := c.withDefault(c.compileReference(slices.Min(refs), chosen), chosen)
+		c.requireConstraints(chosen, e)
+		return e, nil
 	}
 	if chosen.has("undeclared") {
 		return nil, c.src.valueError(v, "reads a field that is not declared where the value comes from").
@@ -33,12 +35,13 @@ func (c *compiler) compileExpression(v cue.Value, at string) (expression, error)
 	return c.compileChosen(chosen, at)
 }
 
+const undecidedDefaultHint = "use one alternative by itself, or give each field or element a default of its own, as in {size: int | *1}"
+
 // decideSafely returns the alternative to emit, and refuses a value that has none.
 func (c *compiler) decideSafely(v cue.Value, at string) (choice, error) {
 	chosen, isSafe := c.decide(v, at)
-	if !isSafe || chosen.has("guessed") && c.isOverridden(chosen, at) {
-		return chosen, c.src.valueError(v, "a value that is known only after apply decides whether the default applies").
-			WithHint("give each field or element a default of its own, as in {size: int | *1}, or remove the default")
+	if !isSafe || len(chosen.rivals) > 0 && isDemoted(v) {
+		return chosen, c.src.valueError(v, "a value that is known only after apply decides whether the default applies").WithHint(undecidedDefaultHint)
 	}
 	for _, rival := range chosen.rivals {
 		other := choice{Value: rival}
@@ -55,9 +58,18 @@ func (c *compiler) decideSafely(v cue.Value, at string) (choice, error) {
 	return chosen, nil
 }
 
-// compileChosen converts an alternative: as a reference if the referenced attribute has the same value, or else
-// from its parts.
+// compileChosen converts an alternative, and records the constraints that the tool must check on it.
 func (c *compiler) compileChosen(v choice, at string) (expression, error) {
+	e, err := c.compileUnchecked(v, at)
+	if err == nil && e != nil {
+		c.requireConstraints(v, e)
+	}
+	return e, err
+}
+
+// compileUnchecked converts an alternative: as a reference if the referenced attribute has the same value, or else
+// from its parts.
+func (c *compiler) compileUnchecked(v choice, at string) (expression, error) {
 	if v.has("failed") {
 		return nil, c.src.computationError(v.written, fieldNames(definition(v.Value, "failed")))
 	}
@@ -65,18 +77,22 @@ func (c *compiler) compileChosen(v choice, at string) (expression, error) {
 	if err := v.Err(); err != nil && !v.has("parts") {
 		return nil, c.src.convertError(err)
 	}
-	if hasOrigin && v.isUnknown() && fillsElements(v.Value) {
+	if hasOrigin && v.isOpen() && fillsElements(v.Value) {
 		return nil, c.src.valueError(v.written, "cannot set fields in the elements of a value that is known only after apply").
 			WithHint("build the elements in a comprehension, as in [for x in list {id: x.id, port: 80}], and give their type no defaults")
 	}
 	refs := c.nearestReferences(c.references(v, at))
+	if c.hasSeveralOrigins(v, refs, at) {
+		return nil, c.unifyError(v, refs)
+	}
 	if len(refs) == 1 && c.standsFor(c.target(refs[0]), v, at) {
+		c.requireInMembers(v, at)
 		return c.compileReference(refs[0], v), nil
 	}
 	if hasOrigin && v.isStruct() && !v.has("parts") {
 		return c.compileMerge(v, refs, at)
 	}
-	if len(refs) > 1 && (v.isUnknown() || !v.isSettled()) {
+	if len(refs) > 1 && !v.isSettled() {
 		return nil, c.unifyError(v, refs)
 	}
 	if derived, err := c.compileDerivations(v, nil); err != nil || len(derived) > 0 {

@@ -1,0 +1,283 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cuelang.org/go/cue/ast"
+	"cuelang.org/go/cue/literal"
+	"cuelang.org/go/cue/token"
+
+	"github.com/assize-iac/assize/internal/support/lazy"
+)
+
+// A probe is a place in a value at which an expression could reject an unknown value. CUE can test such a place, but
+// cannot list the definitions, optional fields and patterns of a value, so the places are taken from the syntax.
+type probe struct {
+	path   []string // selectors in CUE syntax, or anyMember
+	always bool     // the expression has a constraint; otherwise it has a value, which matters only if it is not the unknown value itself
+	deep   bool     // any unknown value below the place is in doubt
+	typ    string   // the expression has only this basic type
+}
+
+const (
+	anyMember = "*"
+	probesMax = 1000 // of one expression; more become one deep probe
+)
+
+// A prober finds probes. It follows references by name, in any scope, so it may find too many.
+type prober struct {
+	*constructs
+	byName map[string][]probe
+}
+
+var (
+	basicType = lazy.Regexp(`^(_|string|bytes|bool|number|int|float)$`)
+	sizedType = lazy.Regexp(`^(uint|u?int(8|16|32|64|128)|rune)$`)
+)
+
+func isTypeName(name string) bool {
+	return basicType().MatchString(name) || sizedType().MatchString(name)
+}
+
+// probesOfDefault returns the probes below a default. A type matters only if another alternative has a different one.
+func (p prober) probesOfDefault(e ast.Expr, rivals []ast.Expr) []probe {
+	var all []probe
+	others := p.probesOfAll(rivals)
+	for _, own := range p.probesOf(e) {
+		differs := func(other probe) bool {
+			return other.typ != "" && other.typ != own.typ && slices.Equal(other.path, own.path)
+		}
+		if own.typ != "" && slices.ContainsFunc(others, differs) {
+			own.typ, own.always = "", true
+		}
+		if own.typ == "" && (len(own.path) > 0 || own.deep) {
+			all = append(all, own)
+		}
+	}
+	return all
+}
+
+func (p prober) probesOf(e ast.Expr) []probe {
+	switch e := e.(type) {
+	case *ast.ParenExpr:
+		return p.probesOf(e.X)
+	case *ast.Alias:
+		return p.probesOf(e.Expr)
+	case *ast.Ident:
+		return p.probesOfName(e.Name)
+	case *ast.SelectorExpr, *ast.IndexExpr:
+		return p.probesOfLookup(e)
+	case *ast.StructLit:
+		return p.probesOfStruct(e)
+	case *ast.ListLit:
+		return p.probesOfList(e)
+	case *ast.CallExpr:
+		return p.probesOfCall(e)
+	case *ast.UnaryExpr:
+		if e.Op == token.MUL {
+			return p.probesOf(e.X)
+		}
+		return []probe{{always: true}}
+	case *ast.BinaryExpr:
+		if e.Op == token.AND {
+			return p.probesOfAll(terms(e, token.AND))
+		}
+		if e.Op == token.OR {
+			return p.probesOfDisjunction(terms(e, token.OR))
+		}
+	}
+	return []probe{{}}
+}
+
+func (p prober) probesOfAll(all []ast.Expr) []probe {
+	var probes []probe
+	for _, e := range all {
+		probes = append(probes, p.probesOf(e)...)
+	}
+	return limitProbes(probes)
+}
+
+func (p prober) probesOfName(name string) []probe {
+	switch {
+	case basicType().MatchString(name):
+		return []probe{{typ: name}}
+	case sizedType().MatchString(name):
+		return []probe{{always: true}}
+	case len(p.bindings[name]) == 0 || p.namesResource(name):
+		return []probe{{}}
+	}
+	if probes, found := p.byName[name]; found {
+		return slices.Clip(probes)
+	}
+	p.byName[name] = nil // a recursive definition adds nothing
+	probes := p.probesOfAll(p.bindings[name])
+	if slices.ContainsFunc(p.bindings[name], func(e ast.Expr) bool { return isLookup(e) && !strings.HasPrefix(lastName(e), "#") }) {
+		// A parameter that is given a reference brings its own constraints, which hold in every alternative.
+		probes = append(slices.DeleteFunc(probes, func(own probe) bool { return len(own.path) == 0 && !own.deep }), probe{})
+	}
+	p.byName[name] = probes
+	return slices.Clip(probes)
+}
+
+func (p prober) probesOfLookup(e ast.Expr) []probe {
+	from, name := *operands(e)[0], lastName(e)
+	switch {
+	case isResource(e), slices.Contains(sections, name):
+		return nil
+	case slices.Contains([]string{"list", "net", "time", "uuid"}, importPath(from)): // a validator without arguments
+		return p.probesOfCall(&ast.CallExpr{Fun: e})
+	}
+	all := p.probesOfName(name)
+	if !strings.HasPrefix(name, "#") { // it may be an attribute, of which the syntax has only the type
+		all = append(all, probe{})
+	}
+	for _, inner := range p.probesOf(from) {
+		if len(inner.path) > 0 && (name == "" || inner.path[0] == anyMember) {
+			inner.path = inner.path[1:]
+			all = append(all, inner)
+		} else if len(inner.path) == 0 && inner.deep {
+			all = append(all, inner)
+		}
+	}
+	return all
+}
+
+func (p prober) probesOfCall(e *ast.CallExpr) []probe {
+	if name, _ := collectionValidator(e); name != "" {
+		return []probe{{always: true}, {deep: !strings.Contains(name, ".Min") && !strings.Contains(name, ".Max")}}
+	}
+	name := functionName(e.Fun)
+	if isComputation(e) || name == "error" { // a validator, or a function whose result is no unknown value
+		return []probe{{always: true}}
+	}
+	schemas := e.Args
+	if name != "close" && name != "matchIf" && len(e.Args) > 0 {
+		schemas = []ast.Expr{&ast.IndexExpr{X: e.Args[len(e.Args)-1], Index: ast.NewIdent("_")}}
+	}
+	all := p.probesOfAll(schemas)
+	for i := range all { // these schemas may not be unified with the value
+		all[i].always = all[i].always || name != "close" && all[i].typ == ""
+	}
+	return all
+}
+
+// probesOfDisjunction returns no probes if an alternative accepts any value of its type.
+func (p prober) probesOfDisjunction(alternatives []ast.Expr) []probe {
+	for _, e := range alternatives {
+		if !slices.ContainsFunc(p.probesOf(e), probe.isConstraining) {
+			return nil
+		}
+	}
+	return append(p.probesOfAll(alternatives), probe{always: true})
+}
+
+func (p probe) isConstraining() bool { return p.typ == "" }
+
+func (p prober) probesOfStruct(e *ast.StructLit) []probe {
+	var all []probe
+	for _, d := range e.Elts {
+		switch d := d.(type) {
+		case *ast.EmbedDecl:
+			all = append(all, p.probesOf(d.Expr)...)
+		case *ast.Comprehension:
+			all = append(all, p.probesOf(d.Value)...)
+		case *ast.Field:
+			step := anyMember
+			if name, isIdentifier, err := ast.LabelName(labelOf(d)); err == nil && isIdentifier && strings.ContainsAny(name[:1], "#_") {
+				step = "." + name
+			} else if err == nil {
+				step = "[" + literal.String.Quote(name) + "]"
+			}
+			all = append(all, probesBelow(step, p.probesOf(d.Value))...)
+		}
+	}
+	return limitProbes(all)
+}
+
+func (p prober) probesOfList(e *ast.ListLit) []probe {
+	var all []probe
+	if !isOpenType(e) { // it constrains the length
+		all = append(all, probe{always: true})
+	}
+	hasIndexes := true
+	for i, element := range e.Elts {
+		switch rest := element.(type) {
+		case *ast.Comprehension:
+			element, hasIndexes = rest.Value, false
+		case *ast.Ellipsis:
+			element, hasIndexes = rest.Type, false
+		}
+		step := anyMember
+		if hasIndexes {
+			step = fmt.Sprintf("[%d]", i)
+		}
+		if element != nil {
+			all = append(all, probesBelow(step, p.probesOf(element))...)
+		}
+	}
+	return limitProbes(all)
+}
+
+// probesBelow returns the probes of a collection's member. If any constrains it, so does the collection, which may be unknown as a whole.
+func probesBelow(step string, probes []probe) []probe {
+	var all []probe
+	for _, p := range probes {
+		p.path = slices.Concat([]string{step}, p.path)
+		all = append(all, p)
+	}
+	if slices.ContainsFunc(probes, probe.isConstraining) {
+		all = append(all, probe{always: true})
+	}
+	return all
+}
+
+// limitProbes removes duplicates, and replaces too many probes by one.
+func limitProbes(all []probe) []probe {
+	seen := map[string]bool{}
+	all = slices.DeleteFunc(all, func(p probe) bool {
+		key := fmt.Sprint(p)
+		isRepeated := seen[key]
+		seen[key] = true
+		return isRepeated
+	})
+	if len(all) > probesMax {
+		return []probe{{deep: true}}
+	}
+	return all
+}
+
+// anyInDoubt returns a CUE condition that holds if any probe finds, in x, an unknown value that could be rejected.
+func anyInDoubt(x string, probes []probe) string {
+	var cases []string
+	for _, p := range probes {
+		if p.isConstraining() {
+			cases = append(cases, p.clauses(x)+" {0}")
+		}
+	}
+	return "len([" + strings.Join(cases, ", ") + "]) > 0"
+}
+
+func (p probe) clauses(x string) string {
+	clauses := ""
+	for i, step := range p.path {
+		if step != anyMember {
+			x += step
+			continue
+		}
+		member := fmt.Sprintf("member%d", i)
+		clauses += " if [for e in " + x + " {0}] != _|_ for " + member + " in " + x
+		x = member
+	}
+	if p.deep {
+		return clauses + ifHoldsUnknown(x)
+	}
+	clauses += ifCarries(x, "either")
+	if p.always {
+		return clauses
+	}
+	// The value is in doubt if it has two origins, or if it must equal a concrete value.
+	return clauses + " let one = " + firstCopy(x) + ` if len([if one.#sources != _|_ for e in one.#sources {0}, if one.#parts != _|_ {0}, if one.#call != _|_ {0},` +
+		` if "\(one)" != _|_ if (` + x + ` & !=one) == _|_ for e in [1, 2] {0}]) > 1`
+}
