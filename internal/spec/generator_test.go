@@ -26,17 +26,17 @@ var forms = map[byte][]string{
 		`"x-\({S})"`, `"\({S})\({S})"`, `"\({N})"`, `({S} & string)`, `{H:S}`, `{H:S}`, `(*{S} | string)`, `(*{S} | "other")`,
 		`({S} & (string | *"shared"))`, `({S} & (*null | string))`, `(#Name & {#key: {S}}).out`, `(#Name & {}).out`, `(#Name & {#key: {S}}).same`,
 		`(#Owned & {#key: {S}}).out`, `(#Owned & {}).out`, `(#Optional & {#key: {S}}).out`, `(#Optional & {#other: {S}}).other`,
-		`strings.Join({L}, ",")`, `strings.Join({L}, "-")`, `(tofu.#upper & {#args: [{S}]}).result`,
+		`strings.Join({L}, ",")`, `strings.Join({L}, "-")`, `strings.Join([{S}] & (*[key.id] | [...string]), "-")`, `(tofu.#upper & {#args: [{S}]}).result`,
 		`{RARE}strings.ToUpper({S})`, `{RARE}({S} + "z")`, `{RARE}[if {B} {{S}}, "no"][0]`, `{RARE}(*{M}.team | "none")`, `{RARE}(*_table[{S}] | "none")`,
 		`{RARE}json.Marshal({L})`, `{RARE}(*strings.ToUpper({S}) | "none")`, `{RARE}(*{H:U} | "none")`,
 		`{RARE}((*{kind: "blue", v: "1"} | {kind: string, v: "2"}) & {kind: {S}}).v`, `{RARE}((*[key.id] | [...string]) & [{S}])[0]`,
-		`({S} & !="never")`, `({S} & strings.MaxRunes(2000))`, `((*#Blue | #Any) & {name: {S}}).name`, `{RARE}((*#Blue | #Any) & {kind: {S}}).size`, `{RARE}{H:D}.size`,
+		`({S} & !="never")`, `({S} & strings.MaxRunes(2000))`, `((*#Blue | #Any) & {name: {S}}).name`, `{RARE}((*#Blue | #Any) & {kind: {S}}).size`, `{RARE}{H:D}.size`, `{RARE}{D}.size`,
 		`{RARE}(*{H:P}["v"] | "none")`, `{RARE}{H:P}.v`, `{RARE}(*{H:P} | {w: "other"}).w`, `{RARE}[for x in {H:P} {*x | "none"}][0]`,
 	},
 	'U': {`strings.ToUpper(key.id)`, `net.outputs.tags.team`, `strings.ToUpper({S})`, `{if {B} {v: "yes"}}.v`, `[for x in {L} if x != "a" {x}][0]`},
 	'D': {
 		`((*#Blue | #Any) & {kind: "blue"})`, `((*#Blue | #Any) & {kind: {S}})`, `((*#Blue | #Any) & {name: {S}})`, `((*#Short | #Any) & {kind: {S}})`,
-		`((*{kind: {S}, size: "3"} | #Any) & {kind: {S}})`,
+		`((*{kind: {S}, size: "3"} | #Any) & {kind: {S}})`, `((*#OnlyBlue | #Any) & {kind: {S}})`,
 	},
 	'P': {
 		`{v: key.id, w: "w"}`, `{v: {U}, w: "w"}`, `{v: {S}, w: "w"}`, `{v: string | *"no", w: "w", if {B} {v: "yes"}}`,
@@ -45,7 +45,7 @@ var forms = map[byte][]string{
 	'L': {
 		`({L} & [...!="never"])`, `({L} & list.MaxItems(99))`, `(([...string] | *["a", "b"]) & [{S}, {S}])`,
 		`[]`, `["a", "b"]`, `net.outputs.subnets`, `net.outputs.subnets`, `net.outputs.pair`, `web.zones`, `base.input.names`,
-		`[{S}, {S}]`, `({L} & [...string])`, `({L} & ([...string] | *[]))`, `({L} & (*["z"] | [...string]))`, `({L} & (*[key.id] | [...string]))`, `{H:L}`,
+		`[{S}, {S}]`, `({L} & [...string])`, `({L} & ([...string] | *[]))`, `({L} & (*["z"] | [...string]))`, `{H:L}`,
 		`[for x in {L} {"<\(x)>"}]`, `[for i, x in {L} {"\(i)=\(x)"}]`, `[{S}, for x in {L} {x}]`, `list.Concat([{L}, {L}])`,
 		`[for r in {R} {"\(r.id):\(r.port)"}]`, `(#Each & {#all: {L}}).out`, `(#Each & {}).out`,
 		`{RARE}[for x in {L} if x != "a" {x}]`, `{RARE}list.FlattenN([{L}, {L}], 1)`, `{RARE}list.Reverse({L})`,
@@ -74,6 +74,7 @@ const components = `
 #Tags: {#tags: [string]: string, out: #tags & {managed: "yes"}}
 #Blue: {kind: "blue", name: string | *"none", size: "1"}
 #Short: {kind: !~"-", name: string | *"none", size: "0"}
+#OnlyBlue: {kind: string, name: string | *"none", size: "4", if kind != "blue" {size: "5"}}
 #Any: {kind: string, name: string | *"none", size: "2"}
 _table: {blue: "sky", a: "first"}
 _used: [strings.ToUpper("a"), list.Concat([]), json.Marshal(1), tofu.#root, network.IPv4len]

@@ -196,7 +196,10 @@ func hasComputedFields(d ast.Decl) bool {
 func (w *fileRewriter) guardStruct(n *ast.StructLit) ast.Expr {
 	var checks []*ast.Comprehension
 	for _, d := range n.Elts {
-		checks = append(checks, w.checkClauses(d)...)
+		if own := w.checkClauses(d); len(own) > 0 {
+			checks = append(checks, own...)
+			w.evaluateEarly(d.(*ast.Comprehension))
+		}
 		if field, is := d.(*ast.Field); is && hasComputedFields(field) {
 			checks = append(checks, w.checkLabel(field))
 		}
@@ -209,6 +212,15 @@ func (w *fileRewriter) guardStruct(n *ast.StructLit) ast.Expr {
 		n.Elts = append(n.Elts, let)
 	}
 	return n
+}
+
+// evaluateEarly adds an embedding that has no effect to a comprehension's body. CUE 0.17 defers a body that has only
+// fields, and if that is in an alternative of an operand, as in ((#A | #B) & x).v, it drops the alternative.
+func (w *fileRewriter) evaluateEarly(c *ast.Comprehension) {
+	if body, is := c.Value.(*ast.StructLit); is {
+		s := &snippet{at: c.Pos()}
+		body.Elts = append(body.Elts, s.parseDecl("if false {_}"))
+	}
 }
 
 // guardList makes a list an unknown value if an unknown value decides which elements it has.
@@ -298,6 +310,7 @@ func (w *fileRewriter) planFallback(e, operand ast.Expr, c astutil.Cursor) guard
 		probes = w.prober.probesOfDefault(operand, rivals)
 	}
 	hasOpenRival := slices.ContainsFunc(rivals, isOpenType)
+	allKnown := requireKnownMembers(operand, probes)
 	if len(s.cases) == 0 && len(probes) == 0 {
 		return nil
 	}
@@ -313,12 +326,45 @@ func (w *fileRewriter) planFallback(e, operand ast.Expr, c astutil.Cursor) guard
 		withDoubt := func(is bool) string {
 			return fmt.Sprintf(`%s & {"v": Self={_, #inDoubt: {%s: %t & (%s), ...}}}.v`, value, w.quotedPosition(e), is, anyInDoubt("Self", probes))
 		}
-		alternatives := "*(" + withDoubt(false) + ") | " + value + " & " + onlyFailure
+		undoubted, failed := withDoubt(false), value+" & "+onlyFailure
+		if hasOpenRival && allKnown != "" {
+			// CUE 0.17 does not terminate if an alternative inspects itself and two more disjunctions follow. A known
+			// default does not have to, because any unknown member withdraws it.
+			known := value + " & " + strings.ReplaceAll(allKnown, "VALUE", value)
+			undoubted = "[" + ifHoldsUnknown(value) + " {" + undoubted + "}, " + known + "][0]"
+			failed = "[" + ifHoldsUnknown(value) + " {" + failed + "}, " + known + "][0]"
+		}
+		alternatives := "*(" + undoubted + ") | " + failed
 		if !hasOpenRival { // an open type remains whenever the default does, so it can take its place
 			alternatives += " | " + withDoubt(true)
 		}
 		return s.parse(alternatives)
 	}
+}
+
+// requireKnownMembers returns a constraint that rejects an unknown value in place of a member of e, which it calls
+// VALUE. It returns "" unless e is a list or struct whose probes are all at its regular members.
+func requireKnownMembers(e ast.Expr, probes []probe) string {
+	if slices.ContainsFunc(probes, func(p probe) bool { return p.deep || len(p.path) > 1 }) {
+		return ""
+	}
+	isOther := func(d ast.Decl) bool {
+		return !isRegularField(d) || hasComputedFields(d) || isPatternOrOptional(d.(*ast.Field))
+	}
+	switch e := e.(type) {
+	case *ast.ListLit:
+		return "[...{_, #either?: 0}]"
+	case *ast.StructLit:
+		if !slices.ContainsFunc(e.Elts, isOther) {
+			return "{for assizeKey, _ in VALUE {(assizeKey): {_, #either?: 0}}}"
+		}
+	}
+	return ""
+}
+
+func isPatternOrOptional(field *ast.Field) bool {
+	_, isPattern := labelOf(field).(*ast.ListLit)
+	return isPattern || field.Constraint != token.ILLEGAL
 }
 
 // onlyFailure unifies only with [fileRewriter.failure]. CUE 0.17 drops an alternative that is a failure and inspects itself.
