@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -42,8 +43,11 @@ func (s *source) hintFor(e errors.Error, message string) string {
 		return "use a value that satisfies the constraint; for values that are known only after apply, check the plan with a policy instead"
 	case isUnresolvedCollection(message):
 		return "CUE cannot choose an alternative, perhaps because a value that is known only after apply could rule out the default; " + undecidedDefaultHint
+	case isAboutUnknown(message):
+		failed := s.failedExpression(e)
+		return describeOperands(failed) + " is known only after apply, so CUE cannot compute with it; " + suggestFunction(failed)
 	case isIncompleteMessage(message):
-		return s.notKnown(e)
+		return "set " + describeOperands(s.failedExpression(e)) + ", or give it a default, as in size: int | *1; a type or a choice of values is not enough"
 	case strings.Contains(message, "reference") && strings.Contains(message, "not found"):
 		return s.scopeHint(message)
 	case strings.Contains(message, "undefined field"):
@@ -116,27 +120,74 @@ func isIncompleteMessage(message string) bool {
 	return false
 }
 
-// notKnown lists the unknown values that an expression needs, and how they can be used.
-func (s *source) notKnown(e errors.Error) string {
-	what := "this value"
-	for _, p := range errors.Positions(e) {
-		if p.IsValid() && !s.isGenerated(p.Filename()) {
-			if names := s.referencesAt(p); len(names) > 0 {
-				what = strings.Join(names, " or ")
-				break
-			}
+// isAboutUnknown reports whether a message is about a value that is known only after apply, and not about an unset one.
+func isAboutUnknown(message string) bool {
+	return describeUnknown(message) != message || isIncompleteMessage(message) && strings.Contains(message, "#either")
+}
+
+// toolCalls are calls of OpenTofu functions that do the work of CUE's functions, by the names of the latter.
+var toolCalls = map[string]string{
+	"encoding/json.Marshal":   "jsonencode & {#args: [x]}",
+	"encoding/json.Unmarshal": "jsondecode & {#args: [x]}",
+	"encoding/yaml.Marshal":   "yamlencode & {#args: [x]}",
+	"encoding/yaml.Unmarshal": "yamldecode & {#args: [x]}",
+	"encoding/base64.Encode":  "base64encode & {#args: [x]}",
+	"list.Contains":           "contains & {#args: [list, x]}",
+	"strings.Replace":         "replace & {#args: [x, old, new]}",
+	"strings.Split":           "split & {#args: [separator, x]}",
+	"strings.ToLower":         "lower & {#args: [x]}",
+}
+
+// suggestFunction says what to write instead of an expression that needs an unknown value.
+func suggestFunction(n ast.Node) string {
+	call := func(text string) string {
+		return "use an OpenTofu function: import tofu \"" + Functions + "\" and write (tofu.#" + text + ").result"
+	}
+	example := "upper & {#args: [x]}"
+	switch n := n.(type) {
+	case *ast.CallExpr:
+		if text := toolCalls[functionName(n.Fun)]; text != "" {
+			return call(text)
+		}
+	case *ast.IndexExpr:
+		if index, is := n.Index.(*ast.BasicLit); is && index.Kind == token.INT {
+			return call("element & {#args: [list, " + index.Value + "]}")
+		}
+		return call("lookup & {#args: [map, key]}")
+	case *ast.SelectorExpr:
+		return "declare the field where the value comes from, or " + call("lookup & {#args: [map, key]}")
+	case *ast.BinaryExpr:
+		if n.Op == token.ADD {
+			return `join strings by interpolation, as in "\(x)-a"; for numbers, ` + call("sum & {#args: [[x, 1]]}")
+		}
+		if n.Op == token.EQL || n.Op == token.NEQ {
+			example = "lookup & {#args: [valuesByCase, x, otherwise]}"
 		}
 	}
-	return what + " is known only after apply, so CUE cannot compute with it; use an OpenTofu function: import tofu \"" + Functions +
-		"\" and write (tofu.#upper & {#args: [x]}).result. Unknown values cannot decide which resources exist"
+	return call(example) + ". Unknown values cannot decide which resources exist"
 }
 
 func containsPosition(n ast.Node, p token.Pos) bool {
 	return n.Pos().Offset() <= p.Offset() && p.Offset() <= n.End().Offset()
 }
 
-// referencesAt returns the references in the smallest expression around a position.
-func (s *source) referencesAt(at token.Pos) []string {
+// failedExpression returns the expression or clause that an error is about, or nil.
+func (s *source) failedExpression(e errors.Error) ast.Node {
+	var failed ast.Node
+	for _, p := range errors.Positions(e) {
+		if !p.IsValid() || s.isGenerated(p.Filename()) {
+			continue
+		}
+		// The first position may be that of an interpolation, and a later one that of its part.
+		if failed == nil || failed.Pos().Filename() == p.Filename() && containsPosition(failed, p) {
+			failed = s.expressionAt(p)
+		}
+	}
+	return failed
+}
+
+// expressionAt returns the smallest computation or clause around a position in the same field, or nil.
+func (s *source) expressionAt(at token.Pos) ast.Node {
 	f, err := parser.ParseFile(at.Filename(), s.Files[s.absolutePath(at.Filename())])
 	if err != nil {
 		return nil
@@ -146,33 +197,52 @@ func (s *source) referencesAt(at token.Pos) []string {
 		if !containsPosition(n, at) {
 			return false
 		}
-		if field, is := n.(*ast.Field); is && field.Value.Pos().Offset() == at.Offset() {
-			if _, isDynamic := field.Label.(*ast.ParenExpr); isDynamic { // CUE reports a label at its value
-				around = field.Label
+		switch n := n.(type) {
+		case *ast.Field:
+			around = nil
+			_, isDynamic := n.Label.(*ast.ParenExpr)
+			if isDynamic && n.Value.Pos().Offset() == at.Offset() { // CUE reports a label at its value
+				around = n.Label
 				return false
 			}
-		}
-		switch n.(type) {
+			if _, isSelection := n.Value.(*ast.SelectorExpr); isSelection && containsPosition(n.Value, at) {
+				around = n.Value
+			}
 		case *ast.BinaryExpr, *ast.CallExpr, *ast.IndexExpr, *ast.ForClause, *ast.IfClause, *ast.Interpolation, *ast.ParenExpr:
 			around = n
 		}
 		return true
 	}, nil)
-	if around == nil {
-		return nil
-	}
+	return around
+}
+
+// describeOperands names the references in an expression, which may be nil.
+func describeOperands(failed ast.Node) string {
 	var names []string
-	ast.Walk(around, func(n ast.Node) bool {
-		if sel, ok := n.(*ast.SelectorExpr); ok {
-			text, err := format.Node(sel)
-			if _, call := around.(*ast.CallExpr); err == nil && !(call && around.(*ast.CallExpr).Fun == ast.Expr(sel)) {
+	var visit func(n ast.Node) bool
+	visit = func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.Field:
+			ast.Walk(n.Value, visit, nil)
+		case *ast.CallExpr:
+			for _, arg := range n.Args {
+				ast.Walk(arg, visit, nil)
+			}
+		case *ast.ForClause:
+			ast.Walk(n.Source, visit, nil)
+		case *ast.SelectorExpr, *ast.Ident:
+			if text, err := format.Node(n); err == nil && !isTypeName(string(text)) {
 				names = append(names, string(text))
 			}
-			return false
+		default:
+			return true
 		}
-		return true
-	}, nil)
-	return slices.Compact(names)
+		return false
+	}
+	if failed != nil {
+		ast.Walk(failed, visit, nil)
+	}
+	return cmp.Or(strings.Join(dropRepeats(names), " or "), "this value")
 }
 
 // unknownField suggests a correction for an unknown field.
@@ -266,9 +336,21 @@ func (f *surveyResult) settableFields(i entity, path []string) []string {
 	for _, name := range path {
 		if n := b.Blocks[name]; n != nil {
 			b = &n.Block
+		} else if a := b.Attributes[name]; a != nil && a.Nesting != nil {
+			b = &schema.Block{Attributes: a.Nesting.Attributes}
+		} else if a != nil {
+			return objectFields(&a.Type)
 		}
 	}
 	return blockNames(b)
+}
+
+// objectFields returns the attributes of an object type, or of the objects in a collection.
+func objectFields(t *schema.Type) []string {
+	for t.Element != nil {
+		t = t.Element
+	}
+	return slices.Sorted(maps.Keys(t.Fields))
 }
 
 // functionParameters returns the parameters of the functions with this name.

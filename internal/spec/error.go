@@ -36,9 +36,10 @@ func (s *source) convertError(err error) *Error {
 	var all []string
 	hint := ""
 	for _, e := range errors.Errors(errors.Sanitize(errors.Promote(err, ""))) {
-		message := shortenMessage(carried().ReplaceAllString(errors.String(e), ""))
+		message := carried().ReplaceAllString(errors.String(e), "")
+		message = addresses().ReplaceAllString(message, "")
 		hint = cmp.Or(hint, s.hintFor(e, message))
-		all = append(all, withPositions(describeUnknown(message), s.errorPositions(e)))
+		all = append(all, withPositions(shortenMessage(describeUnknown(message)), s.errorPositions(e)))
 	}
 	p := problem.New(api.Invalid, "evaluating %s:\n%s", s.Name, strings.Join(dropRepeats(all), "\n"))
 	p.Cause, p.Hint = err, cmp.Or(hint, generalHint(p.Message))
@@ -48,13 +49,21 @@ func (s *source) convertError(err error) *Error {
 // unresolved matches CUE's description of an ambiguous value.
 var unresolved = lazy.Regexp(`unresolved disjunction (.*) \(type (.*)\)`)
 
+// unencodable matches the failure of a function such as json.Marshal, in which CUE prints an unknown value with its marks.
+var unencodable = lazy.Regexp(`(?s)^(.*?error in call to \S*Marshal\w*: ).*#either`)
+
 // describeUnknown rewords a message about the two copies of an unknown value (schema.Unknown).
 func describeUnknown(message string) string {
+	if match := unencodable().FindStringSubmatch(message); match != nil {
+		return match[1] + "cannot encode a value that is known only after apply"
+	}
 	match := unresolved().FindStringSubmatch(message)
 	if match == nil {
 		return message
 	}
-	if alternatives := strings.Split(match[1], " | "); len(dropRepeats(alternatives)) == len(alternatives) {
+	alternatives := strings.Split(match[1], " | ")
+	hasCopies := len(dropRepeats(alternatives)) < len(alternatives) || strings.Contains(match[1], "#either")
+	if !hasCopies {
 		return message
 	}
 	return strings.Replace(message, match[0], "cannot compute with an unknown value of type "+match[2], 1)
