@@ -247,7 +247,7 @@ func (c *compiler) emitProvider(p *provider) error {
 		return nil
 	}
 	c.requireProvider(p.local, providerRequirement(p.value, p.source))
-	body, err := c.compileBlock(p.value, &p.schema.Config.Block, "")
+	body, err := c.compileBlock(p.value, &p.schema.Config.Block, "", "$version")
 	if err != nil {
 		return err
 	}

@@ -218,7 +218,7 @@ func (w *conditionWriter) ofStruct(v cue.Value, x code, isWhole bool) code {
 	entry := func(name string) code { return codef("%s[%s]", x, quoteHCL(name)) }
 	for _, name := range fieldNames(v) {
 		field := choose(fieldOf(v, name))
-		switch isEmitted := field.isSettled() || w.hasOrigin(field, ""); {
+		switch isEmitted := field.isSettled() || w.hasOrigin(field, w.emitting); {
 		case isWhole && isEmitted:
 		case field.isSettled() && !field.isScalar() && !field.has("refs"): // CUE would create the collection if it were absent
 			all = append(all, codef("can(%s)", entry(name)), w.ofMember(field.written, entry(name)))
@@ -244,7 +244,7 @@ func (w *conditionWriter) ofMember(v cue.Value, x code) code {
 	if v.Err() != nil { // an optional field that must be absent
 		return "false"
 	}
-	if chosen := choose(v); chosen.isUnknown() && w.hasOrigin(chosen, "") {
+	if chosen := choose(v); chosen.isUnknown() && w.hasOrigin(chosen, w.emitting) {
 		earlier := w.requirements
 		e, err := w.compileArgument(v)
 		w.requirements = earlier // the member may be in an alternative that does not apply

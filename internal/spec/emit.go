@@ -31,7 +31,11 @@ func (c *compiler) emitItem(i *item) error {
 
 // emitResource writes an item that has a block of its own.
 func (c *compiler) emitResource(i *item, s *schema.Schema, into *map[string]map[string]map[string]any) error {
-	body, err := c.compileBlock(i.value, &s.Block, i.at)
+	special := []string{"$depends_on"}
+	if i.kind == "managed" {
+		special = append(special, "$from", "$import", "$lifecycle")
+	}
+	body, err := c.compileBlock(i.value, &s.Block, i.at, special...)
 	if err != nil {
 		return err
 	}
@@ -117,6 +121,9 @@ func (c *compiler) resourceAddresses(v cue.Value) ([]any, error) {
 }
 
 func (c *compiler) emitLifecycle(v cue.Value, config map[string]any) error {
+	if err := c.checkNames(v, lifecycle); err != nil {
+		return err
+	}
 	all := map[string]any{}
 	it, err := v.Fields()
 	if err != nil {
@@ -174,6 +181,9 @@ func (c *compiler) replaceTriggers(v cue.Value) ([]any, error) {
 // emitFunction writes a call as a local value, which everything that takes its result
 // refers to.
 func (c *compiler) emitFunction(i *item, f *schema.Function) error {
+	if err := c.checkNames(i.value, append(c.src.found.functionParameters(i.typ), "result")); err != nil {
+		return err
+	}
 	args := ""
 	for _, p := range f.Parameters {
 		arg, err := c.compileArgument(i.value.LookupPath(cue.MakePath(cue.Str(p.Name))))
@@ -202,8 +212,12 @@ func (c *compiler) emitFunction(i *item, f *schema.Function) error {
 	return nil
 }
 
-// compileBlock returns the attributes and blocks of a block at an address.
-func (c *compiler) compileBlock(v cue.Value, b *schema.Block, at string) (object, error) {
+// compileBlock returns the attributes and blocks of a block at an address. It may also have the special fields.
+func (c *compiler) compileBlock(v cue.Value, b *schema.Block, at string, special ...string) (object, error) {
+	names := slices.Concat(special, slices.Sorted(maps.Keys(b.Attributes)), slices.Sorted(maps.Keys(b.Blocks)))
+	if err := c.checkNames(v, names); err != nil {
+		return nil, err
+	}
 	body, err := c.compileAttributes(v, b.Attributes, at)
 	if err != nil {
 		return nil, err
@@ -260,10 +274,14 @@ func (c *compiler) compileAttribute(v cue.Value, a *schema.Attribute, at string)
 	}
 	if a.Nesting == nil || c.hasOrigin(chosen, at) {
 		e, err := c.compileExpression(v, at)
-		return fillObjects(e, &a.Type), err
+		if err != nil {
+			return nil, err
+		}
+		return fillObjects(e, &a.Type), c.checkObjects(v, e, &a.Type)
 	}
+	nested := &schema.Block{Attributes: a.Nesting.Attributes}
 	e, err := c.compileObjects(v, a.Nesting.Mode, a.Nesting.Mode == schema.Single, at,
-		func(v cue.Value, at string) (object, error) { return c.compileAttributes(v, a.Nesting.Attributes, at) })
+		func(v cue.Value, at string) (object, error) { return c.compileBlock(v, nested, at) })
 	if o, ok := e.(object); ok && len(o) == 0 && a.Computed {
 		return nil, err // nothing is set inside a computed value
 	}

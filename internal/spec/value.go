@@ -104,7 +104,7 @@ func (c *compiler) compileUnchecked(v choice, at string) (expression, error) {
 	case hasOrigin && v.isUnknown() && !v.isScalar():
 		return nil, c.unifyError(v, refs)
 	case !v.isSettled():
-		return nil, nil
+		return nil, c.checkUnset(v)
 	case v.isList():
 		return c.compileList(v.Value, at)
 	case v.isStruct():

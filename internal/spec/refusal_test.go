@@ -1,0 +1,136 @@
+package spec_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// preamble begins each specification of a table. The specification's own text is on line 16.
+const preamble = `package estate
+import (
+	"encoding/json"
+	"registry.opentofu.org/example/forge"
+	"registry.opentofu.org/hashicorp/random"
+	tf "terraform.io/builtin/terraform"
+)
+$forge: forge.#Provider
+$random: random.#Provider
+$tf: tf.#Provider
+_used: json.Marshal(1)
+key: $tf.#Resource.terraform_data
+web: $forge.#Resource.forge_server & {name: "web"}
+net: $tf.#Data.terraform_remote_state & {backend: "local", outputs: {subnets: [...string], tags: [string]: string}}
+let Server = $forge.#Resource.forge_server, _server: Server & {name: "a"}
+`
+
+// compiles is the outcome of a specification that is not refused.
+const compiles = "Success!"
+
+// An outcomeCase is a specification, and a part of its configuration, or of its error and hint.
+type outcomeCase struct{ text, want string }
+
+func checkOutcomes(t *testing.T, cases []outcomeCase) {
+	t.Helper()
+	// No recorded attribute has an object type.
+	const ports = `"ports":{"optional":true,"type":["list",["object",{"from":"number","to":"number"}]]},`
+	tools := []byte(strings.Replace(string(recordedTools(t)), `"old_name":`, ports+`"old_name":`, 1))
+	for _, c := range cases {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "estate.cue"), []byte(preamble+c.text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		got := compileOutcome(dir, tools)
+		hasPosition := strings.HasPrefix(got, compiles) || strings.Contains(got, "estate.cue:16")
+		if !strings.Contains(got, c.want) || !hasPosition {
+			t.Errorf("%s\ngives %s\nwant %s", c.text, got, c.want)
+		}
+	}
+}
+
+func TestMisspeltFieldIsRefused(t *testing.T) {
+	t.Parallel()
+	checkOutcomes(t, []outcomeCase{
+		{`a: Server & {name: "a", regoin: "x"}`, "did you mean region?"},
+		{`_s: $forge.#Resource.forge_server, a: _s & {name: "a", regoin: "x"}`, "did you mean region?"},
+		{`_r: $forge.#Resource, a: _r.forge_server & {name: "a", regoin: "x"}`, "did you mean region?"},
+		{`a: {$forge.#Resource.forge_server, name: "a", regoin: "x"}`, "did you mean region?"},
+		{`#S: {Server, name: "a", regoin: "x"}, a: #S`, "did you mean region?"},
+		{`a: {Server, customer: "shop", name: customer}`, "as in _customer or #customer"},
+		{`a: _server & {limits: cpus: 1}`, "did you mean cpu?"},
+		{`a: _server & {rule: [{cidr: "x", prot: 1}]}`, "did you mean port?"},
+		{`a: _server & {routes: x: {port: 1, prot: 1}}`, "did you mean port?"},
+		{`a: _server & {ports: [{form: 1}]}`, "did you mean from?"},
+		{`a: _server & {ports: [for s in net.outputs.subnets {form: 1}]}`, "did you mean from?"},
+		{`a: _server & {$form: "b"}`, "did you mean $from?"},
+		{`a: _server & {$lifecycle: prevent_destory: true}`, "did you mean prevent_destroy?"},
+		{`a: {$forge.#Data.forge_image, name: "a", $import: "b"}`, "a.$import: field not allowed"},
+		{`a: {$forge.#Function.shout, text: "a", txt: "b"}`, "did you mean text?"},
+		{`$south: {forge.#Provider, stie: "south"}`, "did you mean site?"},
+
+		{`a: _server & {region: "x", $depends_on: [key], $from: "b", $lifecycle: prevent_destroy: true}`, `"region": "x"`},
+		{`a: {Server, _customer: "shop", #zone: "x", name: _customer, region: #zone, other?: int}`, `"name": "shop"`},
+		{`a: _server & {tags: anything: "x", limits: cpu: 1, routes: x: port: 1, ports: [{from: 1}]}`, `"from": 1`},
+		{`a: _server & {disk: [{size: 1}], listeners: [{port: 1}]}`, compiles},
+		{`let Pet = $random.#Resource.random_pet, a: Pet`, "3 resources"},
+		{`$south: {forge.#Provider, site: "south", $version: "~> 0.1"}`, `"site": "south"`},
+	})
+}
+
+func TestUndecidedValueIsRefused(t *testing.T) {
+	t.Parallel()
+	const refused = "cannot decide between the alternatives"
+	const south = `, a: $south.#Resource.forge_server & {name: "a"}`
+	checkOutcomes(t, []outcomeCase{
+		{`a: _server & {region: "a" | "b"}`, "a.region: " + refused},
+		{`a: _server & {region: *"a" | *"b"}`, refused},
+		{`a: _server & {region: null | "a" | "b"}`, refused},
+		{`a: _server & {tags: tier: "a" | "b"}`, "a.tags.tier: " + refused},
+		{`a: _server & {limits: cpu: 1 | 2}`, refused},
+		{`a: $random.#Resource.random_pet & {separator: "-" | "_"}`, refused},
+		{`a: $tf.#Resource.terraform_data & {input: [true | false]}`, refused},
+		{`#C: {#region: "a" | "b", s: _server & {region: #region}}, c: #C`, "c.s.region: " + refused},
+		{`$output: o: tier: "a" | "b"`, refused},
+		{`$south: forge.#Provider & {site: "a" | "b"}`, refused},
+		{`$south: forge.#Provider & {#Resource: forge_server: region: "a" | "b" | "c"}` + south + ` & {region: "a" | "b"}`, refused},
+		{`$south: forge.#Provider & {#Resource: forge_server: region: "a" | "b"}, b: _server & {region: "a" | "b"}`, refused},
+
+		{`a: _server & {region: *"a" | "b"}`, `"region": "a"`},
+		{`a: _server & {region?: "a" | "b", size: >1, password: string | null}`, compiles},
+		{`a: _server & {region: key.id & ("a" | "b")}`, "precondition"},
+		{`a: _server & {tags: net.outputs.tags & {tier: "a" | "b"}}`, "precondition"},
+		{`a: _server & {tags: net.outputs.tags & {tier: =~"^a", more: "x"}}`, "regexall"},
+		{`net: outputs: mode: "a" | "b", a: _server & {region: net.outputs.mode}`, "precondition"},
+		{`web: id: "a" | "b"`, compiles},
+		{`$south: forge.#Provider & {#Resource: forge_server: region: "a" | "b"}` + south, compiles},
+		{`$south: forge.#Provider & {#Resource: [_]: tags: tier: "a" | "b"}` + south, compiles},
+		{`$south: forge.#Provider & {#Resource: forge_server: rule: [...{port: 80 | 443}]}` + south + ` & {rule: [{cidr: "x"}, {cidr: "y"}]}`, compiles},
+		{`$south: forge.#Provider & {#Resource: forge_server: limits?: cpu: 1 | 2}` + south + ` & {limits: {}}`, compiles},
+	})
+}
+
+func TestHintFitsExpression(t *testing.T) {
+	t.Parallel()
+	checkOutcomes(t, []outcomeCase{
+		{`$output: o: json.Marshal({id: key.id})`, "hint: key.id is known only after apply"},
+		{`$output: o: json.Marshal({id: "x-\(key.id)"})`, "tofu.#jsonencode"},
+		{`$output: o: json.Marshal(net.outputs.subnets)`, "tofu.#jsonencode"},
+		{`$output: o: net.outputs.subnets[1]`, "tofu.#element & {#args: [list, 1]}"},
+		{`$output: o: "x-\(web.zones[0])"`, "tofu.#element & {#args: [list, 0]}"},
+		{`$output: o: net.outputs.tags["team"]`, "tofu.#lookup"},
+		{`$output: o: net.outputs.tags.team`, "tofu.#lookup"},
+		{`$output: o: key.id + "-a"`, "interpolation"},
+		{`#C: {#n: int, s: _server & {size: #n + 1}}, c: #C`, "hint: set #n, or"},
+		{`#C: {#n: string, s: _server & {region: "x-\(#n)"}}, c: #C`, "hint: set #n, or"},
+		{`#C: {#on: bool, if #on {s: _server & {}}}, c: #C`, "hint: set this value, or"},
+		{`#C: {#env: "a" | "b", if #env == "a" {s: _server & {}}}, c: #C`, "hint: set #env, or"},
+		{`#C: {#n: string, s: _server & {tags: (#n): "x"}}, c: #C`, "hint: set #n, or"},
+		{`#C: {#n: string, s: _server & {region: json.Marshal({n: #n})}}, c: #C`, "hint: set #n, or"},
+		{`#C: {#n: string, s: _server & {size: {a: 1}[#n]}}, c: #C`, "hint: set this value, or"},
+
+		{`$output: o: json.Marshal({name: web.name})`, `{\"name\":\"web\"}`},
+		{`#C: {#n: int, s: _server & {size: #n + 1}}, c: #C & {#n: 1}`, `"size": 2`},
+		{`#C: {#on: bool, if #on {s: _server & {}}}, c: #C & {#on: true}`, "3 resources"},
+	})
+}
