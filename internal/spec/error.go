@@ -35,7 +35,7 @@ func (e *Error) Unwrap() error { return e.problem }
 func (s *source) convertError(err error) *Error {
 	var all []string
 	hint := ""
-	for _, e := range errors.Errors(errors.Sanitize(errors.Promote(err, ""))) {
+	for _, e := range dropEchoes(errors.Errors(errors.Sanitize(errors.Promote(err, "")))) {
 		message := carried().ReplaceAllString(errors.String(e), "")
 		message = addresses().ReplaceAllString(message, "")
 		hint = cmp.Or(hint, s.hintFor(e, message))
@@ -44,6 +44,18 @@ func (s *source) convertError(err error) *Error {
 	p := problem.New(api.Invalid, "evaluating %s:\n%s", s.Name, strings.Join(dropRepeats(all), "\n"))
 	p.Cause, p.Hint = err, cmp.Or(hint, generalHint(p.Message))
 	return &Error{problem: p}
+}
+
+// dropEchoes removes the failures of interpolations that only repeat another error.
+func dropEchoes(all []errors.Error) []errors.Error {
+	messages := map[string]bool{}
+	for _, e := range all {
+		messages[errors.String(e)] = true
+	}
+	return slices.DeleteFunc(all, func(e errors.Error) bool {
+		path, cause, isInterpolation := strings.Cut(errors.String(e), "invalid interpolation: ")
+		return isInterpolation && messages[path+cause]
+	})
 }
 
 // unresolved matches CUE's description of an ambiguous value.
