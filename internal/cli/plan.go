@@ -233,12 +233,18 @@ func (o planOptions) describeForecast() string {
 // finishWithoutStacks ends a command that has found no stack. The exit code is 0, so the warning goes to standard error,
 // where a script's log has it even with --json.
 func (r *rolloutCommand) finishWithoutStacks() error {
-	r.g.printWarnings("nothing was checked, because there is no stack in " + r.Repository.Config.Root + "; for another repository, use -C DIR")
+	if !hasDisabledUnits(r.Repository) { // those have a warning of their own
+		r.g.printWarnings("nothing was checked, because there is no stack in " + r.Repository.Config.Root + "; for another repository, use -C DIR")
+	}
 	return r.finishEmpty(explainNoStacks(r.Repository))
 }
 
+func hasDisabledUnits(r *repo.Repository) bool {
+	return len(r.Scan.Terragrunt) > 0 && !r.Config.Settings.Terragrunt.Enabled.Value
+}
+
 func explainNoStacks(r *repo.Repository) string {
-	if len(r.Scan.Terragrunt) > 0 && !r.Config.Settings.Terragrunt.Enabled.Value {
+	if hasDisabledUnits(r) {
 		return "No stacks found.\nRun assize init, which makes the Terragrunt units stacks."
 	}
 	return "No stacks found.\nA stack needs a backend block, a cloud block or a lock file, or an entry in stacks.include of assize.yaml."
