@@ -21,7 +21,7 @@ func (s *source) hintFor(e errors.Error, message string) string {
 	path := e.Path()
 	switch {
 	case slices.Contains(path, "#at") || slices.Contains(path, "#path"):
-		return "a resource cannot be derived from another resource; put shared values in a hidden field or a definition, as in _web: {...}"
+		return "a resource or its nested objects cannot be derived from another resource; put shared values in a hidden field or a definition, as in _web: {...}"
 	case strings.Contains(message, "field not allowed"):
 		return s.unknownField(path)
 	case strings.Contains(message, "field is required but not present"):

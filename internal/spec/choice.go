@@ -115,6 +115,15 @@ func fieldsOfKind(v cue.Value, kind cue.SelectorType) []labelledValue {
 	return all
 }
 
+// presentFieldNames is [fieldNames] without the fields that are only required, as in port!: int. CUE lists those as errors.
+func presentFieldNames(v cue.Value) []string {
+	names := fieldNames(v)
+	for _, required := range fieldsOfKind(v, cue.RequiredConstraint) {
+		names = slices.DeleteFunc(names, func(name string) bool { return name == required.label.Unquoted() })
+	}
+	return names
+}
+
 // isOpenEmptyList reports whether a value is only the type of a list, such as [...string].
 func isOpenEmptyList(v cue.Value) bool {
 	return v.IncompleteKind() == cue.ListKind && len(members(v)) == 0 && v.LookupPath(cue.MakePath(cue.AnyIndex)).Exists()

@@ -216,7 +216,7 @@ func (w *conditionWriter) ofList(v cue.Value, x code) code {
 func (w *conditionWriter) ofStruct(v cue.Value, x code, isWhole bool) code {
 	var all []code
 	entry := func(name string) code { return codef("%s[%s]", x, quoteHCL(name)) }
-	for _, name := range fieldNames(v) {
+	for _, name := range presentFieldNames(v) {
 		field := choose(fieldOf(v, name))
 		switch isEmitted := field.isSettled() || w.hasOrigin(field, w.emitting); {
 		case isWhole && isEmitted:

@@ -277,7 +277,7 @@ func (c *compiler) compileAttribute(v cue.Value, a *schema.Attribute, at string)
 		if err != nil {
 			return nil, err
 		}
-		return fillObjects(e, &a.Type), c.checkObjects(v, e, &a.Type)
+		return fillObjects(e, &a.Type), c.checkObjects(v, e, a.ValueType())
 	}
 	nested := &schema.Block{Attributes: a.Nesting.Attributes}
 	e, err := c.compileObjects(v, a.Nesting.Mode, a.Nesting.Mode == schema.Single, at,

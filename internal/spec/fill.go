@@ -1,6 +1,10 @@
 package spec
 
-import "github.com/assize-iac/assize/internal/spec/schema"
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/spec/schema"
+)
 
 // fillObjects sets the omitted attributes of every object in e to null, in place. HCL's block syntax
 // does this for attributes such as a security group's ingress; its JSON syntax requires them all
@@ -35,18 +39,23 @@ func fillObjects(e expression, t *schema.Type) expression {
 			}
 		}
 	case toolCall:
-		switch e.name {
-		case "concat", "distinct", "flatten", "reverse", "tolist", "toset": // these keep their elements
+		switch {
+		case e.keepsElements():
 			for _, arg := range e.args {
 				fillObjects(arg, t)
 			}
-		case "merge":
+		case e.name == "merge":
 			for _, arg := range e.args {
 				fillEntries(arg, t)
 			}
 		}
 	}
 	return e
+}
+
+// keepsElements reports whether the elements of a call's result are those of its arguments.
+func (e toolCall) keepsElements() bool {
+	return slices.Contains([]string{"concat", "distinct", "flatten", "reverse", "tolist", "toset"}, e.name)
 }
 
 // fillEntries fills the entries of an argument of merge. A null in the argument itself would replace a value.

@@ -35,8 +35,11 @@ func (c *compiler) checkObjects(v cue.Value, e expression, t *schema.Type) error
 		parts = []expression{e.value}
 	case tuple:
 		parts = e
+		if t.Name == "object" { // a nested list, which flatten splices in
+			partType = t
+		}
 	case toolCall:
-		if e.name == "concat" || e.name == "merge" {
+		if e.keepsElements() || e.name == "merge" {
 			parts, partType = e.args, t
 		}
 	case object:

@@ -155,8 +155,8 @@ func setsField(v choice) bool {
 	if v.Err() != nil || v.has("usesKey") || v.isStruct() && copiesField(v.Value) {
 		return true
 	}
-	return fillsElements(v.Value) || v.isStruct() && slices.ContainsFunc(members(v.Value), func(member cue.Value) bool {
-		m := choose(member)
+	return fillsElements(v.Value) || v.isStruct() && slices.ContainsFunc(presentFieldNames(v.Value), func(name string) bool {
+		m := choose(fieldOf(v.Value, name))
 		return m.isScalar() || m.isUnknown() || setsField(m)
 	})
 }

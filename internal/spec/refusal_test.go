@@ -13,12 +13,12 @@ import (
 	"encoding/json"
 	"registry.opentofu.org/example/forge"
 	"registry.opentofu.org/hashicorp/random"
-	tf "terraform.io/builtin/terraform"
+	tf "terraform.io/builtin/terraform", tofu "terraform.io/builtin/functions"
 )
 $forge: forge.#Provider
 $random: random.#Provider
 $tf: tf.#Provider
-_used: json.Marshal(1)
+_used: json.Marshal(1), _upper: tofu.#upper
 key: $tf.#Resource.terraform_data
 web: $forge.#Resource.forge_server & {name: "web"}
 net: $tf.#Data.terraform_remote_state & {backend: "local", outputs: {subnets: [...string], tags: [string]: string}}
@@ -63,6 +63,9 @@ func TestMisspeltFieldIsRefused(t *testing.T) {
 		{`a: _server & {routes: x: {port: 1, prot: 1}}`, "did you mean port?"},
 		{`a: _server & {ports: [{form: 1}]}`, "did you mean from?"},
 		{`a: _server & {ports: [for s in net.outputs.subnets {form: 1}]}`, "did you mean from?"},
+		{`a: _server & {ports: (tofu.#reverse & {#args: [[{form: 1}]]}).result}`, "did you mean from?"},
+		{`a: _server & {ports: (tofu.#flatten & {#args: [[[{form: 1}]]]}).result}`, "did you mean from?"},
+		{`a: _server & {routes: (tofu.#merge & {#args: [{x: {port: 1, prot: 1}}]}).result}`, "did you mean port?"},
 		{`a: _server & {$form: "b"}`, "did you mean $from?"},
 		{`a: _server & {$lifecycle: prevent_destory: true}`, "did you mean prevent_destroy?"},
 		{`a: {$forge.#Data.forge_image, name: "a", $import: "b"}`, "a.$import: field not allowed"},
@@ -73,6 +76,8 @@ func TestMisspeltFieldIsRefused(t *testing.T) {
 		{`a: {Server, _customer: "shop", #zone: "x", name: _customer, region: #zone, other?: int}`, `"name": "shop"`},
 		{`a: _server & {tags: anything: "x", limits: cpu: 1, routes: x: port: 1, ports: [{from: 1}]}`, `"from": 1`},
 		{`a: _server & {disk: [{size: 1}], listeners: [{port: 1}]}`, compiles},
+		{`a: _server & {ports: (tofu.#flatten & {#args: [[[{from: 1}]]]}).result}`, `flatten(`},
+		{`a: _server & {routes: (tofu.#merge & {#args: [{x: {port: 1}}]}).result}`, `merge(`},
 		{`let Pet = $random.#Resource.random_pet, a: Pet`, "3 resources"},
 		{`$south: {forge.#Provider, site: "south", $version: "~> 0.1"}`, `"site": "south"`},
 	})
@@ -107,6 +112,15 @@ func TestUndecidedValueIsRefused(t *testing.T) {
 		{`$south: forge.#Provider & {#Resource: [_]: tags: tier: "a" | "b"}` + south, compiles},
 		{`$south: forge.#Provider & {#Resource: forge_server: rule: [...{port: 80 | 443}]}` + south + ` & {rule: [{cidr: "x"}, {cidr: "y"}]}`, compiles},
 		{`$south: forge.#Provider & {#Resource: forge_server: limits?: cpu: 1 | 2}` + south + ` & {limits: {}}`, compiles},
+	})
+}
+
+func TestRequiredFieldOfUnknownElements(t *testing.T) {
+	t.Parallel()
+	checkOutcomes(t, []outcomeCase{
+		{`net: outputs: list: [...], a: _server & {listeners: net.outputs.list}`, `"listeners": "${data.terraform_remote_state.net.outputs.list}"`},
+		{`net: outputs: list: [...], a: _server & {listeners: net.outputs.list & [...{port!: >80}]}`, ` : item1[\"port\"] > 80]`},
+		{`net: outputs: list: [...], a: _server & {listeners: net.outputs.list & [...{port: 80}]}`, "cannot set fields in the elements"},
 	})
 }
 

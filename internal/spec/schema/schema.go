@@ -62,6 +62,21 @@ type Attribute struct {
 	Deprecated  bool     `json:"deprecated"`
 }
 
+// ValueType returns the type of the attribute's value, whether the schema gives it as a type or as nested attributes.
+func (a *Attribute) ValueType() *Type {
+	if a.Nesting == nil {
+		return &a.Type
+	}
+	object := &Type{Name: "object", Fields: map[string]*Type{}}
+	for name, nested := range a.Nesting.Attributes {
+		object.Fields[name] = nested.ValueType()
+	}
+	if a.Nesting.Mode == Single || a.Nesting.Mode == Group {
+		return object
+	}
+	return &Type{Name: string(a.Nesting.Mode), Element: object}
+}
+
 // A Nesting is the object, or the objects, that an attribute holds.
 type Nesting struct {
 	Attributes map[string]*Attribute `json:"attributes"`
