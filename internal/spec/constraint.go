@@ -9,6 +9,7 @@ import (
 
 	"cuelang.org/go/cue"
 	"cuelang.org/go/cue/ast"
+	"cuelang.org/go/cue/cuecontext"
 	"cuelang.org/go/cue/format"
 	"cuelang.org/go/cue/token"
 )
@@ -65,7 +66,7 @@ func (w *conditionWriter) ofValue(v cue.Value, x code, isWhole bool) code {
 	}
 	if _, hasDefault := v.Default(); hasDefault && !v.IsConcrete() && longest >= 0 {
 		// CUE can take an open list for a duplicate of the default, as in [...string] | *[]. A longer list reveals it.
-		longer := v.Unify(v.Context().CompileString("[" + strings.Repeat("_, ", longest+1) + "...]"))
+		longer := v.Unify(cuecontext.New().CompileString("[" + strings.Repeat("_, ", longest+1) + "...]"))
 		for _, a := range alternativesOf(longer) {
 			if elements := members(a); len(elements) > longest {
 				all = append(all, allOf(w.ofEach(x, cue.Value{}, elements[longest]), w.ofValidators(choice{Value: a}, x)))
@@ -152,7 +153,7 @@ func (w *conditionWriter) ofConstraint(term ast.Expr, x code) (condition code, i
 	if text == "" || len(args) == 0 {
 		return codef(text, x, ""), text != ""
 	}
-	argument := choose(w.value.Context().BuildExpr(args[0]))
+	argument := choose(cuecontext.New().BuildExpr(args[0]))
 	ordersText := argument.Kind() == cue.StringKind && strings.ContainsAny(text, "<>") && !strings.Contains(text, "(")
 	if !argument.isScalar() || ordersText {
 		return "", false

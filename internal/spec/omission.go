@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cuelang.org/go/cue"
+	"cuelang.org/go/cue/cuecontext"
 
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
@@ -109,7 +110,7 @@ func (c *compiler) providerConstraint(path []cue.Selector) choice {
 		if definition(v, "at").Exists() {
 			v = v.FillPath(cue.MakePath(cue.Def("at")), nowhere)
 		}
-		v = v.FillPath(cue.MakePath(step), v.Context().CompileString("_"))
+		v = v.FillPath(cue.MakePath(step), cuecontext.New().CompileString("_"))
 		v = lookupChosen(v, []cue.Selector{step})
 	}
 	return choose(v)

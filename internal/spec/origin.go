@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cuelang.org/go/cue"
+	"cuelang.org/go/cue/cuecontext"
 	"cuelang.org/go/cue/literal"
 )
 
@@ -171,7 +172,7 @@ func copiesField(v cue.Value) bool {
 	for i, name := range names {
 		fmt.Fprintf(&marks, "%s: {_, #marks: {\"%d\": true, ...}}\n", literal.String.Quote(name), i)
 	}
-	marked := v.Unify(v.Context().CompileString(marks.String()))
+	marked := v.Unify(cuecontext.New().CompileString(marks.String()))
 	return slices.ContainsFunc(members(marked), func(field cue.Value) bool { return len(fieldNames(definition(choose(field).Value, "marks"))) > 1 })
 }
 
