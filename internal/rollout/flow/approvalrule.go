@@ -105,7 +105,7 @@ func (st *State) decideOpen(users People) approvalrule.Decision {
 	c.WithholdsSecrets = st.Repository.WithholdsSecrets
 	for i, m := range r.Members {
 		// The plan would also apply commits that others have merged or pushed.
-		if c.Stacks[i].Obstacle == "" && st.basePending[m.Key] != nil && needsCover(m) {
+		if c.Stacks[i].Obstacle == "" && st.base.mayBeUnapplied(m.Key) && needsCover(m) {
 			c.Stacks[i].Obstacle = approvalrule.Pending
 		}
 	}

@@ -20,6 +20,7 @@ type unappliedEdits map[string]api.Operation
 func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	st.edits = unappliedEdits{}
 	st.basePending = branch.Push.Pending
+	st.base = branch.Push
 	for key, pending := range branch.Push.Pending {
 		st.edits[key] = pending.Edits
 	}

@@ -30,6 +30,7 @@ type Branch struct {
 	Due     bool                     `json:"due,omitempty"`     // the pending stacks may differ from the rollout's stacks, so the branch may need a new rollout
 
 	reviews []hosted.MergedReview // the approvals and checks of the merged pull requests, as counted in this pass; not stored
+	unread  TipChanges            // in a pull request's copy, the changes that the branch's own subject has not read yet; not stored
 
 	// These fields are handed to the branch's next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`

@@ -106,13 +106,20 @@ func keptRequirements(m *hosted.Member) require.Set {
 }
 
 // AddUnreadChanges completes a pull request's copy of its base branch's record with commits that the branch's own subject has
-// not read yet. It does so only if those commits have lowered a requirement or removed a dependency.
+// not read yet. Their stacks become pending only if those commits have lowered a requirement or removed a dependency.
 func (b *Branch) AddUnreadChanges(found TipChanges) {
+	b.unread = found
 	if slices.ContainsFunc(found.Members, func(m *hosted.Member) bool { return !m.Lowers.IsZero() || len(m.FormerDependencies) > 0 }) {
 		updated := *b
 		updated.AddTipChanges(nil, "", found)
 		b.Pending = updated.Pending
 	}
+}
+
+// mayBeUnapplied reports whether the branch may have changes to a stack that are not applied, even if its subject lags behind.
+func (b *Branch) mayBeUnapplied(key string) bool {
+	isPending := b.Pending[key] != nil || b.Pending[allStacks] != nil
+	return isPending || b.unread.Unknown || slices.ContainsFunc(b.unread.Members, func(m *hosted.Member) bool { return m.Key == key })
 }
 
 // ObserveUnreadableTip notes that a failed rollout reports why the tip cannot be scanned, so that later passes do not scan the same tip.

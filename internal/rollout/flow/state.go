@@ -24,6 +24,7 @@ type State struct {
 
 	// Earlier decisions of the pass derive the following fields for later decisions. They are not stored.
 	edits       unappliedEdits
+	base        Branch                   // a pull request's base branch, as read in this pass
 	basePending map[string]*pendingStack // the pending stacks of a pull request's base branch, by key
 	baseSkips   map[string]int           // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
 	newPlans    []string                 // the keys of the stacks whose new plans were first read in this pass

@@ -75,6 +75,6 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	if isTemporary(ctx, err) {
 		return err
 	}
-	branch.Push.AddUnreadChanges(flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
+	branch.Push.AddUnreadChanges(flow.TipChanges{Unknown: err != nil, Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
 	return nil
 }
