@@ -56,7 +56,7 @@ func startServer(t *testing.T, s shell, addresses ...string) *server {
 	text, err := os.ReadFile(filepath.Join(data, "admin-token"))
 	check(t, err)
 	token, ca := strings.TrimSpace(string(text)), filepath.Join(data, "ca.pem")
-	started := &server{env: []string{"ASSIZE_SERVER_URL=" + url, "ASSIZE_TOKEN=" + token, "ASSIZE_CA=" + ca}}
+	started := &server{env: []string{"ASSIZE_SERVER_URL=" + url, "ASSIZE_API_KEY=" + token, "ASSIZE_CA=" + ca}}
 	started.authority, err = os.ReadFile(ca)
 	check(t, err)
 	started.Client, err = apiclient.New(apiclient.Server{URL: url, Token: token, CA: ca})
