@@ -124,6 +124,17 @@ func TestRequiredFieldOfUnknownElements(t *testing.T) {
 	})
 }
 
+func TestUnknownPatternIsRefused(t *testing.T) {
+	t.Parallel()
+	const fields = `let h = {v: blue, w: "w", blue: string | *"no", `
+	checkOutcomes(t, []outcomeCase{
+		{fields + `[key.id]: "yes"}, $output: o: (*h | {w: "other"}).w`, "known only after apply"},
+		{fields + `[key.id]: "yes"}, $output: o: (tofu.#upper & {#args: [h.v]}).result`, "known only after apply"},
+		{fields + `[=~"^b"]: "yes"}, $output: o: h.v`, `"value": "yes"`},
+		{fields + `[K=web.name]: K}, $output: o: h.v`, `"value": "no"`},
+	})
+}
+
 func TestHintFitsExpression(t *testing.T) {
 	t.Parallel()
 	checkOutcomes(t, []outcomeCase{

@@ -266,20 +266,28 @@ func (w *fileRewriter) checkLabel(field *ast.Field) *ast.Comprehension {
 	s := &snippet{at: field.Pos()}
 	label := w.dynamicLabel(field)
 	if pattern, is := labelOf(field).(*ast.ListLit); is {
-		label = pattern.Elts[0]
-		if alias, is := label.(*ast.Alias); is {
-			label = alias.Expr
+		written := &pattern.Elts[0]
+		if alias, is := (*written).(*ast.Alias); is {
+			written = &alias.Expr
 			if mentions(field.Value, alias.Ident.Name) {
 				field.Value = s.parse(s.arg(field.Value) + " & {_, #usesKey: true}")
 			}
 		}
+		// As a pattern, an unknown string would match every field.
+		label = *written
+		s.when(s.ifUnknownLabel(label), `"?"`)
+		*written = s.orElse(label)
 	} else if _, isAliased := field.Label.(*ast.Alias); !isAliased {
 		w.labels[field] = field.Label
 		s.when(ifCarries(s.arg(label), "either"), `"?"`)
 		field.Label = &ast.ParenExpr{Lparen: field.Pos(), X: s.orElse(label)}
 	}
-	condition := " if true let label = " + s.arg(label) + ifCarries("label", "either")
-	return s.parseDecl(isolated(condition) + " {" + w.failure(field) + "}").(*ast.Comprehension)
+	return s.parseDecl(s.ifUnknownLabel(label) + " {" + w.failure(field) + "}").(*ast.Comprehension)
+}
+
+// ifUnknownLabel holds if a field's name or a pattern is unknown. It accepts a pattern that is not concrete.
+func (s *snippet) ifUnknownLabel(label ast.Expr) string {
+	return isolated(" if true let label = " + s.arg(label) + ifCarries("label", "either"))
 }
 
 // isolated returns clauses as one clause. Directly in a struct, CUE 0.17 takes the comparison of [x][0] with _|_ for a cycle.
