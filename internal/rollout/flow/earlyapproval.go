@@ -6,7 +6,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // This file handles early approvals, which reviewers give before the plans are ready. An early
@@ -23,14 +22,14 @@ func (st *State) plansHead() bool {
 }
 
 // addFirstPlans extends the approvals that were given before any plan was ready to the rollout's first plans.
-// A stack that only a comment has added is left out, because the reviewers did not expect its plan.
+// A stack that is planned only because of a comment or an earlier apply is left out, because the commit's diff does not lead the reviewers to expect its plan.
 func (st *State) addFirstPlans() {
 	if !st.plansHead() {
 		return
 	}
 	var affected []string
 	for _, m := range st.Rollout.Members {
-		if !st.isOnlyNamed(m) {
+		if !slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested}) {
 			affected = append(affected, m.Key)
 		}
 	}
@@ -44,12 +43,6 @@ func (rv *Reviews) coverFirstPlans(r *hosted.Rollout, affected []string) {
 	if rv.Ledger.AddFirstPlans(v, approval.Announcement{Code: progress.Code, Stacks: affected}) {
 		rv.markApproved(r)
 	}
-}
-
-// isOnlyNamed reports whether a stack is planned only because a comment has named it.
-func (st *State) isOnlyNamed(m *hosted.Member) bool {
-	isNamed := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) })
-	return isNamed && !slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonRequested })
 }
 
 // ListAnnouncedCode returns the code that was announced to early approvals and that differs from the code now planned, because the head
