@@ -76,5 +76,8 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 		return err
 	}
 	branch.Push.AddUnreadChanges(flow.TipChanges{Unknown: err != nil, Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
+	if p.state.ReadsForRule && !p.state.PullRequest.Merged { // an approval rule would otherwise wait for the next poll
+		return p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{OtherRef: p.state.EnvBranch.Name != ""})
+	}
 	return nil
 }
