@@ -19,7 +19,6 @@ type unappliedEdits map[string]api.Operation
 // own changes: pending stacks, skipped stacks, imports and state removals. others are the merged pull requests.
 func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	st.edits = unappliedEdits{}
-	st.basePending = branch.Push.Pending
 	st.base = branch.Push
 	for key, pending := range branch.Push.Pending {
 		st.edits[key] = pending.Edits

@@ -207,7 +207,7 @@ func (st *State) ObservePush() (requests []hosted.Command, needsForge bool) {
 // pendingOf returns what the subject's branch, or a pull request's base branch, has pending
 // for a stack. The result is empty if the stack is not pending.
 func (st *State) pendingOf(key string) *pendingStack {
-	return cmp.Or(st.Push.Pending[key], st.basePending[key], &pendingStack{})
+	return cmp.Or(st.Push.Pending[key], st.base.Pending[key], &pendingStack{})
 }
 
 // InheritPending gives a rollout's stacks what follows from the unapplied changes on their
@@ -224,7 +224,7 @@ func (st *State) InheritPending(r *hosted.Rollout) {
 			}
 		}
 	}
-	if len(st.Push.Pending)+len(st.basePending) == 0 {
+	if len(st.Push.Pending)+len(st.base.Pending) == 0 {
 		return
 	}
 	aliases := st.indexAliases()
@@ -246,7 +246,7 @@ func (st *State) InheritPending(r *hosted.Rollout) {
 // request does not plan. A branch's own rollout already has every pending stack that still exists.
 func (st *State) inheritCutovers(r *hosted.Rollout) {
 	cutovers := map[string][]string{}
-	for key, pending := range st.basePending {
+	for key, pending := range st.base.Pending {
 		isDeleted := slices.ContainsFunc(r.Removed, func(gone api.RemovedStack) bool { return r.CoversRemoved(gone, key) })
 		if len(pending.FormerDependencies) > 0 && !isDeleted {
 			cutovers[key] = pending.FormerDependencies

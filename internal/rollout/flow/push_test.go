@@ -21,7 +21,7 @@ func TestHasEndedRequirements(t *testing.T) {
 	} {
 		st := setup{onServer("db", "", 0)}.build()
 		dbOf(st).Inherits = tc.inherited
-		st.basePending = map[string]*pendingStack{"db": {Set: tc.pending}}
+		st.base.Pending = map[string]*pendingStack{"db": {Set: tc.pending}}
 		expectEqual(t, tc.name, st.hasEndedRequirements(), tc.want)
 		expectEqual(t, tc.name+": resolved again", st.CheckFreshness() == Unconfirmed, tc.want)
 	}

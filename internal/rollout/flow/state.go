@@ -23,13 +23,12 @@ type State struct {
 	Effects
 
 	// Earlier decisions of the pass derive the following fields for later decisions. They are not stored.
-	edits       unappliedEdits
-	base        Branch                   // a pull request's base branch, as read in this pass
-	basePending map[string]*pendingStack // the pending stacks of a pull request's base branch, by key
-	baseSkips   map[string]int           // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
-	newPlans    []string                 // the keys of the stacks whose new plans were first read in this pass
-	ruleWaits   bool                     // an approval rule waits for a fact that no event announces
-	overtaken   bool                     // a pull request that was merged later may already have applied one of this merged pull request's stacks
+	edits     unappliedEdits
+	base      Branch         // a pull request's base branch, as read in this pass
+	baseSkips map[string]int // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
+	newPlans  []string       // the keys of the stacks whose new plans were first read in this pass
+	ruleWaits bool           // an approval rule waits for a fact that no event announces
+	overtaken bool           // a pull request that was merged later may already have applied one of this merged pull request's stacks
 }
 
 // Facts are the inputs that many decisions need. The driver sets each field when it has read the value.
