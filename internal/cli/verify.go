@@ -118,7 +118,9 @@ func printEvidence(g *globals, e evidence.Predicate) error {
 		line("override", "%s by %s: %s", o.Policy, o.Actor, o.Justification)
 	}
 	if e.Review != nil {
-		line("approvals", "%d counted, %d required", e.Approvers, e.Review.Rule.Required)
+		if e.Review.Rule.Required > 0 { // a pull request's reviews are counted elsewhere
+			line("approvals", "%d counted, %d required", e.Approvers, e.Review.Rule.Required)
+		}
 		for _, a := range e.Review.Approvals {
 			by := a.By.Name
 			if a.Automatic {
