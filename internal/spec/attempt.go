@@ -7,11 +7,16 @@ import (
 	"slices"
 
 	"cuelang.org/go/cue"
+
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // surveysMax limits how often a specification is surveyed. Each survey finds the resources of one more component
 // in a chain of components that test their parameters for existence.
 const surveysMax = 20
+
+// defaultRounds is one evaluation for the referenced arguments without references of their own, and one for the others.
+const defaultRounds = 2
 
 // An attempt is one way to evaluate a surveyed specification.
 type attempt struct {
@@ -19,6 +24,7 @@ type attempt struct {
 	strict    bool          // let no failure that an unknown value causes go unnoticed (strict.go)
 	partial   []declaration // the declared structs that must not be looped over
 	complete  []declaration // the declared structs whose fields the tool must check
+	defaults  []string      // see [compiler.fixReferencedDefaults]
 }
 
 // compileSpecification discovers a specification's items, and then evaluates it with their addresses.
@@ -43,12 +49,12 @@ func (s *source) compileInAttempts(tools Toolbox) (*compiler, error) {
 	if err == nil || !s.constructs.loopsOrCalls && len(a.partial) == 0 {
 		return c, err
 	}
-	first, _ := errors.AsType[*Error](err)
+	first := err
 	a.translate = true
 	if c, err = s.compileAttempt(tools, a); err != nil && len(a.partial) > 0 {
 		c, err = s.compileWithDeclaredFields(tools)
 	}
-	if err != nil && first != nil && first.isConflict { // the first message is closest to the user's text
+	if err != nil && isConflict(first) { // the first message is closest to the user's text
 		return nil, first
 	}
 	return c, err
@@ -96,18 +102,61 @@ func (s *source) survey(tools Toolbox) error {
 // each computation with an unknown value fails, and that no unknown value rules out a default. The strict evaluation
 // assumes the opposite. If both give the same configuration, it does not depend on those assumptions.
 func (s *source) compileAttempt(tools Toolbox, a attempt) (*compiler, error) {
-	first, hasGuards, err := s.compileOnce(tools, a)
+	first, hasGuards, err := s.compileWithFixedDefaults(tools, &a)
+	if hasGuards && lacksHint(err) {
+		return nil, s.explainFailure(tools, a, err)
+	}
 	if err != nil || !hasGuards {
 		return first, err
 	}
 	assumed, places := first.out, first.result.Places // only these are kept, to free the first evaluation
 	a.strict = true
 	c, _, err := s.compileOnce(tools, a)
+	if lacksHint(err) && isConflict(err) { // only the assumptions differ from the first evaluation
+		return nil, s.assumptionError()
+	}
 	if err != nil {
 		return nil, err
 	}
 	c.result.Places = places
 	return c, c.compareWith(assumed)
+}
+
+// compileWithFixedDefaults compiles a specification again if it refers to arguments that have defaults, and adds
+// their values to the attempt. A conflict with those values means that the specification overrides a default on purpose.
+func (s *source) compileWithFixedDefaults(tools Toolbox, a *attempt) (c *compiler, hasGuards bool, err error) {
+	c, hasGuards, err = s.compileOnce(tools, *a)
+	for round := 0; err == nil && round < defaultRounds; round++ {
+		found := slices.DeleteFunc(c.fixReferencedDefaults(), func(d string) bool { return slices.Contains(a.defaults, d) })
+		if len(found) == 0 {
+			break
+		}
+		next := *a
+		next.defaults = slices.Concat(a.defaults, found)
+		fixed, _, errFixed := s.compileOnce(tools, next)
+		if isConflict(errFixed) {
+			break
+		}
+		*a, c, err = next, fixed, errFixed
+	}
+	return c, hasGuards, err
+}
+
+// explainFailure returns the strict evaluation's refusal if that has a hint, and otherwise the failure itself. An
+// unknown value can cause a failure that looks like the user's, as when an unknown pattern matches every field.
+func (s *source) explainFailure(tools Toolbox, a attempt, failure error) error {
+	a.strict = true
+	if _, _, err := s.compileOnce(tools, a); problem.Hint(err) != "" && !isConflict(err) {
+		return err
+	}
+	return failure
+}
+
+func lacksHint(err error) bool { return err != nil && problem.Hint(err) == "" }
+
+func isConflict(err error) bool {
+	e, is := errors.AsType[*Error](err)
+	return is && e.isConflict
 }
 
 func (s *source) compileOnce(tools Toolbox, a attempt) (c *compiler, hasGuards bool, err error) {
@@ -119,30 +168,38 @@ func (s *source) compileOnce(tools Toolbox, a attempt) (c *compiler, hasGuards b
 	if err := value.Validate(cue.Concrete(false)); err != nil {
 		conflict := s.convertError(err)
 		conflict.isConflict = true
-		return nil, false, conflict
+		return nil, r.hasGuards, conflict
 	}
 	c = &compiler{src: s, tools: tools, value: value, items: map[string]*item{}, providers: map[string]*provider{}, targets: map[string]cue.Value{}}
 	return c, r.hasGuards, c.emitSpecification(a)
 }
+
+const (
+	decidedByUnknown     = "a value that is known only after apply decides whether a default or a comparison with _|_ applies"
+	decidedByUnknownHint = undecidedDefaultHint + "; for a fallback, call tofu.#try or tofu.#lookup"
+)
 
 // compareWith refuses a specification whose configuration differs from that of another evaluation.
 func (c *compiler) compareWith(other configuration) error {
 	if reflect.DeepEqual(c.out, other) {
 		return nil
 	}
-	const what = "a value that is known only after apply decides whether a default or a comparison with _|_ applies"
-	const hint = undecidedDefaultHint + "; for a fallback, call tofu.#try or tofu.#lookup"
 	for _, at := range slices.Sorted(maps.Keys(c.items)) {
 		if i := c.items[at]; !reflect.DeepEqual(c.out.blockOf(i), other.blockOf(i)) {
-			return c.src.valueError(i.value, what).WithHint(hint)
+			return c.src.valueError(i.value, decidedByUnknown).WithHint(decidedByUnknownHint)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.out.Outputs)) {
 		if !reflect.DeepEqual(c.out.Outputs[name], other.Outputs[name]) {
-			return c.src.valueError(fieldOf(fieldOf(c.value, "$output"), name), what).WithHint(hint)
+			return c.src.valueError(fieldOf(fieldOf(c.value, "$output"), name), decidedByUnknown).WithHint(decidedByUnknownHint)
 		}
 	}
-	return invalidError("%s", withPositions("evaluating "+c.src.Name+":\n"+what, c.src.fallbackPositions())).WithHint(hint)
+	return c.src.assumptionError()
+}
+
+// assumptionError refuses a specification whose two evaluations differ at a place that is not known.
+func (s *source) assumptionError() error {
+	return invalidError("%s", withPositions("evaluating "+s.Name+":\n"+decidedByUnknown, s.fallbackPositions())).WithHint(decidedByUnknownHint)
 }
 
 // fallbackPositions returns the positions of the defaults and comparisons that an unknown value could decide.

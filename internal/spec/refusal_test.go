@@ -159,3 +159,14 @@ func TestHintFitsExpression(t *testing.T) {
 		{`#C: {#on: bool, if #on {s: _server & {}}}, c: #C & {#on: true}`, "3 resources"},
 	})
 }
+
+func TestReferencedDefault(t *testing.T) {
+	t.Parallel()
+	const a = `a: Server & {name: "a", tags: team: string | *"shop"}, `
+	checkOutcomes(t, []outcomeCase{
+		{a + `b: Server & {name: "b", tags: ({[string]: string} | *{team: "none"}) & a.tags}`, `"${forge_server.a.tags}"`},
+		{a + `b: Server & {name: "b", tags: a.tags & {team: "data"}}`, `merge(forge_server.a.tags, {\"team\" = \"data\"})`},
+		{a + `b: Server & {name: *a.tags.team | string}, c: Server & {name: ((*{of: "x", v: "other"} | {of: string, v: "same"}) & {of: b.name}).v}`, `"name": "same"`},
+		{a + `b: Server & {name: "b", tags: {[string]: string} | *{k: "v"}}, c: Server & {name: ((*{of: k: "x", v: "other"} | {of: k: string, v: "same"}) & {of: b.tags}).v}`, `"name": "same"`},
+	})
+}

@@ -42,7 +42,7 @@ type source struct {
 // parseScript parses a script and returns the error of the first invalid file.
 func parseScript(t script) (*source, error) {
 	s := &source{script: t, imports: map[string]token.Pos{}, words: map[string]bool{}, tops: map[string]token.Pos{}, definitions: definitions{taken: map[string]bool{}}}
-	s.constructs.bindings = map[string][]ast.Expr{}
+	s.constructs = constructs{bindings: map[string][]ast.Expr{}, selectedFrom: map[string][]string{}}
 	w := &walker{script: &s.script, load: func(string) error { return nil }, visit: s.noteFile,
 		follow: func(full string, at token.Pos) { s.imports[full] = at }}
 	if err := w.walkRoot(); err != nil {

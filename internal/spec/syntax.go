@@ -14,6 +14,7 @@ type constructs struct {
 	testsExistence bool                  // a value is compared with _|_ or null
 	fallbacks      []token.Pos           // of the defaults and comparisons with _|_, except for literals
 	bindings       map[string][]ast.Expr // the values of the fields, let clauses and loop variables with a name, in any scope
+	selectedFrom   map[string][]string   // by the name of a selected field, the last names of the operands; see [lastName]
 }
 
 func (c *constructs) noteFile(f *ast.File) {
@@ -37,11 +38,24 @@ func (c *constructs) noteFile(f *ast.File) {
 			bind(n.Value.Name, &ast.IndexExpr{X: n.Source, Index: ast.NewIdent("_")})
 		case *ast.CallExpr:
 			c.loopsOrCalls = true
+		case *ast.SelectorExpr:
+			c.noteSelection(n.X, n.Sel)
+		case *ast.IndexExpr:
+			if name, is := n.Index.(*ast.BasicLit); is {
+				c.noteSelection(n.X, name)
+			}
 		case *ast.BinaryExpr:
 			c.testsExistence = c.testsExistence || comparedWith(n, isBottom) != nil || comparedWith(n, isNull) != nil
 		}
 		return true
 	}, nil)
+}
+
+func (c *constructs) noteSelection(from ast.Expr, label ast.Label) {
+	name, _, err := ast.LabelName(label)
+	if err == nil && !slices.Contains(c.selectedFrom[name], lastName(from)) {
+		c.selectedFrom[name] = append(c.selectedFrom[name], lastName(from))
+	}
 }
 
 // namesResource reports whether every field with a name is a resource, or adds fields to a resource.

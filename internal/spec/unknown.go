@@ -73,7 +73,7 @@ func (t Toolbox) functionOf(name string) *schema.Function {
 
 // file returns the CUE file with the marks for an attempt.
 func (u *unknowns) file(a attempt) []byte {
-	lines := slices.Clone(u.marks)
+	lines := slices.Concat(u.marks, a.defaults)
 	for _, d := range a.partial {
 		lines = append(lines, constraintAt(d.path, partialStruct))
 	}
