@@ -298,12 +298,22 @@ func (w *world) isRoutine(p *pull, q routine, stacks []int) bool {
 		files, now := planned.stacks[slot], w.resources[slot]
 		heldByOther := func(a apply) bool { return a.slot == slot && a.pull != p && w.isUnmerged(a) }
 		updates := slot <= app && now.main != 0 && now.extra == files.extra && files.main.is(harmless)
-		if !updates || w.isHeldAgainst(p, slot) || slices.ContainsFunc(w.applies, heldByOther) || (files == tip.stacks[slot] && now.main != files.main) {
+		if !updates || w.inheritsStateEdit(slot) || w.isHeldAgainst(p, slot) || slices.ContainsFunc(w.applies, heldByOther) || (files == tip.stacks[slot] && now.main != files.main) {
 			return false
 		}
 		isLeft = isLeft || now.main != files.main
 	}
 	return isLeft
+}
+
+// inheritsStateEdit reports whether a stack's plans may include an import or a state removal that a merged pull request left unapplied.
+func (w *world) inheritsStateEdit(slot int) bool {
+	return slices.ContainsFunc(w.requests, func(r *request) bool {
+		isEdit := r.slot == slot && (r.verb == "import" || r.verb == "state-rm")
+		isMerged := r.pull != nil && r.pull.merge != nil && r.at < r.pull.merged
+		applies := func(a apply) bool { return a.slot == slot && a.complete && a.pull == r.pull && a.decided > r.at }
+		return isEdit && isMerged && !slices.ContainsFunc(w.applies, applies)
+	})
 }
 
 // The checker excuses much when it is in doubt, so it might miss these.
