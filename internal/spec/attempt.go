@@ -37,6 +37,9 @@ func (s *source) compileSpecification(tools Toolbox) (*Specification, error) {
 		return nil, err
 	}
 	c, err := s.compileInAttempts(tools)
+	if conflict, _ := errors.AsType[*Error](err); isConflict(err) && lacksHint(err) {
+		return nil, conflict.WithHint(`every declaration of a field must hold, including patterns; to let a value be replaced, make it a default, as in string | *"a"`)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +115,7 @@ func (s *source) compileAttempt(tools Toolbox, a attempt) (*compiler, error) {
 	assumed, places := first.out, first.result.Places // only these are kept, to free the first evaluation
 	a.strict = true
 	c, _, err := s.compileOnce(tools, a)
-	if lacksHint(err) && isConflict(err) { // only the assumptions differ from the first evaluation
+	if lacksHint(err) { // only the assumptions differ from the first evaluation
 		return nil, s.assumptionError()
 	}
 	if err != nil {

@@ -33,16 +33,17 @@ func (e *Error) Unwrap() error { return e.problem }
 // convertError converts a CUE error, keeping only positions in the user's files. Positions in generated
 // packages point to code that the user cannot change.
 func (s *source) convertError(err error) *Error {
-	var all []string
+	var all, originals []string
 	hint := ""
 	for _, e := range dropEchoes(errors.Errors(errors.Sanitize(errors.Promote(err, "")))) {
 		message := carried().ReplaceAllString(errors.String(e), "")
 		message = addresses().ReplaceAllString(message, "")
 		hint = cmp.Or(hint, s.hintFor(e, message))
+		originals = append(originals, message)
 		all = append(all, withPositions(shortenMessage(describeUnknown(message)), s.errorPositions(e)))
 	}
 	p := problem.New(api.Invalid, "evaluating %s:\n%s", s.Name, strings.Join(dropRepeats(all), "\n"))
-	p.Cause, p.Hint = err, cmp.Or(hint, generalHint(p.Message))
+	p.Cause, p.Hint = err, cmp.Or(hint, generalHint(strings.Join(originals, "\n")))
 	return &Error{problem: p}
 }
 
@@ -64,10 +65,16 @@ var unresolved = lazy.Regexp(`unresolved disjunction (.*) \(type (.*)\)`)
 // unencodable matches the failure of a function such as json.Marshal, in which CUE prints an unknown value with its marks.
 var unencodable = lazy.Regexp(`(?s)^(.*?error in call to \S*Marshal\w*: ).*#either`)
 
+// guardedOperand matches the failure of an operand that CUE prints with the compiler's guards.
+var guardedOperand = lazy.Regexp(`(?s)^(.*?)invalid operand .*#either`)
+
 // describeUnknown rewords a message about the two copies of an unknown value (schema.Unknown).
 func describeUnknown(message string) string {
 	if match := unencodable().FindStringSubmatch(message); match != nil {
 		return match[1] + "cannot encode a value that is known only after apply"
+	}
+	if match := guardedOperand().FindStringSubmatch(message); match != nil {
+		return match[1] + "cannot compute with a value that is known only after apply"
 	}
 	match := unresolved().FindStringSubmatch(message)
 	if match == nil {

@@ -73,6 +73,8 @@ func (w *fileRewriter) guardCall(n *ast.CallExpr) ast.Expr {
 		s.when(ifHoldsUnknown(first)+ifResult("true"), w.failure(n))
 	case "list.FlattenN":
 		s.when(" if "+call+" != _|_ for element in "+call+ifUnknown("element")+" if (element & [...]) != _|_", w.failure(n))
+		// It also turns the default of an unknown value into a constraint.
+		s.when(" if "+call+" != _|_ for element in "+call+ifCarries("element", "either")+` if "\(`+firstCopy("element")+`)" != _|_`, w.failure(n))
 	}
 	return s.orElse(n)
 }

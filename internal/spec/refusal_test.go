@@ -170,3 +170,11 @@ func TestReferencedDefault(t *testing.T) {
 		{a + `b: Server & {name: "b", tags: {[string]: string} | *{k: "v"}}, c: Server & {name: ((*{of: k: "x", v: "other"} | {of: k: string, v: "same"}) & {of: b.tags}).v}`, `"name": "same"`},
 	})
 }
+
+func TestRefusalShowsNoGeneratedCode(t *testing.T) {
+	t.Parallel()
+	checkOutcomes(t, []outcomeCase{
+		{`_t: a: "b", a: Server & {name: [if json.Marshal([_t[key.id]]) != _|_ {"yes"}, "no"][0]}`, "a.name: cannot compute with a value that is known only after apply"},
+		{`a: Server & {name: "a" & "b"}`, "make it a default"},
+	})
+}
