@@ -112,6 +112,9 @@ func collectionValidator(e ast.Expr) (name string, args []ast.Expr) {
 	return name, args
 }
 
+// onlyUnknown unifies only with an unknown value.
+const onlyUnknown = "{_, #either: *0 | __int, #isUnknown: true & (#either > 0)}"
+
 // carryValidator makes a collection carry its validator, which CUE runs on the known part and then forgets.
 func (w *fileRewriter) carryValidator(n ast.Expr) ast.Expr {
 	name, args := collectionValidator(n)
@@ -121,7 +124,7 @@ func (w *fileRewriter) carryValidator(n ast.Expr) ast.Expr {
 		text += ` \(` + s.arg(args[0]) + `)`
 	}
 	if w.translate && strings.Contains(name, ".Min") { // it fails for an unknown collection, which looks empty
-		validator = "({_, #either?: 0} & " + validator + " | {_, #either: *0 | __int, #isUnknown: true & (#either > 0)})"
+		validator = "({_, #either?: 0} & " + validator + " | " + onlyUnknown + ")"
 	}
 	return s.parse(`{_, #validators: {"` + text + `": true, ...}} & ` + validator)
 }

@@ -285,9 +285,9 @@ func (w *fileRewriter) checkLabel(field *ast.Field) *ast.Comprehension {
 	return s.parseDecl(s.ifUnknownLabel(label) + " {" + w.failure(field) + "}").(*ast.Comprehension)
 }
 
-// ifUnknownLabel holds if a field's name or a pattern is unknown. It accepts a pattern that is not concrete.
+// ifUnknownLabel holds if any alternative of a field's name or a pattern is unknown. It accepts a pattern that is not concrete.
 func (s *snippet) ifUnknownLabel(label ast.Expr) string {
-	return isolated(" if true let label = " + s.arg(label) + ifCarries("label", "either"))
+	return isolated(" if true let label = " + s.arg(label) + " if (label & " + onlyUnknown + ") != _|_")
 }
 
 // isolated returns clauses as one clause. Directly in a struct, CUE 0.17 takes the comparison of [x][0] with _|_ for a cycle.
