@@ -50,24 +50,37 @@ func hasStatus(err error, status int) bool {
 	return ok && e.status == status
 }
 
-// connectServer exchanges the bootstrap token for a session.
-func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err error) {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		roots = x509.NewCertPool()
-	}
-	roots.AppendCertsFromPEM([]byte(boot.CA))
+func newHTTPClient(roots *x509.CertPool) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots}
 	transport.ResponseHeaderTimeout = 5 * time.Minute
 	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 15 * time.Second}
-	c = &client{http: &http.Client{Transport: transport}, token: boot.Token, deadline: time.Now().Add(5 * time.Minute)}
+	return &http.Client{Transport: transport}
+}
+
+// connectServer exchanges the bootstrap token for a session. It loads the system's root certificates only if the server's
+// own authority is not enough, because parsing them takes a fifth of a runner's CPU time.
+func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err error) {
+	var roots *x509.CertPool // nil stands for the system's
+	if boot.CA != "" {
+		roots = x509.NewCertPool()
+		roots.AppendCertsFromPEM([]byte(boot.CA))
+	}
+	c = &client{http: newHTTPClient(roots), token: boot.Token, deadline: time.Now().Add(5 * time.Minute)}
 	if c.url, err = url.Parse(boot.Server); err != nil || c.url.Host == "" {
 		return nil, m, errors.New("invalid server URL in the bootstrap document")
 	}
 	session, tool := mint.RunToken(), mint.RunToken()
-	err = c.callAPI(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest(),
-		Extracts: providerhost.Supported && boot.ProviderHost != hostOff, GrantVariables: true}, &m)
+	hello := attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest(),
+		Extracts: providerhost.Supported && boot.ProviderHost != hostOff, GrantVariables: true}
+	err = c.callAPI(attempt.SessionRoute, hello, &m)
+	if roots != nil && errors.As(err, new(*tls.CertificateVerificationError)) {
+		if system, errSystem := x509.SystemCertPool(); errSystem == nil {
+			system.AppendCertsFromPEM([]byte(boot.CA)) // an HTTPS proxy may need the one, and the server the other
+			c.http = newHTTPClient(system)
+			err = c.callAPI(attempt.SessionRoute, hello, &m)
+		}
+	}
 	c.token, c.toolToken, c.deadline = session.Reveal(), tool.Reveal(), m.Deadline.Add(attempt.KillDelay)
 	return c, m, err
 }
