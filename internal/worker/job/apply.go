@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os/exec"
 	"syscall"
@@ -135,14 +136,16 @@ func (ph *applyPhase) Prepare(context.Context) error {
 
 func (ph *applyPhase) Execute(ctx context.Context) error {
 	r := ph.request
-	err := ph.runApply(ctx, r.Saved, r.Decision)
+	log := &errorHold{to: ph.log}
+	err := ph.runApply(ctx, r.Saved, r.Decision, log)
 	ph.recordApply(ctx, r.Saved, r.PlanJSON, err)
+	log.release(ph.stack.Secrets.MaskLog)
 	ph.stack.Wrapper.Finish(ctx, err)
 	return err
 }
 
-func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
-	guard := &stateGuard{to: ph.stack.CaptureApply(ph.log)}
+func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision, log io.Writer) error {
+	guard := &stateGuard{to: ph.stack.CaptureApply(log)}
 	reencrypt, err := ph.prepareReencryption(ctx)
 	if err != nil {
 		return err

@@ -1,0 +1,46 @@
+package job
+
+import (
+	"bytes"
+	"io"
+
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+var errorHeading = lazy.Regexp(`^(?:│ )?Error: `)
+
+// An errorHold keeps the errors of an apply out of the log until the new state is known. An error can quote
+// a secret that the apply has only just created, as a failed provisioner does with its command. The tools print errors last.
+type errorHold struct {
+	to      io.Writer
+	head    []byte // the start of the current line
+	holding bool
+	held    bytes.Buffer
+}
+
+// Write passes on text up to the end of the first error's heading, and holds the rest.
+func (h *errorHold) Write(p []byte) (int, error) {
+	passed := 0
+	for ; passed < len(p) && !h.holding; passed++ {
+		if p[passed] == '\n' {
+			h.holding = errorHeading().MatchString(ansi.Strip(string(h.head)))
+			h.head = h.head[:0]
+		} else if len(h.head) < headMax {
+			h.head = append(h.head, p[passed])
+		}
+	}
+	if h.held.Len() < attempt.LogMax { // the log would drop the rest
+		h.held.Write(p[passed:])
+	}
+	_, err := h.to.Write(p[:passed])
+	return len(p), err
+}
+
+// release writes the held text after applying mask to it.
+func (h *errorHold) release(mask func(string) string) {
+	if h.held.Len() > 0 {
+		_, _ = io.WriteString(h.to, mask(h.held.String())) // the spool never fails
+	}
+}
