@@ -51,7 +51,7 @@ describe = printf '\n%s\n' '$1'; for target in $2; do \
 	printf '  make %-15s %s\n' $$target "$$(sed -n "s/^$$target:.*\#\# //p" Makefile)"; done
 FIRST_TARGETS := demo build quick test
 DEMO_TARGETS := demo-all demo-ui demo-pr
-CI_TARGETS := lint scenarios e2e
+CI_TARGETS := lint test scenarios e2e
 BUILD_TARGETS := tools docs screenshot cross image snapshot clean
 ALL_TARGETS = $(shell awk -F: '/^[a-z0-9-]+:.*\043\043 / { print $$1 }' Makefile)
 

@@ -1,5 +1,5 @@
 // Package cli builds the command tree and implements the local commands: flags, output and
-// hints. Package remote has the server commands, package local runs the workflow, and
+// hints. Package servercmd has the server commands, package checkout runs the workflow, and
 // package main supplies the policy engines.
 package cli
 

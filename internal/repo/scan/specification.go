@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// This file handles stacks that are CUE specifications, whose source package estate analyses
+// This file handles stacks that are CUE specifications, whose source package specscan analyses
 // (docs/concepts/scan.md#cue-specifications).
 
 // specWorkDir is the tool's working directory, relative to a specification's directory.
@@ -67,7 +67,7 @@ func (p *specification) useImport(dir, home string, call stack.Call) {
 	}
 }
 
-// A specReader supplies a tree's files to package estate and records the reads.
+// A specReader supplies a tree's files to package specscan and records the reads.
 type specReader struct {
 	*tree
 	spec *specification
