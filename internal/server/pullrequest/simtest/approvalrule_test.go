@@ -289,7 +289,8 @@ func (w *world) isRoutine(p *pull, q routine, stacks []int) bool {
 		own = own && q.allows(push.value)
 	}
 	planned, clean := w.mergeCommits(s.head, tip)
-	if !own || !clean || (w.UpToDate && !s.head.contains(tip)) || !editsOnly(tip.tree, planned, func(int, stackFiles) bool { return false }) {
+	editsRule := s.head.routine != w.mergeBase(s.head, tip).routine // even if the base has since made the same edit
+	if !own || !clean || editsRule || (w.UpToDate && !s.head.contains(tip)) || !editsOnly(tip.tree, planned, func(int, stackFiles) bool { return false }) {
 		return false
 	}
 
