@@ -4,8 +4,8 @@ package tofu
 
 import "syscall"
 
-// processAttributes puts the tool into a process group of its own. Without Linux's parent-death signal, a
-// read-only command exits when its output has no reader.
+// processAttributes puts the tool into a process group of its own. Only Linux can signal the tool when Assize dies.
+// Here, an orphaned command that only reads, such as show, ends at its next write to the closed pipe.
 func processAttributes(bool) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true}
 }

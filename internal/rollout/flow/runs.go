@@ -134,7 +134,7 @@ type Stop struct {
 	hosted.RunProgress
 	KeepPlan bool
 
-	CancelledBy string // the login of the user who has cancelled the run; if set, the driver calls [InterruptRun] instead
+	CancelledBy string // the login of the user who has cancelled the run; such a run is stopped with [InterruptRun], even if it is applying
 }
 
 // SelectStops returns the runs to end because the rollout no longer needs them, and the runs

@@ -26,8 +26,8 @@ func (members Members) linkedVerdict() string {
 	return "Changes in " + problem.Count(len(changed), "linked stack", "linked stacks")
 }
 
-// linkedOverrideAdvice explains when a linked stack can be overridden, if only soft-mandatory failures deny
-// one. Otherwise it returns "".
+// linkedOverrideAdvice explains when the policy failure of a linked stack can be overridden. It returns "" unless
+// such a stack is denied only by soft-mandatory policies.
 func (members Members) linkedOverrideAdvice() string {
 	if !slices.ContainsFunc(members, func(m *Member) bool { return m.OnlySoft && m.Is(api.StackRefused) }) {
 		return ""

@@ -57,7 +57,8 @@ func (t *InputTracer) Outputs() (names []string) {
 	return names
 }
 
-// ConfiguresAccess reports whether a provider, an ephemeral resource or the backend may depend on the traced variables.
+// ConfiguresAccess reports whether a provider, an ephemeral resource or the backend may depend on the input variables
+// that the tracer was created for.
 func (t *InputTracer) ConfiguresAccess() bool {
 	t.computed = true
 	for m, block := range t.modules.allBlocks() {

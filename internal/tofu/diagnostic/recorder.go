@@ -43,7 +43,7 @@ func (r *Recorder) IsFromProvider(d api.Diagnostic) bool {
 	return r.providerLines[position{d.File, d.Line}]
 }
 
-// Relative returns a [Recorder.Locate] for a tool that runs in dir, below root.
+// Relative returns a function that converts a file path in the output of a tool that runs in dir to a path relative to root.
 func Relative(root, dir string) func(string) string {
 	return func(file string) string {
 		if !filepath.IsAbs(file) {

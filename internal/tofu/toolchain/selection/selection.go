@@ -33,8 +33,9 @@ type Claim struct {
 	Source string `json:"source,omitempty"`
 }
 
-// OverridesMarker precedes the name of an overridden version file in a run's log. A checkout that started a remote
-// run receives only that log, and looks for these words. They are a protocol between releases, and must not change.
+// OverridesMarker precedes, in a run's log, the name of a file such as .terraform-version whose tool version the server
+// has not used. A checkout that started a remote run receives only that log, and looks for these words.
+// They are a protocol between releases, and must not change.
 const OverridesMarker = "which overrides "
 
 // Input is everything that can select a stack's tool. All fields are optional.
