@@ -48,7 +48,10 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 		return err
 	}
 	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.state.RefuseUnevaluated(commands) {
-		return errors.Join(err, p.saveSubject(ctx), p.publisher.publishReplies(ctx), p.saveSubject(ctx))
+		if errSave := p.saveSubject(ctx); errSave != nil { // the replies would confirm commands that are not stored
+			return errors.Join(err, errSave)
+		}
+		return errors.Join(err, p.publisher.publishReplies(ctx), p.saveSubject(ctx))
 	}
 	return err
 }
