@@ -223,7 +223,7 @@ func (w *world) checkRuleApply(a apply) {
 		return true
 	}
 	failed := func(e apply) bool {
-		return e.pull == p && !e.complete && e.at < a.decided && keptHead(e.at) && e.slot == a.slot
+		return e.pull == p && e.head == a.head && !e.complete && e.at < a.decided && keptHead(e.at) && e.slot == a.slot
 	}
 	if (p.ruleStopped != 0 && keptHead(p.ruleStopped)) || slices.ContainsFunc(w.applies, failed) {
 		w.violate("consent: rule", "the rule applies %s again after a cancel or a failure", a.key)
