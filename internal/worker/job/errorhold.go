@@ -20,15 +20,15 @@ type errorHold struct {
 	held    bytes.Buffer
 }
 
-// Write passes on text up to the end of the first error's heading, and holds the rest.
+// Write passes on the text up to the first line that begins with "Error: ", and holds what follows those words.
 func (h *errorHold) Write(p []byte) (int, error) {
 	passed := 0
 	for ; passed < len(p) && !h.holding; passed++ {
 		if p[passed] == '\n' {
-			h.holding = errorHeading().MatchString(ansi.Strip(string(h.head)))
 			h.head = h.head[:0]
 		} else if len(h.head) < headMax {
 			h.head = append(h.head, p[passed])
+			h.holding = bytes.HasSuffix(h.head, []byte("Error: ")) && errorHeading().MatchString(ansi.Strip(string(h.head)))
 		}
 	}
 	if h.held.Len() < attempt.LogMax { // the log would drop the rest
