@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
@@ -59,6 +60,16 @@ func (p *Plan) WithVariables(names []string, values secret.Collector) *Plan {
 
 // Secrets returns those that [Plan.Redact] removes, and those of [Plan.WithSecrets].
 func (p *Plan) Secrets() secret.Catalog { return p.given.With(secret.Marked(p.secrets)) }
+
+// MayCreateSecrets reports whether the apply can produce sensitive values that the plan does not have yet, such as a generated password.
+func (p *Plan) MayCreateSecrets() bool {
+	for _, c := range p.Changes {
+		if mark.Any(c.AfterUnknown) && mark.Any(c.AfterSensitive) {
+			return true
+		}
+	}
+	return false
+}
 
 // IsPublic reports whether the plan shows a text that is marked somewhere: a plain member of a
 // secret document, or a text that the configuration has in clear.

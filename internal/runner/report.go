@@ -8,6 +8,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/applyresult"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
@@ -83,6 +85,11 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	}
 	result.State = v.state.ExceptPublic(p.IsPublic)
 	s.Secrets.NoteApply(p, result.State)
+	if result.Failed && !r.Progress.Empty() && p.MayCreateSecrets() {
+		for _, state := range s.newestStates(ctx, v) {
+			s.Secrets.NoteCreated(state.ExceptPublic(p.IsPublic))
+		}
+	}
 	s.Secrets.RedactReport()
 	if result.Failed && len(p.Invocations) > 0 {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
@@ -92,6 +99,35 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	r.Report.Apply = result.Result()
 	v.untouched = mayReadState && result.ChangedNothing(r.Report.Apply, r.Report.Errors())
 	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
+}
+
+// newestStates returns the states in which the objects of a failed apply may be. An element is nil if its state cannot be read.
+func (s *Stack) newestStates(ctx context.Context, v *Saved) []*statediff.Contents {
+	if !slices.ContainsFunc(s.Console.Recorder.Report.Errors(), diagnostic.IsUnsavedState) {
+		if v.stateRead {
+			return []*statediff.Contents{v.state}
+		}
+		_, raw, err := s.Work.ReadState(ctx, s.Session().WithoutDiagnostics())
+		return []*statediff.Contents{decodeState(raw, err)}
+	}
+
+	var states []*statediff.Contents
+	for _, file := range s.UnsavedStates() {
+		states = append(states, decodeState(disk.ReadRegular(file)))
+	}
+	if len(states) == 0 { // the tool could not write that file either
+		return []*statediff.Contents{nil}
+	}
+	return states
+}
+
+// decodeState returns nil if a state could not be read, or its format is unknown.
+func decodeState(raw []byte, readErr error) *statediff.Contents {
+	if readErr != nil {
+		return nil
+	}
+	state, _ := statediff.Read(raw)
+	return state
 }
 
 // Locate converts a path in the tool's output to a path from the root. A file in a unit's working

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Secrets holds the secrets that a stack's run has met so far, and owns the mask for the output of its
@@ -33,7 +34,8 @@ type Secrets struct {
 	ownSecrets []string
 	mask       *redact.Set // the result of the last [Secrets.Mask]
 
-	found secret.Catalog // the secrets of the latest plan, and of the state if it was read since
+	found       secret.Catalog // the secrets of the latest plan, and of the state if it was read since
+	hidesErrors bool           // a failed apply may have created secrets that found lacks
 
 	// Terragrunt passes the sensitive outputs of dependencies to the tool as ordinary values, so
 	// the following fields track them.
@@ -141,6 +143,9 @@ func (s *Secrets) RedactReport() {
 // MaskLog removes the sensitive values of the plan and the state from the output of finished
 // commands, before that output is published.
 func (s *Secrets) MaskLog(text string) string {
+	if s.hidesErrors {
+		text = diagnostic.LogWithoutErrorText(text)
+	}
 	return s.markedSecrets().Distinctive().ForMessage()(text)
 }
 
@@ -178,6 +183,19 @@ func (s *Secrets) NotePlan(p *plan.Plan, marks unitmarks.Uses) {
 // NoteApply records the secrets of an applied plan and of the resulting state, which may be nil.
 func (s *Secrets) NoteApply(p *plan.Plan, state *statediff.Contents) {
 	s.found = p.Secrets().With(state.Secrets().Distinctive())
+}
+
+// NoteCreated records the secrets of the state that has a failed apply's new objects, which the apply's errors can quote.
+// If that state is nil because it could not be read, the errors' text is withheld from the report and from [Secrets.MaskLog].
+func (s *Secrets) NoteCreated(state *statediff.Contents) {
+	s.found = s.found.With(state.Secrets().Distinctive())
+	if state != nil {
+		return
+	}
+	s.hidesErrors = true
+	if r := s.work.Session().Recorder(); r != nil {
+		r.Report = r.Report.WithoutErrorText()
+	}
 }
 
 // MaskPlanText masks the tool's text of the plan that was passed to [Secrets.NotePlan]. It

@@ -3,13 +3,16 @@ package job
 import (
 	"bytes"
 	"io"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-var errorHeading = lazy.Regexp(`^(?:│ )?Error: `)
+const errorPrefix = "Error: "
+
+var errorHeading = lazy.Regexp(`^(?:│ )?` + errorPrefix)
 
 // An errorHold keeps the errors of an apply out of the log until the new state is known. An error can quote
 // a secret that the apply has only just created, as a failed provisioner does with its command. The tools print errors last.
@@ -28,7 +31,7 @@ func (h *errorHold) Write(p []byte) (int, error) {
 			h.head = h.head[:0]
 		} else if len(h.head) < headMax {
 			h.head = append(h.head, p[passed])
-			h.holding = bytes.HasSuffix(h.head, []byte("Error: ")) && errorHeading().MatchString(ansi.Strip(string(h.head)))
+			h.holding = bytes.HasSuffix(h.head, []byte(errorPrefix)) && errorHeading().MatchString(ansi.Strip(string(h.head)))
 		}
 	}
 	if h.held.Len() < attempt.LogMax { // the log would drop the rest
@@ -38,9 +41,10 @@ func (h *errorHold) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// release writes the held text after applying mask to it.
+// release writes the held text after applying mask to it. The mask also sees the words that began the hold, so that it can recognise the first error.
 func (h *errorHold) release(mask func(string) string) {
 	if h.held.Len() > 0 {
-		_, _ = io.WriteString(h.to, mask(h.held.String())) // the spool never fails
+		masked := mask(errorPrefix + h.held.String())
+		_, _ = io.WriteString(h.to, strings.TrimPrefix(masked, errorPrefix)) // the spool never fails
 	}
 }

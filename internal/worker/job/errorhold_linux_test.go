@@ -3,10 +3,12 @@
 package job
 
 import (
-	"strings"
+	"encoding/json"
+	"net/http"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func TestApplyErrorHidesNewSecret(t *testing.T) {
@@ -16,12 +18,32 @@ resource "terraform_data" "password" {
   input = sensitive("new-${uuid()}")
 }
 resource "terraform_data" "a" {
-  provisioner "local-exec" { command = "echo refused; false --password=${terraform_data.password.input}" }
+  provisioner "local-exec" { command = "eval \"$SCRIPT\"; false --password=${terraform_data.password.input}" }
 }`})
 	s.runPlanPhases()
-	log := s.expectPhase(run.PhaseApply, run.OutcomeFailed, "Error: local-exec provisioner error", "--password=(sensitive)", "refused")
+	const masked, withheld = "--password=(sensitive)", "The text of the errors is withheld"
+	for _, c := range []struct {
+		name, script, refused string // refused is a path
+		outcome               run.Outcome
+		want                  string
+	}{
+		{"state is saved", "true", "", run.OutcomeFailed, masked},
+		{"outcome is uncertain", "echo; echo Plugin did not respond", "", run.OutcomeUncertain, masked},
+		{"state is in errored.tfstate", "true", "/blob/app", run.OutcomeUncertain, masked},
+		{"state is only printed", "mkdir errored.tfstate", "/blob/app", run.OutcomeUncertain, withheld},
+	} {
+		t.Log(c.name)
+		s.Inputs.Variables = []attempt.Variable{{Key: "SCRIPT", Value: c.script, Env: true}}
+		s.fault = func(r *http.Request) int { return map[string]int{c.refused: http.StatusConflict}[r.URL.Path] }
+		log := s.expectPhase(run.PhaseApply, c.outcome, "Error: local-exec provisioner error", c.want)
+		assertLacks(t, log, "=new-")
 
-	if strings.Contains(log, "=new-") {
-		t.Errorf("the log has the password:\n%s", log)
+		report, err := json.Marshal(s.result.Report)
+		if err != nil {
+			t.Fatal(err)
+		}
+		assertLacks(t, string(report), "=new-")
+		delete(s.stored, "app")
+		delete(s.stored, "emergency-state")
 	}
 }

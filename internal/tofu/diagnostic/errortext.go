@@ -1,0 +1,59 @@
+package diagnostic
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+)
+
+const errorTextNotice = "The text of the errors is withheld. It may quote a secret that this apply created, and the state could not be read to mask that secret."
+
+var (
+	errorLine    = lazy.Regexp(`^(?:│ )?Error: (.*)`)
+	unsavedState = lazy.Regexp(`^Failed to (?:save|persist|serialize) state`)
+)
+
+// IsUnsavedState reports whether the tool failed to write the state to its backend.
+func IsUnsavedState(d api.Diagnostic) bool { return unsavedState().MatchString(d.Summary) }
+
+// WithoutErrorText returns r with only the positions and the fixed summaries of an apply's errors. It is for an apply
+// that may have created secrets which are not known, and so cannot be masked.
+func (r Report) WithoutErrorText() Report {
+	r.Diagnostics = slices.Clone(r.Diagnostics)
+	for i, d := range r.Diagnostics {
+		if d.Severity == api.SeverityError && d.Step == StepApply {
+			d.Summary, d.Snippet = fixedSummary(d.Summary), ""
+			r.Diagnostics[i] = withDetail(d, errorTextNotice)
+		}
+	}
+	return r
+}
+
+// LogWithoutErrorText is [Report.WithoutErrorText] for the tool's output. From the first error on, it keeps only the errors' headings.
+func LogWithoutErrorText(log string) string {
+	var kept strings.Builder
+	inErrors := false
+	for line := range strings.Lines(log) {
+		heading := errorLine().FindStringSubmatch(ansi.Strip(line))
+		if heading != nil {
+			inErrors = true
+			kept.WriteString("Error: " + fixedSummary(strings.TrimSpace(heading[1])) + "\n")
+		} else if !inErrors {
+			kept.WriteString(line)
+		}
+	}
+	if inErrors {
+		kept.WriteString("[" + errorTextNotice + "]\n")
+	}
+	return kept.String()
+}
+
+func fixedSummary(summary string) string {
+	if mayHoldValue(summary) {
+		return "Message withheld"
+	}
+	return summary
+}

@@ -1,0 +1,38 @@
+package diagnostic
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+)
+
+func TestWithoutErrorText(t *testing.T) {
+	warning := api.Diagnostic{Severity: api.SeverityWarning, Step: StepApply, Summary: "Deprecated", Detail: "Use another."}
+	r := Report{Diagnostics: []api.Diagnostic{
+		warning,
+		{Severity: api.SeverityError, Step: StepApply, Summary: "creating user: s3cret is weak", Detail: "s3cret", Snippet: "s3cret", Address: "a.b"},
+		{Severity: api.SeverityError, Step: StepApply, Summary: "Failed to save state", Detail: "s3cret"},
+	}}
+	want := []api.Diagnostic{
+		warning,
+		{Severity: api.SeverityError, Step: StepApply, Summary: "Message withheld", Detail: errorTextNotice, Address: "a.b"},
+		{Severity: api.SeverityError, Step: StepApply, Summary: "Failed to save state", Detail: errorTextNotice},
+	}
+	if got := r.WithoutErrorText().Diagnostics; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestLogWithoutErrorText(t *testing.T) {
+	const progress, notice = "a.b: Creating...\na.b (local-exec): Error: quoted\n", "[" + errorTextNotice + "]\n"
+	for log, want := range map[string]string{
+		progress: progress,
+		progress + "Error: s3cret is weak\n\ns3cret\nError: Failed to save state\ns3cret": progress + "Error: Message withheld\nError: Failed to save state\n" + notice,
+		"\x1b[31m│\x1b[0m \x1b[1mError: \x1b[0mInvalid value\n│ s3cret\n╵\n":              "Error: Invalid value\n" + notice,
+	} {
+		if got := LogWithoutErrorText(log); got != want {
+			t.Errorf("%q became %q, want %q", log, got, want)
+		}
+	}
+}
