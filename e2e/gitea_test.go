@@ -25,7 +25,7 @@ type giteaServer struct {
 
 // startGitea starts a Gitea that trusts a certificate authority.
 func startGitea(d *deployment, address, ca string) *giteaServer {
-	server, err := localgitea.Start(installedPath(d.t, "../.bin/e2e/gitea"), address, []byte(d.readFile(ca)))
+	server, err := localgitea.Start(installedPath(d.t, "../.bin/e2e/gitea"), address, []byte(d.readFile(ca)), localgitea.ReliableChecks)
 	d.check(err)
 	d.t.Cleanup(func() {
 		if log := server.Stop(); d.t.Failed() {

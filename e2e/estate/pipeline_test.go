@@ -77,7 +77,7 @@ func startPipeline(t *testing.T, w *checkout) *pipeline {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	check(t, listener.Close())
-	gitea, err := localgitea.Start(installedPath(t, "e2e/gitea"), listener.Addr().String(), nil)
+	gitea, err := localgitea.Start(installedPath(t, "e2e/gitea"), listener.Addr().String(), nil, localgitea.ReliableChecks)
 	check(t, err)
 	t.Cleanup(func() { gitea.Stop() })
 

@@ -110,7 +110,7 @@ func startBotTeam(t *testing.T) *botTeam {
 	b := &botTeam{checkout: newCheckout(t, startCloud(t))}
 	b.server = startServer(t, b.shell, address, strings.TrimPrefix(b.cloud.endpoint, "http://"))
 	check(t, listener.Close())
-	b.gitea, err = localgitea.Start(installedPath(t, "e2e/gitea"), address, b.server.authority)
+	b.gitea, err = localgitea.Start(installedPath(t, "e2e/gitea"), address, b.server.authority, localgitea.ReliableChecks)
 	check(t, err)
 	t.Cleanup(func() { b.gitea.Stop() })
 

@@ -61,7 +61,7 @@ func (r *race) home() string { return filepath.Join(r.dir, r.name) }
 
 // startForge returns the token of the server's account. ca is the authority of the server's certificate, if it has one.
 func (r *race) startForge(ca []byte) (token string, err error) {
-	if r.gitea, err = localgitea.Start(filepath.Join(r.bin, "e2e", "gitea"), r.forgeAddress, ca); err != nil {
+	if r.gitea, err = localgitea.Start(filepath.Join(r.bin, "e2e", "gitea"), r.forgeAddress, ca, localgitea.PromptChecks); err != nil {
 		return "", err
 	}
 	if err := errors.Join(r.gitea.AddUser(raceAuthor), r.gitea.AddUser(r.name)); err != nil {

@@ -77,7 +77,7 @@ func (t *bumpTeam) work(dir, bin string, n int) error {
 		if err := cmp.Or(err, free.Close()); err != nil {
 			return err
 		}
-		if t.gitea, err = localgitea.Start(filepath.Join(bin, "e2e", "gitea"), address, ca); err != nil {
+		if t.gitea, err = localgitea.Start(filepath.Join(bin, "e2e", "gitea"), address, ca, localgitea.PromptChecks); err != nil {
 			return err
 		}
 		defer t.gitea.Stop()

@@ -40,6 +40,8 @@ PASSWORD_HASH_ALGO=pbkdf2$1$16
 DISABLE_REGISTRATION=true
 [queue]
 TYPE=channel
+[queue.pr_patch_checker]
+TYPE=%s
 [indexer]
 ISSUE_INDEXER_TYPE=db
 [webhook]
@@ -57,6 +59,17 @@ FLAGS=none
 FILE_NAME=requests.log
 `
 
+// A CheckQueue is the type of the queue in which Gitea keeps the pull requests that it must check for conflicts.
+type CheckQueue string
+
+const (
+	// ReliableChecks is Gitea's default. A check starts within two seconds.
+	ReliableChecks CheckQueue = "level"
+	// PromptChecks starts each check at once, so that benchmarks do not measure the wait. On a busy machine a race
+	// in this queue can lose a check, and Gitea then never reports the pull request as mergeable.
+	PromptChecks CheckQueue = "channel"
+)
+
 // A Server is a running Gitea with the administrator admin.
 type Server struct {
 	URL      string
@@ -69,13 +82,13 @@ type Server struct {
 }
 
 // Start runs the gitea program at an address. Its webhooks trust the certificate authority ca.
-func Start(program, address string, ca []byte) (*Server, error) {
+func Start(program, address string, ca []byte, checks CheckQueue) (*Server, error) {
 	dir, err := os.MkdirTemp("", "assize-gitea") // a test's own directory is closed to other users
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{URL: "http://" + address, Password: rand.Text()[:12], dir: dir, program: []string{program}}
-	if err = s.prepareDirectory(address, ca); err == nil {
+	if err = s.prepareDirectory(address, ca, checks); err == nil {
 		err = s.startWeb(address)
 	}
 	if err != nil {
@@ -84,9 +97,9 @@ func Start(program, address string, ca []byte) (*Server, error) {
 	return s, nil
 }
 
-func (s *Server) prepareDirectory(address string, ca []byte) error {
+func (s *Server) prepareDirectory(address string, ca []byte, checks CheckQueue) error {
 	_, port, _ := strings.Cut(address, ":")
-	errConfig := os.WriteFile(filepath.Join(s.dir, "app.ini"), fmt.Appendf(nil, config, s.dir, port, s.URL), 0o600)
+	errConfig := os.WriteFile(filepath.Join(s.dir, "app.ini"), fmt.Appendf(nil, config, s.dir, port, s.URL, checks), 0o600)
 	errCA := os.WriteFile(filepath.Join(s.dir, "ca.pem"), ca, 0o600)
 	if err := errors.Join(errConfig, errCA); err != nil || os.Geteuid() != 0 {
 		return err
