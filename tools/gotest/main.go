@@ -15,6 +15,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -123,12 +124,25 @@ func (r *report) event(e event) {
 			r.printOutput(key)
 			return
 		}
-		r.failed = append(r.failed, key)
+		r.failed = append(r.failed, key+firstMessage(r.output[key]))
 		if !strings.Contains(e.Test, "/") {
 			r.printTest(key)
 			r.printOutput(key + "/")
 		}
 	}
+}
+
+var messageLine = regexp.MustCompile(`^\s*(?:\w+_test\.go:\d+|FAIL): .*`)
+
+// firstMessage returns the start of a test's first message for the list of failed tests, because the logs
+// that follow the message can push it out of the part of the output that a CI service shows.
+func firstMessage(output []string) string {
+	for _, line := range output {
+		if message := messageLine.FindString(line); message != "" {
+			return fmt.Sprintf("\n    %.300s", strings.TrimSpace(message))
+		}
+	}
+	return ""
 }
 
 // printOutput prints the output of the tests whose key has a prefix.
