@@ -171,7 +171,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 45m -skip '^TestPipelineOn' ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^TestPipelineOn' ./e2e
 	GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -p 3 -run 'TestUnit|Pooler|PgBouncer|AgainstTerragrunt|PublishedClients' \
 		$(addprefix ./internal/,compat worker/job server/postgres repo/terragrunt worker/executor/daytona)
 	.bin/e2e/actionlint -shellcheck .bin/e2e/shellcheck .github/workflows/*.yml
