@@ -121,9 +121,9 @@ func (s *Stack) newestStates(ctx context.Context, v *Saved) []*statediff.Content
 	return states
 }
 
-// decodeState returns nil if a state could not be read, or its format is unknown.
+// decodeState returns nil if a state could not be read, is empty as after a write to a full disk, or has an unknown format.
 func decodeState(raw []byte, readErr error) *statediff.Contents {
-	if readErr != nil {
+	if readErr != nil || len(raw) == 0 {
 		return nil
 	}
 	state, _ := statediff.Read(raw)
