@@ -16,6 +16,9 @@ var (
 	unsavedState = lazy.Regexp(`^Failed to (?:save|persist|serialize) state`)
 )
 
+// StartsError reports whether a line of the tool's output, or the start of one, is the heading of an error.
+func StartsError(line string) bool { return errorLine().MatchString(ansi.Strip(line)) }
+
 // IsUnsavedState reports whether the tool failed to write the state to its backend.
 func IsUnsavedState(d api.Diagnostic) bool { return unsavedState().MatchString(d.Summary) }
 

@@ -5,14 +5,11 @@ import (
 	"io"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/support/lazy"
-	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 const errorPrefix = "Error: "
-
-var errorHeading = lazy.Regexp(`^(?:│ )?` + errorPrefix)
 
 // An errorHold keeps the errors of an apply out of the log until the new state is known. An error can quote
 // a secret that the apply has only just created, as a failed provisioner does with its command. The tools print errors last.
@@ -31,7 +28,7 @@ func (h *errorHold) Write(p []byte) (int, error) {
 			h.head = h.head[:0]
 		} else if len(h.head) < headMax {
 			h.head = append(h.head, p[passed])
-			h.holding = bytes.HasSuffix(h.head, []byte(errorPrefix)) && errorHeading().MatchString(ansi.Strip(string(h.head)))
+			h.holding = bytes.HasSuffix(h.head, []byte(errorPrefix)) && diagnostic.StartsError(string(h.head))
 		}
 	}
 	if h.held.Len() < attempt.LogMax { // the log would drop the rest

@@ -25,17 +25,18 @@ resource "terraform_data" "a" {
 	for _, c := range []struct {
 		name, script, refused string // refused is a path
 		outcome               run.Outcome
-		want                  string
+		want                  []string
 	}{
-		{"state is saved", "true", "", run.OutcomeFailed, masked},
-		{"outcome is uncertain", "echo; echo Plugin did not respond", "", run.OutcomeUncertain, masked},
-		{"state is in errored.tfstate", "true", "/blob/app", run.OutcomeUncertain, masked},
-		{"state is only printed", "mkdir errored.tfstate", "/blob/app", run.OutcomeUncertain, withheld},
+		{"state is saved", "echo refused", "", run.OutcomeFailed, []string{masked, "refused"}},
+		{"outcome is uncertain", "echo; echo Plugin did not respond", "", run.OutcomeUncertain, []string{masked}},
+		{"state is in errored.tfstate", "true", "/blob/app", run.OutcomeUncertain, []string{masked}},
+		{"state is only printed", "mkdir errored.tfstate", "/blob/app", run.OutcomeUncertain, []string{withheld}},
 	} {
 		t.Log(c.name)
 		s.Inputs.Variables = []attempt.Variable{{Key: "SCRIPT", Value: c.script, Env: true}}
 		s.fault = func(r *http.Request) int { return map[string]int{c.refused: http.StatusConflict}[r.URL.Path] }
-		log := s.expectPhase(run.PhaseApply, c.outcome, "Error: local-exec provisioner error", c.want)
+		log := s.expectPhase(run.PhaseApply, c.outcome, "Error: local-exec provisioner error")
+		assertContains(t, log, c.want...)
 		assertLacks(t, log, "=new-")
 
 		report, err := json.Marshal(s.result.Report)
