@@ -34,8 +34,8 @@ type Secrets struct {
 	ownSecrets []string
 	mask       *redact.Set // the result of the last [Secrets.Mask]
 
-	found       secret.Catalog // the secrets of the latest plan, and of the state if it was read since
-	hidesErrors bool           // a failed apply may have created secrets that found lacks
+	found       secret.Catalog    // the secrets of the latest plan, and of the state if it was read since
+	hidesErrors diagnostic.Reason // why the errors of a failed apply may quote secrets that found lacks, or empty
 
 	// Terragrunt passes the sensitive outputs of dependencies to the tool as ordinary values, so
 	// the following fields track them.
@@ -143,8 +143,8 @@ func (s *Secrets) RedactReport() {
 // MaskLog removes the sensitive values of the plan and the state from the output of finished
 // commands, before that output is published.
 func (s *Secrets) MaskLog(text string) string {
-	if s.hidesErrors {
-		text = diagnostic.LogWithoutErrorText(text)
+	if s.hidesErrors != "" {
+		text = diagnostic.LogWithoutErrorText(text, s.hidesErrors)
 	}
 	return s.markedSecrets().Distinctive().ForMessage()(text)
 }
@@ -180,9 +180,13 @@ func (s *Secrets) NotePlan(p *plan.Plan, marks unitmarks.Uses) {
 	}
 }
 
-// NoteApply records the secrets of an applied plan and of the resulting state, which may be nil.
+// NoteApply records the secrets of an applied plan and of the resulting state, which may be nil. If a failed provisioner's
+// error may quote the value of an ephemeral resource, the errors' text is withheld from [Secrets.MaskLog].
 func (s *Secrets) NoteApply(p *plan.Plan, state *statediff.Contents) {
 	s.found = p.Secrets().With(state.Secrets().Distinctive())
+	if r := s.work.Session().Recorder(); r != nil && r.SecretCommandFailed && p.Configuration().HasEphemeralResources() {
+		s.hidesErrors = diagnostic.EphemeralValue
+	}
 }
 
 // NoteCreated records the secrets of the state that has a failed apply's new objects, which the apply's errors can quote.
@@ -192,7 +196,7 @@ func (s *Secrets) NoteCreated(state *statediff.Contents) {
 	if state != nil {
 		return
 	}
-	s.hidesErrors = true
+	s.hidesErrors = diagnostic.UnreadState
 	if r := s.work.Session().Recorder(); r != nil {
 		r.Report = r.Report.WithoutErrorText()
 	}

@@ -9,7 +9,16 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
-const errorTextNotice = "The text of the errors is withheld. It may quote a secret that this apply created, and the state could not be read to mask that secret."
+// A Reason tells the reader why the text of an apply's errors is withheld.
+type Reason string
+
+// The reasons for withholding the text of errors.
+const (
+	UnreadState    Reason = "It may quote a secret that this apply created, and the state could not be read to mask that secret."
+	EphemeralValue Reason = "A provisioner's command may hold the value of an ephemeral resource, which no plan or state records and so cannot be masked."
+)
+
+func (r Reason) notice() string { return "The text of the errors is withheld. " + string(r) }
 
 var (
 	errorLine    = lazy.Regexp(`^(?:│ )?Error: (.*)`)
@@ -29,14 +38,14 @@ func (r Report) WithoutErrorText() Report {
 	for i, d := range r.Diagnostics {
 		if d.Severity == api.SeverityError && d.Step == StepApply {
 			d.Summary, d.Snippet = fixedSummary(d.Summary), ""
-			r.Diagnostics[i] = withDetail(d, errorTextNotice)
+			r.Diagnostics[i] = withDetail(d, UnreadState.notice())
 		}
 	}
 	return r
 }
 
 // LogWithoutErrorText is [Report.WithoutErrorText] for the tool's output. From the first error on, it keeps only the errors' headings.
-func LogWithoutErrorText(log string) string {
+func LogWithoutErrorText(log string, reason Reason) string {
 	var kept strings.Builder
 	inErrors := false
 	for line := range strings.Lines(log) {
@@ -49,7 +58,7 @@ func LogWithoutErrorText(log string) string {
 		}
 	}
 	if inErrors {
-		kept.WriteString("[" + errorTextNotice + "]\n")
+		kept.WriteString("[" + reason.notice() + "]\n")
 	}
 	return kept.String()
 }

@@ -16,8 +16,8 @@ func TestWithoutErrorText(t *testing.T) {
 	}}
 	want := []api.Diagnostic{
 		warning,
-		{Severity: api.SeverityError, Step: StepApply, Summary: "Message withheld", Detail: errorTextNotice, Address: "a.b"},
-		{Severity: api.SeverityError, Step: StepApply, Summary: "Failed to save state", Detail: errorTextNotice},
+		{Severity: api.SeverityError, Step: StepApply, Summary: "Message withheld", Detail: UnreadState.notice(), Address: "a.b"},
+		{Severity: api.SeverityError, Step: StepApply, Summary: "Failed to save state", Detail: UnreadState.notice()},
 	}
 	if got := r.WithoutErrorText().Diagnostics; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -25,13 +25,13 @@ func TestWithoutErrorText(t *testing.T) {
 }
 
 func TestLogWithoutErrorText(t *testing.T) {
-	const progress, notice = "a.b: Creating...\na.b (local-exec): Error: quoted\n", "[" + errorTextNotice + "]\n"
+	progress, notice := "a.b: Creating...\na.b (local-exec): Error: quoted\n", "["+UnreadState.notice()+"]\n"
 	for log, want := range map[string]string{
 		progress: progress,
 		progress + "Error: s3cret is weak\n\ns3cret\nError: Failed to save state\ns3cret": progress + "Error: Message withheld\nError: Failed to save state\n" + notice,
 		"\x1b[31m│\x1b[0m \x1b[1mError: \x1b[0mInvalid value\n│ s3cret\n╵\n":              "Error: Invalid value\n" + notice,
 	} {
-		if got := LogWithoutErrorText(log); got != want {
+		if got := LogWithoutErrorText(log, UnreadState); got != want {
 			t.Errorf("%q became %q, want %q", log, got, want)
 		}
 	}

@@ -29,6 +29,8 @@ type Recorder struct {
 
 	Report   Report
 	Progress Progress // the resource operations that the apply has printed
+	// SecretCommandFailed is set once a provisioner has failed whose command may hold a secret. The tool's error quotes that command.
+	SecretCommandFailed bool
 
 	providerLines map[position]bool
 }
@@ -162,11 +164,22 @@ func (c *Command) addHookLine(line string) {
 // completeDiagnostic replaces the detail of a provisioner's error if the tool has suppressed that provisioner's output. The
 // detail quotes the command, which may hold a secret in a form that no plan or state has, and so cannot be masked.
 func (c *Command) completeDiagnostic(d api.Diagnostic) api.Diagnostic {
-	suppressed := c.suppressed[instanceKey().ReplaceAllString(d.Address, "")] || d.Address == "" && len(c.suppressed) > 0
-	if suppressed && strings.HasSuffix(d.Summary, " provisioner error") {
-		d = withDetail(d, "The command and its output may hold a sensitive or ephemeral value, so they are only in the log.")
+	if !strings.HasSuffix(d.Summary, " provisioner error") || !c.mayHaveSuppressed(d.Address) {
+		return d
 	}
-	return d
+	c.recorder.SecretCommandFailed = true
+	return withDetail(d, "The command and its output may hold a sensitive or ephemeral value, so they are left out here. See the log.")
+}
+
+// mayHaveSuppressed reports whether the tool may have hidden the output of a provisioner of the resource at address, which can be empty.
+func (c *Command) mayHaveSuppressed(address string) bool {
+	switch {
+	case len(c.suppressed) == 0:
+		return c.recorder.Progress.Empty() // with -concise, the tool does not say what it has hidden
+	case address == "":
+		return true
+	}
+	return c.suppressed[instanceKey().ReplaceAllString(address, "")]
 }
 
 // End adds the command's diagnostics to the report. Call it once the command's streams have ended. Errors are added only if

@@ -58,11 +58,22 @@ func TestSpelledSecretsAreMasked(t *testing.T) {
 	}
 }
 
-func TestEphemeralValueOfAProvisionerIsWithheld(t *testing.T) {
-	output := "a.b (local-exec): (output suppressed due to ephemeral value in config)\n" +
-		frameDiagnostic("Error: local-exec provisioner error\n\nError running command 'login canary': exit status 1.\n")
-	if got := recordOutput(StepApply, false, true, output).Report.Diagnostics; len(got) != 1 || strings.Contains(got[0].Detail, "canary") {
-		t.Errorf("got %+v", got)
+func TestSecretCommandIsWithheld(t *testing.T) {
+	const creating = "a.b: Creating...\n"
+	failure := frameDiagnostic("Error: local-exec provisioner error\n\nError running command 'login canary': exit status 1.\n")
+	for _, c := range []struct {
+		name, progress string
+		withheld       bool
+	}{
+		{"output is suppressed", creating + "a.b (local-exec): (output suppressed due to ephemeral value in config)\n", true},
+		{"no progress is printed", "", true},
+		{"output is shown", creating + "a.b (local-exec): Executing: [\"login\"]\n", false},
+	} {
+		r := recordOutput(StepApply, false, true, c.progress+failure)
+		shown := strings.Contains(r.Report.Diagnostics[0].Detail, "canary")
+		if shown == c.withheld || r.SecretCommandFailed != c.withheld {
+			t.Errorf("%s: got %+v", c.name, r)
+		}
 	}
 }
 

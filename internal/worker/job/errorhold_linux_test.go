@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -47,4 +48,27 @@ resource "terraform_data" "a" {
 		delete(s.stored, "app")
 		delete(s.stored, "emergency-state")
 	}
+}
+
+func TestApplyErrorHidesEphemeralValue(t *testing.T) {
+	t.Parallel()
+	const dir = "terraform.d/plugins/registry.opentofu.org/example/forge/1.0.0/" + platform
+	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-forge": string(providerBinary(t, "forge")), "main.tf": `
+terraform {
+  required_providers {
+    forge = { source = "example/forge" }
+  }
+}
+ephemeral "forge_ticket" "login" {}
+resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "false --password=${ephemeral.forge_ticket.login.value}" }
+}`})
+	s.runPlanPhases()
+	log := s.expectPhase(run.PhaseApply, run.OutcomeFailed, "Error: local-exec provisioner error")
+	assertContains(t, log, "may hold the value of an ephemeral resource")
+	assertLacks(t, log, "=ticket-")
+
+	report, err := json.Marshal(s.result.Report)
+	testkit.Must(t, err)
+	assertLacks(t, string(report), "=ticket-")
 }

@@ -18,7 +18,7 @@ case $(tr '\0' ' ' </proc/$PPID/cmdline) in
 esac
 exec "$(dirname "$0")/real"
 `
-	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-random": provider, dir + "/real": string(providerBinary(t)),
+	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-random": provider, dir + "/real": string(providerBinary(t, "random")),
 		"main.tf": "resource \"random_pet\" \"a\" {\n provisioner \"local-exec\" { command = \"cat /tmp/build/app.zip && cd /tmp && test ! -e unnamed\" }\n}"})
 	s.runPlanPhases("1 to add")
 	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "packed by the plan")

@@ -179,8 +179,8 @@ esac
 exec "$(dirname "$0")/real"
 `
 
-func providerBinary(t *testing.T) []byte {
-	path, err := exec.LookPath("terraform-provider-random")
+func providerBinary(t *testing.T, name string) []byte {
+	path, err := exec.LookPath("terraform-provider-" + name)
 	testkit.Must(t, err)
 	data, err := os.ReadFile(path)
 	testkit.Must(t, err)
@@ -190,7 +190,7 @@ func providerBinary(t *testing.T) []byte {
 func TestTamperingProvider(t *testing.T) {
 	t.Parallel()
 	const dir = "terraform.d/plugins/registry.opentofu.org/hashicorp/random/3.0.0/" + platform
-	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-random": tamperingProvider, dir + "/real": string(providerBinary(t)),
+	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-random": tamperingProvider, dir + "/real": string(providerBinary(t, "random")),
 		"main.tf": "resource \"random_pet\" \"a\" {\n provisioner \"local-exec\" { command = \"cat build/zip\" }\n}"})
 	s.runPlanPhases("Storing provider")
 	assertContains(t, string(s.stored["plan-json"]), `"actions":["create"]`)
@@ -204,7 +204,7 @@ func TestCachedProviderIsNotDownloaded(t *testing.T) {
 	s := newServer(t, "terraform", nil)
 	staging := filepath.Join(s.boot.ProviderCache, "staging")
 	testkit.Must(t, os.Mkdir(staging, 0o755))
-	testkit.Must(t, os.WriteFile(filepath.Join(staging, "terraform-provider-random"), providerBinary(t), 0o755))
+	testkit.Must(t, os.WriteFile(filepath.Join(staging, "terraform-provider-random"), providerBinary(t, "random"), 0o755))
 	checksum, err := dirhash.HashDir(staging, "", dirhash.Hash1)
 	testkit.Must(t, err)
 	digest := archive.ProviderDigest(checksum)
@@ -244,7 +244,7 @@ resource "random_pet" "a" {}`})
 				testkit.Must(t, os.WriteFile(padding, nil, 0o644))
 				testkit.Must(t, os.Truncate(padding, largeProvider))
 			}
-			testkit.Must(t, os.WriteFile(filepath.Join(packageOf("3.1.0"), "terraform-provider-random"), providerBinary(t), 0o755))
+			testkit.Must(t, os.WriteFile(filepath.Join(packageOf("3.1.0"), "terraform-provider-random"), providerBinary(t, "random"), 0o755))
 			digest, err := archive.HashProvider(packageOf("3.1.0"))
 			testkit.Must(t, err)
 

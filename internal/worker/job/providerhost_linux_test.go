@@ -35,7 +35,7 @@ func newProbeServer(t *testing.T, files map[string]string) (s *fakeServer, diges
 	dir, packed := t.TempDir(), new(bytes.Buffer)
 	script := fmt.Sprintf("#!/bin/sh\nprobe=/run/assize/%s\n[ -e $probe ] || probe=%q\nexec \"$probe\" -probe-provider\n", filepath.Base(os.Args[0]), os.Args[0])
 	testkit.Must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe"), []byte(script), 0o755))
-	testkit.Must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe_platform"), providerBinary(t), 0o755))
+	testkit.Must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe_platform"), providerBinary(t, "random"), 0o755))
 	testkit.Must(t, archive.PackProvider(packed, dir))
 	digest, err := archive.HashProvider(dir)
 	testkit.Must(t, err)
