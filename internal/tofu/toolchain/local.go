@@ -37,7 +37,8 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 		return tofu.Tool{}, err
 	}
 	// Most stacks accept any version, so the tool need not be started to ask for its version.
-	if len(tools) > 0 && len(choice.Candidates[0].Requirements) == 0 && (len(tools) == 1 || choice.StateVersion == "") {
+	anyVersion := len(tools) > 0 && len(choice.Candidates[0].Requirements) == 0
+	if anyVersion && (len(tools) == 1 || choice.StateVersion == "") {
 		return tools[0], nil
 	}
 	programs, failures := make([]selection.Program, len(tools)), make([]error, len(tools))
@@ -46,6 +47,10 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 		// A shim fails if its version is not installed. It then matches no candidate.
 		if programs[i].Version, failures[i] = session.Version(ctx); failures[i] == nil {
 			programs[i].Tool = tool.Name
+		}
+		// If the preferred tool wrote the state, the other tool cannot win, and need not be hashed or started.
+		if i == 0 && anyVersion && programs[0].Version == choice.StateVersion {
+			return tool, nil
 		}
 	}
 	choice = choice.Narrow(programs)

@@ -83,6 +83,23 @@ func TestLocalRunsShimInStackDirectory(t *testing.T) {
 	}
 }
 
+func TestLocalStartsOtherToolOnlyIfItMayHaveWrittenState(t *testing.T) {
+	l, _, _ := newLocal(t)
+	bin, started := os.Getenv("PATH"), filepath.Join(l.Dir, "started")
+	terraform := "#!/bin/sh\n: >started\necho '{\"terraform_version\":\"1.5.7\"}'\n"
+	testkit.Must(t, os.WriteFile(filepath.Join(bin, "terraform"), []byte(terraform), 0o755))
+	testkit.Must(t, os.WriteFile(filepath.Join(bin, "tofu"), fakeProgram("1.9.1"), 0o755))
+	for _, c := range []struct{ stateVersion, want string }{{"1.9.1", "tofu"}, {"1.5.7", "terraform"}} {
+		choice := selection.Choice{Candidates: []selection.Candidate{{Tool: "tofu"}, {Tool: "terraform"}}, StateVersion: c.stateVersion}
+		tool, err := l.Find(t.Context(), choice)
+		testkit.Must(t, err)
+		_, err = os.Stat(started)
+		if ran := err == nil; tool.Name != c.want || ran != (c.want == "terraform") {
+			t.Errorf("state of %s: got %s, terraform started: %v", c.stateVersion, tool.Name, ran)
+		}
+	}
+}
+
 func TestLocalSharesAndRepairsCache(t *testing.T) {
 	l, m, url := newLocal(t)
 	find := func() {
