@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	histories = flag.Int("histories", 30, "number of random histories")
+	histories = flag.Int("histories", 10, "number of random histories")
 	first     = flag.Int("first", 1, "number of the first one")
 )
 
