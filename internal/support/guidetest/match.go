@@ -38,6 +38,10 @@ var (
 // omittedCell matches a table's cell that a page leaves out, because it has varying text.
 var omittedCell = regexp.MustCompile(`(\S  )\.\.\.(  |$)`)
 
+// stackTime matches the start of a row in a rollout's table, up to its time. The time is not compared at all, because a
+// stack that ends within a millisecond has none.
+var stackTime = regexp.MustCompile(`^( *\d+  \S+  [a-z]+)  …(  |$)`)
+
 // progress matches the progress lines of a rollout. Pages leave these lines out, because their order varies and the
 // closing table repeats them.
 var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|previewed|unchanged|applied|destroyed|drifted|denied|refused|blocked)(  |$)`)
@@ -55,7 +59,8 @@ func cleanLines(lines []string) []string {
 		}
 		line = padding.ReplaceAllString(line, "  ")
 		line = omittedCell.ReplaceAllString(line, "${1}…${2}")
-		out = append(out, varying.ReplaceAllString(line, "…"))
+		line = varying.ReplaceAllString(line, "…")
+		out = append(out, stackTime.ReplaceAllString(line, "$1$2"))
 	}
 	return out
 }
