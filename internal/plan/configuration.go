@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"strings"
-
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
@@ -16,7 +14,6 @@ type block struct {
 	public      map[string]bool // the module's variables that cannot hold a copy
 	publicKeys  bool            // no instance key of it or its modules can hold one
 	provisions  bool
-	ephemeral   bool
 }
 
 // Configuration indexes the plan's configuration section.
@@ -32,13 +29,7 @@ func (blocks Configuration) addModule(prefix string, m *planjson.Module, argumen
 		public[name] = !v.Sensitive && !v.Ephemeral && isPublic(arguments[name], outer)
 	}
 	for _, r := range m.Resources {
-		blocks[prefix+r.Address] = block{
-			expressions: r.Expressions,
-			public:      public,
-			publicKeys:  publicKeys && isPublic(r.ForEach, public),
-			provisions:  len(r.Provisioners) > 0,
-			ephemeral:   strings.HasPrefix(r.Address, "ephemeral."),
-		}
+		blocks[prefix+r.Address] = block{r.Expressions, public, publicKeys && isPublic(r.ForEach, public), len(r.Provisioners) > 0}
 	}
 	for name, call := range m.Calls {
 		blocks.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public, publicKeys && isPublic(call.ForEach, public))
@@ -76,14 +67,4 @@ func (p *Plan) IsSecretVariable(name string) bool {
 // HasProvisioners reports whether the block of c has a provisioner, whose command no plan shows.
 func (blocks Configuration) HasProvisioners(c *Change) bool {
 	return blocks[c.BlockAddress()].provisions
-}
-
-// HasEphemeralResources reports whether any module has an ephemeral resource. No plan or state records the values of such a resource.
-func (blocks Configuration) HasEphemeralResources() bool {
-	for _, b := range blocks {
-		if b.ephemeral {
-			return true
-		}
-	}
-	return false
 }

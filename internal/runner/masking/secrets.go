@@ -184,14 +184,10 @@ func (s *Secrets) NotePlan(p *plan.Plan, marks unitmarks.Uses) {
 // error may quote the value of an ephemeral resource, the errors' text is withheld from [Secrets.MaskLog].
 func (s *Secrets) NoteApply(p *plan.Plan, state *statediff.Contents) {
 	s.found = p.Secrets().With(state.Secrets().Distinctive())
-	if r := s.work.Session().Recorder(); r != nil && r.SecretCommandFailed && s.mayHaveEphemeralResources(p) {
+	r := s.work.Session().Recorder()
+	if r != nil && r.SecretCommandFailed && rootmodule.MayHaveEphemeralResources(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name) {
 		s.hidesErrors = diagnostic.EphemeralValue
 	}
-}
-
-// mayHaveEphemeralResources is always true for Terraform, which leaves those resources out of a plan's configuration.
-func (s *Secrets) mayHaveEphemeralResources(p *plan.Plan) bool {
-	return s.work.Tool().Name == "terraform" || p.Configuration().HasEphemeralResources()
 }
 
 // NoteCreated records the secrets of the state that has a failed apply's new objects, which the apply's errors can quote.

@@ -15,7 +15,8 @@ type Reason string
 // The reasons for withholding the text of errors.
 const (
 	UnreadState    Reason = "It may quote a secret that this apply created, and the state could not be read to mask that secret."
-	EphemeralValue Reason = "A provisioner's command may hold the value of an ephemeral resource, which no plan or state records and so cannot be masked."
+	EphemeralValue Reason = "A provisioner's command may hold the value of an ephemeral resource, which no plan or state records and so cannot be masked. " +
+		"To see why the command failed, make it write its output to a place that you can read."
 )
 
 func (r Reason) notice() string { return "The text of the errors is withheld. " + string(r) }

@@ -168,7 +168,7 @@ func (c *Command) completeDiagnostic(d api.Diagnostic) api.Diagnostic {
 		return d
 	}
 	c.recorder.SecretCommandFailed = true
-	return withDetail(d, "The command and its output may hold a sensitive or ephemeral value, so they are left out here. See the log.")
+	return withDetail(d, "The command and its output may hold a sensitive or ephemeral value, so they are left out here. The log has them, or says why it does not.")
 }
 
 // mayHaveSuppressed reports whether the tool may have hidden the output of a provisioner of the resource at address, which can be empty.
