@@ -55,9 +55,24 @@ func codef(format string, args ...any) code { return code(fmt.Sprintf(format, ar
 // ofValue returns the condition under which x unifies with any alternative of v. If isWhole is set, x was compiled
 // from v, and so has the fields that v sets.
 func (w *conditionWriter) ofValue(v cue.Value, x code, isWhole bool) code {
+	return w.ofAlternatives(v, alternativesOf(v), x, isWhole)
+}
+
+// ofUnknown returns the condition on an unknown value that was compiled to x. An alternative without that value, such as
+// y in *x | y, is not what the tool uses, and so cannot satisfy the constraints in its place.
+func (w *conditionWriter) ofUnknown(v choice, x code) code {
+	open := slices.DeleteFunc(alternativesOf(v.written), func(a cue.Value) bool { return !choice{Value: a}.isOpen() })
+	if len(open) == 0 {
+		return w.ofValue(v.written, x, true)
+	}
+	return w.ofAlternatives(v.written, open, x, true)
+}
+
+// ofAlternatives is [conditionWriter.ofValue] for some of the alternatives of v.
+func (w *conditionWriter) ofAlternatives(v cue.Value, alternatives []cue.Value, x code, isWhole bool) code {
 	var all []code
 	longest := -1
-	for _, a := range alternativesOf(v) {
+	for _, a := range alternatives {
 		alternative := choice{Value: a, written: v}
 		all = append(all, allOf(w.ofAlternative(alternative, x, isWhole), w.ofValidators(alternative, x)))
 		if alternative.isList() {

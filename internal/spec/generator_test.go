@@ -43,7 +43,7 @@ var forms = map[byte][]string{
 		`{v: blue, w: "w", blue: string | *"no", [{S}]: "yes"}`, `{v: blue, w: "w", blue: string | *"no", ({S}): "yes"}`,
 	},
 	'L': {
-		`({L} & [...!="never"])`, `({L} & list.MaxItems(99))`, `(([...string] | *["a", "b"]) & [{S}, {S}])`,
+		`({L} & [...!="never"])`, `({L} & list.MaxItems(99))`, `(([...string] | *["a", "b"]) & [{S}, {S}])`, `{RARE}((*[{S}] | [...string]) & [*"shared" | "blue"])`,
 		`[]`, `["a", "b"]`, `net.outputs.subnets`, `net.outputs.subnets`, `net.outputs.pair`, `web.zones`, `base.input.names`,
 		`[{S}, {S}]`, `({L} & [...string])`, `({L} & ([...string] | *[]))`, `({L} & (*["z"] | [...string]))`, `{H:L}`,
 		`[for x in {L} {"<\(x)>"}]`, `[for i, x in {L} {"\(i)=\(x)"}]`, `[{S}, for x in {L} {x}]`, `list.Concat([{L}, {L}])`,
@@ -55,7 +55,7 @@ var forms = map[byte][]string{
 		`{}`, `{team: "shop"}`, `pet.keepers`, `web.tags`, `net.outputs.tags`, `net.outputs.ids`, `base.input.labels`,
 		`{{K}: {S}}`, `({M} & {{K}: {S}})`, `({M} & {{K}: {S}})`, `{{M}, {K}: {S}}`, `({M} & {team: string | *"none"})`, `({M} & {[string]: string})`,
 		`({M} & ({[string]: string} | *{}))`, `{H:M}`, `{for k, v in {M} {"p-\(k)": v}}`, `{for x in net.outputs.subnets {(x): {S}}, {K}: "y"}`, `(#Tags & {#tags: {M}}).out`,
-		`({M} & {[string]: !="never"})`, `{RARE}{blue: string | *"no", [{S}]: "yes"}`, `{RARE}{blue: string | *"no", [=~"^\(net.outputs.vpc)"]: {S}}`,
+		`({M} & {[string]: !="never"})`, `({M} & {team: *"none" | "shop"})`, `{RARE}{blue: string | *"no", [{S}]: "yes"}`, `{RARE}{blue: string | *"no", [=~"^\(net.outputs.vpc)"]: {S}}`,
 		`{RARE}({M} & {M})`, `{RARE}{if {B} {{K}: {S}}}`,
 	},
 	'N': {`2`, `pet.length`, `web.endpoint.port`, `({N} & (int | *7))`, `len({L})`, `len({M})`, `{RARE}({N} + 1)`},

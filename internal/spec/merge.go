@@ -53,6 +53,7 @@ func (c *compiler) compileMerge(v choice, refs []string, at string) (expression,
 				WithHint("to replace the field, write (tofu.#merge & {#args: [x, {%q: ...}]}).result", name)
 		case mayExist && entry.byDefault:
 			defaults[name] = e
+			c.requireAllowedEntry(entry, name, m.open, e, own)
 		default:
 			added[name] = e
 			if !isDeclared {

@@ -122,6 +122,9 @@ func (c *compiler) standsFor(part, whole choice, own string) bool {
 func (c *compiler) memberStandsFor(part, whole cue.Value, own string) bool {
 	a, _ := c.decide(part, own)
 	b, _ := c.decide(whole, own)
+	if a.isScalar() && !a.isUnknown() && b.byDefault && b.isUnknown() { // the unknown value may select another alternative than the default
+		return false
+	}
 	return part.Exists() && whole.Exists() && c.standsFor(a, b, own)
 }
 

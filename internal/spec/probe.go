@@ -277,7 +277,17 @@ func (p probe) clauses(x string) string {
 	if p.always {
 		return clauses
 	}
-	// The value is in doubt if it has two origins, or if it must equal a concrete value.
+	// The value is in doubt if it has two origins, or if it has a concrete value or a default and does not accept every other value.
 	return clauses + " let one = " + firstCopy(x) + ` if len([if one.#sources != _|_ for e in one.#sources {0}, if one.#parts != _|_ {0}, if one.#call != _|_ {0},` +
-		` if "\(one)" != _|_ if (` + x + ` & !=one) == _|_ for e in [1, 2] {0}]) > 1`
+		` if "\(one)" != _|_ if len([` + rejectsOthers(x) + `]) > 0 for e in [1, 2] {0}]) > 1`
+}
+
+// rejectsOthers returns comprehensions that yield an element if x, whose value or default is called one, rejects other values of its type.
+// Values that no specification would list stand for all others.
+func rejectsOthers(x string) string {
+	cases := []string{ifFails("("+x+" & !=one)") + " {0}"}
+	for _, other := range []struct{ typ, value string }{{"string", `"\u0000"`}, {"number", "2147483629"}, {"number", "-2147483629"}} {
+		cases = append(cases, fmt.Sprintf(" if (one & %s) != _|_", other.typ)+ifFails("("+x+" & "+other.value+")")+" {0}")
+	}
+	return strings.Join(cases, ",")
 }

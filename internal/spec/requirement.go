@@ -33,11 +33,16 @@ func (c *compiler) requireConstraints(v choice, e expression) {
 	case plain, atom: // a known entry of an unknown map
 	default:
 		if v.isOpen() {
-			c.require(v, w.ofValue(v.written, code(e.toHCL()), true))
+			c.require(v, w.ofUnknown(v, code(e.toHCL())))
 		} else if v.has("validators") && holdsUnknown(v) {
 			c.require(v, w.ofValidators(v, code(e.toHCL())))
 		}
 	}
+	c.refuseUnsupported(v, w)
+}
+
+// refuseUnsupported refuses a value if the tool has no expression for one of its constraints.
+func (c *compiler) refuseUnsupported(v choice, w *conditionWriter) {
 	if len(w.unsupported) > 0 {
 		c.requirements = append(c.requirements, requirement{err: c.src.valueError(v.written, "cannot check %s on a value that is known only after apply", w.unsupported[0]).
 			WithHint(`use a regular expression, a bound or a list of values, as in =~"^a", <10 or "a" | "b", or check the plan with a policy`)})
@@ -71,6 +76,24 @@ func (c *compiler) requireSameEntry(entry choice, name string, open []expression
 			c.require(entry, codef("try(%s[%s], %s) == %[3]s", other.toHCL(), quoteHCL(name), e.toHCL()))
 		}
 	}
+}
+
+// requireAllowedEntry requires that an entry of the unknown structs, if it replaces the default e, is one of the other alternatives.
+func (c *compiler) requireAllowedEntry(entry choice, name string, open []expression, e expression, at string) {
+	w := &conditionWriter{compiler: c, depth: len(c.loops)}
+	known := slices.DeleteFunc(alternativesOf(entry.written), func(a cue.Value) bool { return c.hasOrigin(choice{Value: a}, at) })
+	for _, other := range open {
+		x := codef("try(%s[%s], %s)", other.toHCL(), quoteHCL(name), e.toHCL())
+		var allowed []code
+		if c.hasOrigin(entry, at) {
+			allowed = append(allowed, codef("%s == %s", x, e.toHCL()))
+		}
+		if len(known) > 0 {
+			allowed = append(allowed, w.ofAlternatives(entry.written, known, x, false))
+		}
+		c.require(entry, anyOf(allowed...))
+	}
+	c.refuseUnsupported(entry, w)
 }
 
 // requireSameEntries requires that merged unknown structs do not contradict each other.
