@@ -201,13 +201,21 @@ func (c *compiler) decide(v cue.Value, own string) (chosen choice, isSafe bool) 
 	}
 	_, all := v.Eval().Expr()
 	best, least, hasRival := chosen, c.countAssumptions(chosen, own), false
+	var standIns []choice
 	for _, alternative := range withoutCopies(all) {
 		other := choice{Value: alternative, written: v}
 		if !c.standsFor(other, chosen, own) {
 			hasRival = hasRival || other.isStruct() || other.isList()
-		} else if n := c.countAssumptions(other, own); n < least {
+			continue
+		}
+		standIns = append(standIns, other)
+		if n := c.countAssumptions(other, own); n < least {
 			best, least = other, n
 		}
+	}
+	// Two defaults can compete, as in (string | *key.id) & (string | *"shared"). CUE takes neither unless they are equal.
+	if slices.ContainsFunc(standIns, func(other choice) bool { return !c.standsFor(best, other, own) }) {
+		return best, false
 	}
 	return best, !best.byDefault || !hasRival || !isDoubtful(chosen)
 }
