@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -40,6 +41,20 @@ func (w *world) expectCancel(p *pull, cancel *request) {
 			p.plansStopped = cancel.at
 		}
 	})
+}
+
+// lastPlanCancel returns when a comment last cancelled plans, or 0. Unlike p.plansStopped, it includes a command that the
+// server answered only after further actions.
+func (w *world) lastPlanCancel(p *pull) moment {
+	for _, r := range slices.Backward(w.requests) {
+		confirms := func(c forge.Comment) bool {
+			return c.Own && !c.Created.Before(r.written) && strings.Contains(c.Body, "Planning is stopped")
+		}
+		if r.pull == p && r.verb == "cancel" && slices.ContainsFunc(p.comments, confirms) {
+			return max(r.at, p.plansStopped)
+		}
+	}
+	return p.plansStopped
 }
 
 // hasSlowRunners reports whether the server reads a cancel command before any run advances. Otherwise most runs would end first.

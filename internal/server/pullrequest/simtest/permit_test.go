@@ -160,7 +160,7 @@ func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 	if up := w.upstreamOf(slot); w.Replan && len(plans) > 0 && w.lastApply(up).at > plans[len(plans)-1].finished {
 		return false // the apply's own plan will read outputs that nobody has seen in it
 	}
-	if p.plansStopped != 0 && !slices.ContainsFunc(plans, func(plan *savedPlan) bool { return plan.finished > p.plansStopped }) {
+	if stopped := w.lastPlanCancel(p); stopped != 0 && !slices.ContainsFunc(plans, func(plan *savedPlan) bool { return plan.finished > stopped }) {
 		return false // only a user starts cancelled plans again
 	}
 
