@@ -120,8 +120,13 @@ func (w *conditionWriter) ofAlternative(v choice, x code, isWhole bool) code {
 	if embedded, is := syntax.(*ast.EmbedDecl); is {
 		syntax = embedded.Expr
 	}
+	constraint, isExpression := syntax.(ast.Expr)
+	if !isExpression { // CUE prints an incomplete struct as declarations
+		w.unsupported = append(w.unsupported, "an incomplete struct")
+		return ""
+	}
 	var all []code
-	for _, term := range terms(syntax.(ast.Expr), token.AND) {
+	for _, term := range terms(constraint, token.AND) {
 		condition, isSupported := w.ofConstraint(term, x)
 		if !isSupported {
 			text, _ := format.Node(term)
