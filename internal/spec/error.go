@@ -170,6 +170,10 @@ func (s *source) firstPosition(v cue.Value) (file string, line int) {
 	if file, line = s.userPosition(v.Pos()); file != "" {
 		return file, line
 	}
+	if path := v.Path().Selectors(); len(path) > 0 && choose(v).has("loops") {
+		// CUE 0.17 can panic when it evaluates the conjuncts of two translated loops one by one.
+		return s.userPosition(s.tops[selectorName(path[0])])
+	}
 	for _, p := range sourcePositions(v) {
 		if file, line = s.userPosition(p); file != "" {
 			break
