@@ -1,7 +1,8 @@
 package rootmodule
 
 // MayHaveEphemeralResources reports whether the initialised root module in dir, or a module that it calls, has an ephemeral
-// resource. It also returns true if it cannot read every module. Terraform's plans do not list these resources.
+// resource. Terraform's plans do not list these resources. It also returns true if a module is not installed, or if
+// there are too many modules to read.
 func MayHaveEphemeralResources(dir, dataDir, tool string) bool {
 	modules := readTree(dir, dataDir, tool)
 	count := 1
