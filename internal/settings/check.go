@@ -36,10 +36,14 @@ type Check struct {
 	Stacks      []string // globs of path or path:instance; empty means all
 	Timeout     time.Duration
 	Secrets     []string // names of environment variables
-	Files       []string // globs, relative to the root, that a pull request cannot change for it
-	Scans       []string // unless nil, globs of the only files besides code that a pull request can change for it
+	// Files are globs, relative to the root, of the check's own files. The check ignores a pull request's changes to
+	// them.
+	Files []string
+	// Scans are globs of the files that the check examines. Unless Scans is nil, the check takes only these files and
+	// the code from a pull request.
+	Scans []string
 
-	ExcludeStacks  []string // like Stacks, which they override
+	ExcludeStacks  []string // globs as in Stacks; an exclusion wins
 	BlockUnchanged bool     // results on code that a pull request leaves unchanged count too
 	MinSeverity    string   // the lowest level of SARIF that denies; "" for the default
 

@@ -63,7 +63,8 @@ var (
 // ParseDirectory parses an .assize.yaml; file is its name in errors. Empty data sets nothing. All
 // problems are returned as one error.
 func ParseDirectory(file string, data []byte) (*Directory, error) {
-	if len(data) == 0 { // as for most stacks; reading it would describe every setting
+	// Most stacks have no settings file, and parsing empty data would still describe every setting.
+	if len(data) == 0 {
 		return &Directory{Layer: Layer{Env: map[string]Variable{}}}, nil
 	}
 	var c strict.Diagnostics

@@ -11,7 +11,7 @@ import (
 // An Environment is one entry of environments: where the applies of some stacks
 // run.
 type Environment struct {
-	Prefix   string // of whole segments of a path; "" is every path
+	Prefix   string // a path prefix made of whole segments; "" matches every path
 	Instance string // "" is any
 	Name     Text   // may be a template
 }
@@ -30,7 +30,8 @@ func (r *reader) readEnvironments() []Environment {
 			continue
 		}
 		id := e.Prefix + ":" + e.Instance
-		if before, dup := seen[id]; dup && before != written { // the same text twice is a duplicate key already
+		// Identical keys are already reported as duplicates.
+		if before, dup := seen[id]; dup && before != written {
 			r.Fault(m.Key, "environments: %q and %q select the same stacks", strict.Cut(before), strict.Cut(written))
 		}
 		seen[id] = written

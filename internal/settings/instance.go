@@ -16,7 +16,7 @@ import (
 // An Instance is one deployment of a directory.
 type Instance struct {
 	Name    string // "" for the only one of a directory without instances
-	VarFile string // that from_var_files has matched for it, relative to the directory; "" for none
+	VarFile string // the file that from_var_files matched, relative to the directory; "" for none
 }
 
 // Instances returns the instances of the directory dir, sorted unless the directory's file lists them,

@@ -36,7 +36,7 @@ func (r *reader) readMoves() (moves []Move) {
 		if m.Stack.Value == "" {
 			e.Fault(item, "stack is required")
 		}
-		if v, set := e.Got["from"]; set && m.From.Value == "" { // it must not pass for the whole stack
+		if v, set := e.Got["from"]; set && m.From.Value == "" { // an empty from must not be taken to mean the whole stack
 			e.Fault(v, "from is empty; to move the whole stack, leave it out")
 		}
 		moves = append(moves, m)

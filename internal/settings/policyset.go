@@ -6,9 +6,9 @@ import "path"
 // file's root, so that those from different files cannot be confused
 // (docs/reference/configuration.md#policies).
 type PolicySet struct {
-	Dir        string   // of the file's directory, from the governing root: "", or such as "../.."
-	Policies   []Policy // those that bind the stack
-	Checks     []Check  // likewise
+	Dir        string   // the file's directory, relative to the governing root: "", or such as "../.."
+	Policies   []Policy // the policies that bind the stack
+	Checks     []Check  // the checks that bind the stack
 	Exceptions Text     // an exceptions file for these policies only; may be ""
 }
 

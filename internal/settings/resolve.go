@@ -18,11 +18,11 @@ const fromInstance = "the instance's name"
 // DefaultEnvironment is the environment of a stack with no instance and no configured environment.
 const DefaultEnvironment = "default"
 
-// Resolve merges and renders one stack's settings: the root's file, the directory's and the
-// instance's entry in it, in increasing precedence (docs/reference/configuration.md#templates). dir
-// has no suffix; the instance default is none; varFile is the file that from_var_files matched for
-// the instance, or "". It does not need to know where the instance came from. All problems are one
-// error, each at the position of its template, in the order of the keys.
+// Resolve merges and renders one stack's settings. In increasing precedence, they come from the root's file, the
+// directory's file and the instance's entry in that file (docs/reference/configuration.md#templates). dir has no
+// :instance suffix. The instance "default" means no instance, and it does not matter where the instance came from.
+// varFile is the file that from_var_files matched for the instance, or "". All problems are returned as one error, each
+// at the position of its template, in the order of the keys.
 func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Effective, error) {
 	if instance == DefaultEnvironment {
 		instance = ""
@@ -158,7 +158,7 @@ func (r *resolver) resolveEnvironment(table Text) {
 func (r *resolver) resolveLists(root *Root, varFile string) {
 	var backend, depends, ignore, teams []Text
 	for i, layer := range r.layers {
-		if i == 2 && varFile != "" { // the name of a file, and no template
+		if i == 2 && varFile != "" { // varFile is a file name, so it is not rendered as a template
 			r.recordOrigin("var_files", root.Stacks.FromVarFiles.At)
 			r.e.VarFiles = append(r.e.VarFiles, varFile)
 		}

@@ -108,7 +108,7 @@ type Policy struct {
 	Enforcement api.Enforcement
 	Stacks      []string // globs of stack directories; empty means all
 
-	ExcludeStacks []string // like Stacks, which they override
+	ExcludeStacks []string // globs as in Stacks; an exclusion wins
 
 	At Position
 
@@ -209,7 +209,7 @@ func (r *reader) readStacks() Stacks {
 	stacks := Stacks{Discover: s.readGlobs("discover"), Exclude: s.readGlobs("exclude"), Include: s.readPaths("include")}
 	stacks.Ignore = s.readGlobs("ignore", "**/*.md", "**/README", "**/README.{adoc,rst,txt}")
 	if v, ok := s.Got["ignore"]; ok && v.Kind == strict.List && len(v.Items) == 0 {
-		stacks.Ignore = nil // it ignores nothing, where an empty list elsewhere is the default
+		stacks.Ignore = nil // an empty list ignores nothing, although for other keys it selects the default
 	}
 	if s.readFlag("ignore_lockfile", false).Value {
 		stacks.Ignore = append(stacks.Ignore, lockfiles)

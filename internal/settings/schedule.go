@@ -3,7 +3,7 @@ package settings
 import (
 	"strings"
 	"time"
-	_ "time/tzdata" // so that a zone exists or not wherever the file is read
+	_ "time/tzdata" // so that the same time zones are valid on every machine that reads the file
 
 	"github.com/robfig/cron/v3"
 

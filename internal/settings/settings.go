@@ -112,7 +112,7 @@ type Positioned[T any] struct {
 type Text struct {
 	Value    string
 	At       Position
-	template template.Template // of Value, where the key may have one
+	template template.Template // Value parsed as a template, if the setting allows one
 }
 
 // instanceMax bounds the name of an instance, in bytes.
@@ -148,7 +148,8 @@ func hideSecretTemplate(name, text, why string) string {
 
 // IsSecret reports whether a name looks like that of a secret.
 func IsSecret(name string) bool {
-	return name != "secret_suffix" && redact.Setting.IsSecret(name) // that is the name of a state in Kubernetes
+	// secret_suffix is no secret: it names a state in the Kubernetes backend.
+	return name != "secret_suffix" && redact.Setting.IsSecret(name)
 }
 
 // NamedValues returns the values that matching names have in env, for every mode, in the backend's

@@ -125,7 +125,7 @@ func isAboutUnknown(message string) bool {
 	return describeUnknown(message) != message || isIncompleteMessage(message) && strings.Contains(message, "#either")
 }
 
-// toolCalls are calls of OpenTofu functions that do the work of CUE's functions, by the names of the latter.
+// toolCalls maps the name of a CUE function to a call of the OpenTofu function that does the same work.
 var toolCalls = map[string]string{
 	"encoding/json.Marshal":   "jsonencode & {#args: [x]}",
 	"encoding/json.Unmarshal": "jsondecode & {#args: [x]}",

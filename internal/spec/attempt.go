@@ -15,7 +15,8 @@ import (
 // in a chain of components that test their parameters for existence.
 const surveysMax = 20
 
-// defaultRounds is one evaluation for the referenced arguments without references of their own, and one for the others.
+// defaultRounds is the number of evaluations that fix referenced defaults: one for the arguments that have no
+// references of their own, and one for the other arguments.
 const defaultRounds = 2
 
 // An attempt is one way to evaluate a surveyed specification.
@@ -115,7 +116,8 @@ func (s *source) compileAttempt(tools Toolbox, a attempt) (*compiler, error) {
 	assumed, places := first.out, first.result.Places // only these are kept, to free the first evaluation
 	a.strict = true
 	c, _, err := s.compileOnce(tools, a)
-	if lacksHint(err) { // only the assumptions differ from the first evaluation
+	// The first evaluation succeeded and differed only in its assumptions, so they caused this failure.
+	if lacksHint(err) {
 		return nil, s.assumptionError()
 	}
 	if err != nil {

@@ -25,7 +25,7 @@ type compiler struct {
 	providers map[string]*provider // by the path of their struct
 	items     map[string]*item     // by the tool's address
 	emitting  string               // the address of the item or the output, or the provider
-	needs     map[string][]need    // keyed by the emitted thing
+	needs     map[string][]need    // dependencies, by the item, output or provider that has them
 	targets   map[string]cue.Value // the values that were looked up, by the tool's address
 	loops     map[string]int       // the depths of the loops around the value being emitted, by their positions
 	counts    Counts
@@ -48,7 +48,7 @@ type provider struct {
 // An item is a resource, a data source, an ephemeral resource or a call.
 type item struct {
 	kind, typ, path, at string
-	field               string // the field that holds it; equal to path unless two fields do
+	field               string // the field that holds the item; equal to path unless two fields hold it
 	provider            *provider
 	value               cue.Value
 }

@@ -9,7 +9,7 @@ import (
 	"cuelang.org/go/cue"
 )
 
-// A need is a dependency of one thing on another.
+// A need is a dependency of one item, output or provider on another.
 type need struct {
 	of string // a key of compiler.needs
 	by cue.Value
@@ -69,7 +69,7 @@ func (c *compiler) specName(key string) string {
 	return strings.TrimPrefix(key, "provider ")
 }
 
-// findCycle returns the shortest cycle through the first thing that is on one, or nil.
+// findCycle returns the shortest dependency cycle through the first node that is on a cycle, or nil.
 func (c *compiler) findCycle() []need {
 	done := map[string]bool{}
 	for _, from := range slices.Sorted(maps.Keys(c.needs)) {

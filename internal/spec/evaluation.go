@@ -32,7 +32,7 @@ type Evaluation struct {
 	process *confine.Process
 	task    confine.Task
 	name    string
-	heavy   []string // places
+	heavy   []string // positions of the potentially expensive constructs
 }
 
 // Begin reads a specification and starts the process.
@@ -128,22 +128,22 @@ func (e *Evaluation) processError(err error) error {
 
 // Operations of the child process.
 const (
-	opParse    = "parse"   // the script
-	opRequire  = "require" // which providers
-	opSetTools = "equip"   // with tools
+	opParse    = "parse"   // parses the script
+	opRequire  = "require" // finds the required providers
+	opSetTools = "equip"   // supplies the schemas of the tool and the providers
 	opCompile  = "compile"
 )
 
 type request struct {
 	Op     string
-	Script *script // to parse
+	Script *script // only for opParse
 }
 
 // A response is the result or error of one request.
 type response struct {
-	Heavy         []string       // of a script that was parsed
-	Required      *Required      // to require
-	Specification *Specification // to compile
+	Heavy         []string       // result of opParse: positions of potentially expensive constructs
+	Required      *Required      // result of opRequire
+	Specification *Specification // result of opCompile
 	Error         *failure
 }
 

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// frugalMax is the memory limit in bytes. A specification of a thousand resources takes a sixth
-// more CPU time within it, and half as much memory again without it.
+// frugalMax is the memory limit in bytes. For a specification of a thousand resources, the limit costs a sixth more CPU
+// time; without it, the process uses 50% more memory.
 const frugalMax = 190 << 20
 
 // limitGarbage sets a memory limit on the evaluating process, so that garbage does not pile up. The limit

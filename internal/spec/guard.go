@@ -73,7 +73,7 @@ func (w *fileRewriter) guardCall(n *ast.CallExpr) ast.Expr {
 		s.when(ifHoldsUnknown(first)+ifResult("true"), w.failure(n))
 	case "list.FlattenN":
 		s.when(" if "+call+" != _|_ for element in "+call+ifUnknown("element")+" if (element & [...]) != _|_", w.failure(n))
-		// It also turns the default of an unknown value into a constraint.
+		// list.FlattenN also turns the default of an unknown value into a constraint.
 		s.when(" if "+call+" != _|_ for element in "+call+ifCarries("element", "either")+` if "\(`+firstCopy("element")+`)" != _|_`, w.failure(n))
 	}
 	return s.orElse(n)
@@ -123,7 +123,8 @@ func (w *fileRewriter) carryValidator(n ast.Expr) ast.Expr {
 	if strings.Contains(name, ".Min") || strings.Contains(name, ".Max") {
 		text += ` \(` + s.arg(args[0]) + `)`
 	}
-	if w.translate && strings.Contains(name, ".Min") { // it fails for an unknown collection, which looks empty
+	// A minimum would reject an unknown collection, which looks empty to CUE.
+	if w.translate && strings.Contains(name, ".Min") {
 		validator = "({_, #either?: 0} & " + validator + " | " + onlyUnknown + ")"
 	}
 	return s.parse(`{_, #validators: {"` + text + `": true, ...}} & ` + validator)

@@ -58,8 +58,8 @@ func (c *compiler) target(ref string) choice {
 	return chosen
 }
 
-// nearestReferences drops the references that arrive through another: c: b.prefix carries b's reference and
-// that of a, from which b took it.
+// nearestReferences drops the references that a value inherits through another reference. For example, c: b.prefix
+// carries references to both b and a if b took its prefix from a; only the reference to b is kept.
 func (c *compiler) nearestReferences(refs []string) []string {
 	if len(refs) < 2 {
 		return refs
@@ -87,7 +87,8 @@ func (c *compiler) addsOrigin(part, whole choice, own string) bool {
 		slices.ContainsFunc(derivations, func(name string) bool { return whole.has(name) && !part.has(name) })
 }
 
-// standsFor reports whether part has the value of whole, which is at the address own and may have more constraints.
+// standsFor reports whether part has the same value as whole. whole is at the address own, and may have more
+// constraints than part.
 func (c *compiler) standsFor(part, whole choice, own string) bool {
 	if c.addsOrigin(whole, part, own) || whole.has("failed") {
 		return false

@@ -15,10 +15,12 @@ import (
 // A probe is a place in a value at which an expression could reject an unknown value. CUE can test such a place, but
 // cannot list the definitions, optional fields and patterns of a value, so the places are taken from the syntax.
 type probe struct {
-	path   []string // selectors in CUE syntax, or anyMember
-	always bool     // the expression has a constraint; otherwise it has a value, which matters only if it is not the unknown value itself
-	deep   bool     // any unknown value below the place is in doubt
-	typ    string   // the expression has only this basic type
+	path []string // selectors in CUE syntax, or anyMember
+	// always is set if the expression has a constraint at this place. Otherwise it has a value there, which matters
+	// only if it is not the unknown value itself.
+	always bool
+	deep   bool   // any unknown value below the place is in doubt
+	typ    string // the expression has only this basic type
 }
 
 const (
@@ -130,7 +132,8 @@ func (p prober) probesOfLookup(e ast.Expr) []probe {
 		return p.probesOfCall(&ast.CallExpr{Fun: e})
 	}
 	all := p.probesOfName(name)
-	if !strings.HasPrefix(name, "#") { // it may be an attribute, of which the syntax has only the type
+	// The name may be a resource's attribute, for which the syntax shows only the type.
+	if !strings.HasPrefix(name, "#") {
 		all = append(all, probe{})
 	}
 	for _, inner := range p.probesOf(from) {
@@ -220,7 +223,8 @@ func (p prober) probesOfList(e *ast.ListLit) []probe {
 	return limitProbes(all)
 }
 
-// probesBelow returns the probes of a collection's member. If any constrains it, so does the collection, which may be unknown as a whole.
+// probesBelow converts the probes of a member to probes of its collection. If one of them constrains the member, it
+// adds a probe for the collection itself, because the whole collection may be unknown.
 func probesBelow(step string, probes []probe) []probe {
 	var all []probe
 	for _, p := range probes {
@@ -282,8 +286,9 @@ func (p probe) clauses(x string) string {
 		` if "\(one)" != _|_ if len([` + rejectsOthers(x) + `]) > 0 for e in [1, 2] {0}]) > 1`
 }
 
-// rejectsOthers returns comprehensions that yield an element if x, whose value or default is called one, rejects other values of its type.
-// Values that no specification would list stand for all others.
+// rejectsOthers returns comprehensions that yield an element if x rejects other values of its type. The surrounding CUE
+// must bind the name "one" to the value or default of x. A few values that no specification would list represent all
+// the other values.
 func rejectsOthers(x string) string {
 	cases := []string{ifFails("("+x+" & !=one)") + " {0}"}
 	for _, other := range []struct{ typ, value string }{{"string", `"\u0000"`}, {"number", "2147483629"}, {"number", "-2147483629"}} {

@@ -253,8 +253,8 @@ func isFieldPath(e ast.Expr) bool {
 	return false
 }
 
-// keepStruct keeps a struct whose comprehensions yield no field from becoming any value, as it would in an
-// attribute without a type.
+// keepStruct makes a struct remain a struct if its comprehensions yield no field. In an attribute without a type, CUE
+// would otherwise treat it as any value.
 func keepStruct(n *ast.StructLit) {
 	for _, d := range n.Elts {
 		c, is := d.(*ast.Comprehension)

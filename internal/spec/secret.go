@@ -36,13 +36,12 @@ func (c *compiler) isSecret(v cue.Value, seen map[string]bool) bool {
 	return c.anySecret(definition(v, "parts"), seen) || c.anySecret(definition(v, "loops"), seen) || c.anySecret(v, seen)
 }
 
-// anySecret applies secret to the elements of a list or struct.
+// anySecret reports whether [compiler.isSecret] holds for any member of a list or struct.
 func (c *compiler) anySecret(v cue.Value, seen map[string]bool) bool {
 	return slices.ContainsFunc(members(v), func(member cue.Value) bool { return c.isSecret(member, seen) })
 }
 
-// secretAt applies secret to the value at an address. A function's result derives from its
-// arguments.
+// secretAt reports whether the value at an address is secret. A function's result is secret if any of its arguments is.
 func (c *compiler) secretAt(ref string, seen map[string]bool) bool {
 	i, way := c.resolveAddress(ref)
 	if i == nil {

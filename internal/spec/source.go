@@ -84,7 +84,7 @@ func (s *source) noteFile(f *ast.File) {
 // A walker visits a script's packages, the specification's own first, and their imports.
 type walker struct {
 	*script
-	load   func(dir string) error  // has the files of a directory put into the script
+	load   func(dir string) error  // adds the files of a directory to the script
 	visit  func(*ast.File)         // called for each file of a package; may be nil
 	follow func(string, token.Pos) // called for each external import
 	ahead  bool                    // read only imports and ignore errors
@@ -97,8 +97,8 @@ func (w *walker) walkRoot() error {
 	return w.walkPackage(w.Dir, Package)
 }
 
-// walkPackage goes through one package: its files in a directory and, of the same name, in
-// those above it.
+// walkPackage visits the files of one package: those in dir, and those with the same package name in the directories
+// above dir.
 func (w *walker) walkPackage(dir, name string) error {
 	if w.seen[dir+":"+name] {
 		return nil

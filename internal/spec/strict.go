@@ -45,7 +45,9 @@ func (w *fileRewriter) planGuard(e ast.Expr, c astutil.Cursor) guard {
 		if name := functionName(n.Fun); name == "matchN" || name == "matchIf" {
 			return w.planMatch(n)
 		}
-		if name := functionName(n.Fun); name == "close" || name == "and" || name == "or" { // their arguments may hold types
+		// The arguments of these functions may hold types, which are not concrete, so only an argument that is itself
+		// unknown counts.
+		if name := functionName(n.Fun); name == "close" || name == "and" || name == "or" {
 			return func(rewrite func() ast.Expr) ast.Expr { return w.guardComputation(e, rewrite, ifUnknown) }
 		}
 	}
@@ -108,8 +110,8 @@ func inScope(lets []*ast.LetClause, e ast.Expr) ast.Expr {
 	return s.parse("[if true" + clauses + " {[" + s.arg(e) + "]}][0][0]")
 }
 
-// bindClauses binds the operands of a comprehension in a struct or a list. No let clause can precede the first
-// clause, so the guard of the struct or list declares that one.
+// bindClauses moves the operands of a comprehension in a struct or a list into let clauses. No let clause can precede a
+// comprehension's first clause, so the guard of the struct or list declares the let clause for the first operand.
 func (w *fileRewriter) bindClauses(c *ast.Comprehension, parent ast.Node) {
 	if !w.strict || w.guards[parent] == nil {
 		return
@@ -145,7 +147,9 @@ func (w *fileRewriter) guardComputation(e ast.Expr, rewrite func() ast.Expr, ifC
 	lets := w.bind(operands(e)...)
 	rewritten := rewrite()
 	ifFailed := ifFails(s.arg(rewritten))
-	if _, isUnary := e.(*ast.UnaryExpr); isUnary { // it always fails, and CUE does not allow the comparison of a bound
+	// A unary expression always fails for an unknown operand, and CUE cannot compare a bound with _|_, so the test is
+	// omitted.
+	if _, isUnary := e.(*ast.UnaryExpr); isUnary {
 		ifFailed = ""
 	}
 	for _, operand := range operands(e) {
@@ -260,8 +264,9 @@ func (w *fileRewriter) checkClauses(n ast.Node) []*ast.Comprehension {
 	return checks
 }
 
-// checkLabel returns a comprehension that yields the failure if a field's name or a pattern is unknown. It gives such a
-// field a name, and marks the values of a pattern that uses the names of the fields (see [setsField]).
+// checkLabel returns a comprehension that yields [fileRewriter.failure] if a field's name or a pattern is unknown. It
+// gives such a field the placeholder name "?". It also marks the value of a pattern if that value uses the matched
+// field's name (see [setsField]).
 func (w *fileRewriter) checkLabel(field *ast.Field) *ast.Comprehension {
 	s := &snippet{at: field.Pos()}
 	label := w.dynamicLabel(field)
@@ -337,13 +342,14 @@ func (w *fileRewriter) planFallback(e, operand ast.Expr, c astutil.Cursor) guard
 		undoubted, failed := withDoubt(false), value+" & "+onlyFailure
 		if hasOpenRival && allKnown != "" {
 			// CUE 0.17 does not terminate if an alternative inspects itself and two more disjunctions follow. A known
-			// default does not have to, because any unknown member withdraws it.
+			// default need not inspect itself, because any unknown member withdraws it.
 			known := value + " & " + strings.ReplaceAll(allKnown, "VALUE", value)
 			undoubted = "[" + ifHoldsUnknown(value) + " {" + undoubted + "}, " + known + "][0]"
 			failed = "[" + ifHoldsUnknown(value) + " {" + failed + "}, " + known + "][0]"
 		}
 		alternatives := "*(" + undoubted + ") | " + failed
-		if !hasOpenRival { // an open type remains whenever the default does, so it can take its place
+		// A rival open type remains whenever the default does, so with such a rival this alternative is not needed.
+		if !hasOpenRival {
 			alternatives += " | " + withDoubt(true)
 		}
 		return s.parse(alternatives)

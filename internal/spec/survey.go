@@ -31,7 +31,7 @@ type entity struct {
 	path              []cue.Selector // fields and elements of lists
 	value             cue.Value
 	kind, typ, source string   // #kind, #type and #source of the value
-	position          Position // once the value is forgotten
+	position          Position // set by forgetValues, which releases the value
 }
 
 // forgetValues releases the values and their evaluation state, keeping only their positions.

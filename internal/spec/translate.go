@@ -143,7 +143,7 @@ func (w *fileRewriter) translateList(n *ast.ListLit) ast.Expr {
 			condition := "if " + s.arg(l.isUnknown())
 			translated = unknownWith("[...], " + w.describeLoop(s, l, `"value": `+s.arg(l.Value)))
 			conditions = append(conditions, condition)
-			if w.strict { // its guard would refuse the loop
+			if w.strict { // the list's guard would refuse a loop over an unknown collection
 				w.skipIfUnknown(l)
 			}
 			segment = "[" + condition + " {" + translated + "}, " + segment + "][0]"

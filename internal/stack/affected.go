@@ -12,10 +12,12 @@ import (
 // Changes holds the differences from the base and the explicitly requested stacks. All paths are
 // slash-separated and relative to the root.
 type Changes struct {
-	Paths   []string          // added, modified or deleted: files, or directories such as submodules
-	Renamed []Rename          // both sides are changed paths too
-	Copies  []string          // sorted paths whose renames prove nothing, because other files have the same content
-	Deleted []Key             // stacks of the base that are gone, or all of the base; a directory's bare path where no more is known
+	Paths   []string // added, modified or deleted: files, or directories such as submodules
+	Renamed []Rename // both sides are changed paths too
+	Copies  []string // sorted paths whose renames prove nothing, because other files have the same content
+	// Deleted lists the base's stacks that are gone; it may also list all of the base's stacks. If only a directory is
+	// known, its key is the bare path.
+	Deleted []Key
 	Ignore  func(string) bool // reports paths that affect nothing; may be nil
 
 	Directories []string         // those of Paths that are directories, such as submodules
@@ -112,7 +114,7 @@ func (s *search) includeChanged(paths []string) {
 		stackDirs = append(stackDirs, dir)
 	}
 	for _, m := range s.g.modules.shapes {
-		if m.Kind == string(LocalModule) { // the others are not in this repository
+		if m.Kind == string(LocalModule) { // other kinds of module are not in this repository
 			moduleDirs = append(moduleDirs, m.Key)
 		}
 	}

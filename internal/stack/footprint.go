@@ -13,11 +13,13 @@ type Footprint struct {
 	Changed []string `json:"changed"`
 	Read    []string `json:"read"` // files and directories of the affected stacks and their dependencies
 
-	// Commits are its own. If the other change has some, it alters what this one is compared with.
+	// Commits are the change's own commits. If another change shares some of them, merging it alters the base that this
+	// change is compared with.
 	Commits []string `json:"commits,omitempty"`
 }
 
-// Footprint returns that of a change to paths which affects the stacks with keys, or nil if it is too large.
+// Footprint returns the footprint of a change that edits paths and affects the stacks with the given keys, or nil if
+// the footprint is too large.
 func (g Graph) Footprint(paths []string, keys []Key) *Footprint {
 	f := &Footprint{}
 	var calls []Call

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// FormerDependencies maps the key of each stack to those that it depended on in base, directly or not,
-// and no longer does. renamed has the former path of each renamed directory. A stack in one of the
-// unreadable directories may have lost any dependency. Deleted stacks are left out.
+// FormerDependencies maps each stack's key to the keys of the stacks that it depended on in base, directly or not, and
+// no longer depends on. renamed has the former path of each renamed directory. A stack in one of the unreadable
+// directories may have lost any dependency. Deleted stacks are left out.
 func (g Graph) FormerDependencies(base Graph, renamed map[string]string, unreadable []string) map[string][]string {
 	successors := g.findSuccessors(base, renamed, unreadable)
 	var edited []int

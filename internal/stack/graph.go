@@ -26,7 +26,7 @@ type Graph struct {
 	neededBy    [][]int          // by node: its dependents
 	states      map[State][]int  // address: the stacks that keep their state there
 	users       map[State][]int  // state: the stacks that are known to use it
-	initialised map[State][]int  // likewise, by [Stack.Initialised]
+	initialised map[State][]int  // state: the stacks that have it as their [Stack.Initialised]
 	onGitLab    map[gitLabState][]int
 	modules     modules
 
@@ -207,8 +207,8 @@ func (g Graph) formatNodes(nodes []int) string {
 // A builder holds a graph under construction.
 type builder struct {
 	Graph
-	listed   map[State][]int // likewise, by [Stack.Declared]
-	declared []int           // node: the last stack that declared it depends on it, or none
+	listed   map[State][]int // state: the stacks that have it as their [Stack.Declared]
+	declared []int           // node: the last stack that declared a dependency on it, or none
 	inferred []int           // node: the last stack that was found to read its state, or none
 	edges    []api.Edge
 	excluded map[string]string // as in [Scanned]

@@ -50,7 +50,8 @@ func (g Graph) DeclaresRename(former string) bool {
 	})
 }
 
-// Leaves reports whether a stack with the state s has left the state was behind. Local state has its own checks.
+// Leaves reports whether a stack whose state address changes from was to s leaves its former state behind. A change
+// between two local states does not count, because local state has its own checks.
 func (s State) Leaves(was State) bool {
 	return was.Address() != s.Address() && was.ID != "" && s.ID != "" && (was.isInBackend() || s.isInBackend())
 }

@@ -14,7 +14,7 @@ type looseRead struct {
 	patterns []address
 	fallback []State
 	state    State  // if the address is completely known
-	block    string // otherwise
+	block    string // position and name of the data source, if the address is only partly known
 	through  string
 }
 
@@ -37,7 +37,9 @@ func (b *builder) addProbable() {
 		owners := b.narrowToWorkspace(r.patterns, index.findOwners(r.patterns))
 		to := b.chooseProducer(r.from, owners)
 		switch {
-		case len(owners) == 0 && r.fallback != nil: // too weak for an edge, but not to be missed
+		case len(owners) == 0 && r.fallback != nil:
+			// A match of the fallback patterns is too weak for an edge, but a change to the matched stack must still
+			// affect the reader.
 			b.loose[i].patterns = append(r.patterns, addressesOf(r.fallback...)...)
 			owners = index.findOwners(b.loose[i].patterns)
 			if to = b.chooseProducer(r.from, owners); to != none && to != r.from && !slices.Contains(b.ignoredStacks(r.from), to) {
@@ -73,8 +75,8 @@ func (b *builder) addProbable() {
 	}
 }
 
-// addOtherReads lets a change affect the stacks that would read it with another value of a
-// variable. Their order is not known, unless the reader declares it.
+// addOtherReads makes a change to a stack also affect the stacks that would read its state if a variable had another
+// value. It adds no edge: the stacks are ordered only if the reader declares the dependency.
 func (b *builder) addOtherReads(index addressIndex) {
 	for from, s := range b.stacks {
 		for _, r := range s.OtherReads {

@@ -116,7 +116,8 @@ func (b *builder) addReferences(i int) {
 			b.addDangling(i, ref)
 		}
 		for _, to := range found {
-			if to != i { // an entry of the directory applies to the first instance too
+			// Skip the stack itself: a directory's after setting also applies to the instance that it names.
+			if to != i {
 				b.follows[i], b.positions[[2]int{i, to}] = append(b.follows[i], to), ref.Position
 			}
 		}

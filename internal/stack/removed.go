@@ -110,8 +110,9 @@ func (s *search) movedDirectories(gone []string, c Changes) map[string]string {
 	return moved
 }
 
-// keepsConfiguration reports whether most configuration files of a directory that is gone were
-// renamed, and the new one has rewritten none. Unrelated stacks share files such as backend.tf.
+// keepsConfiguration reports whether most configuration files of the removed directory dir were renamed, and none was
+// rewritten in the directory to. One renamed file proves little, because unrelated stacks share files such as
+// backend.tf.
 func (c Changes) keepsConfiguration(dir, to string) bool {
 	renamed, deleted := 0, 0
 	for _, name := range c.Paths {

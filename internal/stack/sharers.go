@@ -17,7 +17,9 @@ func (g Graph) StateUsers(state State, except Key) []Key {
 	users := g.users[state.canonical()]
 	if scanned, _ := g.Stack(except); scanned.State != state {
 		users = slices.Concat(users, g.initialised[state.canonical()])
-		if scanned.State.Address() == state.Address() { // the scan knew only part of the store, as it did for a copy
+		// The scan knew only part of this state's store. A copy of the stack would have been scanned with the same
+		// partial store.
+		if scanned.State.Address() == state.Address() {
 			users = append(users, g.users[scanned.State.canonical()]...)
 		}
 		users = sortedSet(users)

@@ -14,7 +14,7 @@ type Stack struct {
 	ToolVersion string
 	State       State    // its state's location; zero if unknown
 	Declared    State    // the address that the repository's files alone give, if the environment changes it
-	Initialised State    // that of the last init in its directory, if the configuration names another
+	Initialised State    // the state of the last init in its directory, if the configuration names another
 	WatchPaths  []string // files outside its directory that it reads: sorted, relative to the root
 	Unit        string   // the Terragrunt configuration of a unit, which may be generated; "" for any other stack
 	TreeHash    string   // "sha256:..." of all its inputs
@@ -27,16 +27,20 @@ type Stack struct {
 
 	OutputInputs []Input           // by variable
 	Moved        []statemove.Entry // as in its settings
-	Abandons     []string          // likewise: the IDs of former states
+	Abandons     []string          // IDs of former states, from its abandon_states setting
 	After        []Reference
 
-	MayDependOn   []string // directories of stacks, one of which it depends on; they affect it and give no order
-	StatePatterns []State  // wildcard patterns for its other possible states
+	// MayDependOn lists directories of stacks, one of which this stack depends on. Changes to them affect this stack,
+	// but they give no order.
+	MayDependOn   []string
+	StatePatterns []State // wildcard patterns for its other possible states
 	PartialReads  []PartialRead
-	OtherReads    []PartialRead    // with the variables that are set from outside the repository unknown
-	Through       map[State]string // the module of each of Reads that the stack does not read itself
+	// OtherReads are the further reads that are possible if the variables set outside the repository are treated as
+	// unknown.
+	OtherReads    []PartialRead
+	Through       map[State]string // for each of Reads that a called module makes, that module
 	Inputs        []string         // files and directories that it reads or watches, ignored or not; relative to the root
-	WatchGlobs    []string         // likewise, as doublestar patterns
+	WatchGlobs    []string         // doublestar patterns of further files that it reads or watches
 	Implied       []string         // like Inputs, but not listed as watched: hooks, and version files that would apply if they existed
 	Mentioned     []string         // paths that providers, remote modules or programs are given; Markdown and README files there count, ignored or not
 	Written       []string         // globs of the files that its resources and commands write

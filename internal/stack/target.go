@@ -39,9 +39,9 @@ type Target struct {
 // TargetFacts are the inputs of [ResolveTarget]. Any of them may be zero.
 type TargetFacts struct {
 	Instance         string
-	Workspace        string            // the setting
-	Env              map[string]string // the setting, for one mode
-	EnvHasWorkspace  bool              // it sets TF_WORKSPACE in any mode
+	Workspace        string            // the workspace setting
+	Env              map[string]string // the env setting, for one mode
+	EnvHasWorkspace  bool              // the env setting has TF_WORKSPACE in any mode
 	HasBackendConfig bool
 	UnitWorkspace    string
 

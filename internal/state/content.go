@@ -313,7 +313,7 @@ func (s *skimmer) readInstances(r *Resource) error {
 	return err
 }
 
-// instanceKey returns the key of one.
+// instanceKey reads one resource instance and returns its index_key, or null if it has none.
 func (s *skimmer) instanceKey() (json.RawMessage, error) {
 	key := json.RawMessage("null")
 	if s.dec.PeekKind() != '{' {

@@ -10,7 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The prefixes of the ids that a state brings (docs/operations/identity.md#names-and-ids).
+// The ID prefixes of state versions, locks, quarantined uploads and surviving states
+// (docs/operations/identity.md#names-and-ids).
 const (
 	VersionID    = "sv_"
 	LockID       = "lck_"
@@ -63,7 +64,7 @@ func (w Write) Check() error {
 // A Decision is the decision on a write.
 type Decision string
 
-// The rulings.
+// The possible decisions on a write.
 const (
 	Accept   Decision = "accept"
 	Replay   Decision = "replay"   // a repeat of the current version
@@ -77,8 +78,8 @@ type Reason string
 // The reasons. They appear in the database, the audit log and responses.
 const (
 	Fits    Reason = ""
-	Serial  Reason = "serial"  // not above the current one
-	Lineage Reason = "lineage" // of another state
+	Serial  Reason = "serial"  // the serial is not above the current version's
+	Lineage Reason = "lineage" // the lineage differs from the current version's
 	Hash    Reason = "md5"     // the content does not match the announced hash
 	Content Reason = "content" // the content is not a state
 	Unheld  Reason = "lock"    // the writer had no lock, or has lost it

@@ -37,7 +37,8 @@ func Handle[T river.JobArgs](s *Store, do func(context.Context, T) error) {
 
 // riverClient returns a River client, which only inserts jobs unless queues are given.
 func (s *Store) riverClient(queues map[string]river.QueueConfig, workers *river.Workers) (*river.Client[pgx.Tx], error) {
-	poll := 2 * time.Second // for retries; a notification announces each new job
+	// Polling is needed only for retries, because a notification announces each new job.
+	poll := 2 * time.Second
 	if s.pooled {
 		poll = 500 * time.Millisecond
 	}

@@ -26,7 +26,8 @@ type ListQuery struct {
 	Offset, Limit int
 }
 
-// listArgs limits a query to the stacks whose runs, and the repositories, that the caller may read.
+// listArgs returns the SQL arguments of a list query. They limit it to the repositories that the caller may read, and
+// to the stacks whose runs the caller may read.
 func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery) (pgx.NamedArgs, error) {
 	repositories, err := v.Repositories(ctx, who, q.Organisation)
 	if err != nil {
@@ -52,7 +53,8 @@ func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery
 	if q.Descending {
 		direction = -1
 	}
-	// The selection has the project too, but only a condition of the query itself can use the indexes.
+	// The project is passed separately although the selection includes it, because only a condition in the query itself
+	// can use the indexes.
 	args := pgx.NamedArgs{"organisation": q.Organisation, "project": nullIfEmpty(q.Project), "repository": nullIfEmpty(q.Repository), "stack": nullIfEmpty(q.Stack),
 		"repositories": ids, "patterns": patterns, "status": nilIfEmpty(q.Statuses), "selection": selection, "from": nullTime(q.From), "to": nullTime(q.To),
 		"sort": q.Sort, "direction": direction, "statuses": StatusWords(), "offset": q.Offset, "limit": q.Limit}

@@ -26,7 +26,7 @@ type Lock struct {
 	Team     string // id of the team whose token holds it, or ""
 	Reason   string
 	Document json.RawMessage // as written by the tool that took the lock; otherwise nil
-	Seen     string          // readMark of the version that the holder has read since then
+	Seen     string          // readMark of the version that the holder has read since taking the lock
 	Session  string          // the client process that took it, if known
 	Since    time.Time
 	Expires  time.Time // set only for a reservation
@@ -76,9 +76,9 @@ const (
 	LockToWrite
 )
 
-// permitPurpose refuses a lock to a command whose write would be refused, before it changes
-// anything (docs/reference/state.md#refused-writes). Where plans run locally, an unknown command can be
-// a planner's plan.
+// permitPurpose refuses a lock to a command whose state write would be refused, so that the command fails before it
+// changes anything (docs/reference/state.md#refused-writes). If a stack's plans run locally, an unknown command is let
+// through, because it may be a plan by a user who can only plan.
 func (u *Update) permitPurpose(ctx context.Context, c call, purpose LockPurpose) error {
 	if purpose == LockToHold {
 		return nil
@@ -172,7 +172,8 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		if r.Purpose != LockToHold {
 			b.Queue(sqlStackHeld, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&held))
 		}
-		if r.Purpose != LockToHold && who.Kind != identity.Runner { // a run has met the pauses at its grant
+		// Runners are exempt, because the pauses were checked when their run's apply was granted.
+		if r.Purpose != LockToHold && who.Kind != identity.Runner {
 			b.Queue(sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&pauses))
 		}
 		if who.Kind == identity.Bearer {

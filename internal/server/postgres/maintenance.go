@@ -25,7 +25,7 @@ const (
 type Maintenance struct {
 	store  *Store
 	holder string
-	marked *Reference // being deleted
+	marked *Reference // the artifact that is being deleted
 }
 
 const sqlTakeMaintenance = `
@@ -88,9 +88,9 @@ const sqlMarkDeletion = `
 const sqlFinishDeletion = `
 	UPDATE artifact_deletions SET holder = NULL WHERE kind = @kind AND owner = @owner AND digest = @digest`
 
-// MarkUnreferenced reports whether an artifact is unreferenced, and if so marks it as being
-// deleted until the next call. The caller must check its age after this: a concurrent upload
-// has then either renewed it or will see the mark. Stacks deleted after since retain their states.
+// MarkUnreferenced reports whether an artifact is unreferenced, and if so marks it as being deleted until the next
+// call. The caller must check the artifact's age afterwards: by then, a concurrent upload has either renewed the
+// artifact or will see the mark. The states of stacks that were deleted after the time since still count as referenced.
 func (m *Maintenance) MarkUnreferenced(ctx context.Context, r Reference, since time.Time) (bool, error) {
 	pool := m.store.pool
 	if m.marked != nil {

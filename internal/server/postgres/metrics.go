@@ -14,11 +14,11 @@ func (s *Store) Ready(ctx context.Context) error {
 // Metrics are the store's monitoring metrics.
 type Metrics struct {
 	Connections int // open connections
-	Busy        int // of those, the active ones
+	Busy        int // open connections that are in use
 	Most        int // connection limit
 	Waited      int64
 	Jobs        map[string]int // by their state, as the queue calls it
-	Written     map[string]int // rows of some tables since the statistics of Postgres began, of all replicas
+	Written     map[string]int // rows that all replicas have inserted since Postgres's statistics began, by table
 }
 
 const sqlJobs = `
@@ -42,7 +42,7 @@ func (s *Store) Metrics(ctx context.Context) (Metrics, error) {
 	return f, translateError(err)
 }
 
-// queryCounts are rows of a name and a number.
+// queryCounts runs a query whose rows hold a name and a number, and returns the numbers by name.
 func (s *Store) queryCounts(ctx context.Context, query string) (map[string]int, error) {
 	rows, err := s.pool.Query(ctx, query)
 	if err != nil {

@@ -17,7 +17,7 @@ func migrationCall(who identity.Principal, action, organisation string) call {
 const sqlMigrationCopies = `
 	SELECT key, object FROM migration_copies WHERE organisation = @organisation AND key > @after ORDER BY key LIMIT @limit`
 
-// MigrationCopies returns the records after a key.
+// MigrationCopies returns up to limit of an organisation's migration records, starting after the given key.
 func (v *View) MigrationCopies(ctx context.Context, who identity.Principal, organisation, after string, limit int) ([]v1.MigrationCopy, error) {
 	if err := v.permitCall(ctx, migrationCall(who, "migration:read", organisation)); err != nil {
 		return nil, err

@@ -66,8 +66,8 @@ const sqlNamedChecks = `
 		ORDER BY name, key, pull_request <> @pull_request, pull_request) c
 	ORDER BY name, key`
 
-// NamedChecks returns the named checks of a rollout's head. A pass counts only for the pull request
-// that it was reported for, and a failure for every one that has no result of its own.
+// NamedChecks returns the named checks of a rollout's head commit. A passed check counts only for the pull request that
+// it was reported for. A failed check counts for every pull request that has no result of its own.
 func (s *Store) NamedChecks(ctx context.Context, r *hosted.Rollout) ([]v1.NamedCheck, error) {
 	return queryRows(ctx, s, sqlNamedChecks, namedCheckArgs(r, pgx.NamedArgs{}), pgx.RowToStructByPos[v1.NamedCheck])
 }

@@ -50,7 +50,8 @@ func (u *Update) notifyRunEvent(ctx context.Context, r *Run, entry run.Event) er
 		return err
 	}
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct {
-		ID, Organisation string // a new run does not have the name yet
+		// The query reads the organisation's name, because a new run does not have it yet.
+		ID, Organisation string
 		To               notify.Destination
 	}])
 	for _, subscriber := range all {

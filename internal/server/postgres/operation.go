@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// An uncertain apply counts, because its runner may only be cut off.
+// A run whose apply is uncertain counts as live, because its runner may only have lost its connection.
 const sqlLiveRun = `
 	SELECT id FROM runs r WHERE stack = @stack AND ended_at IS NULL AND id <> @except AND (stage IN ('applying', 'uncertain')
 		OR EXISTS (SELECT FROM run_attempts WHERE run = r.id AND status = 'running' AND phase IN ('plan', 'apply')))

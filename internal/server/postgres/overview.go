@@ -13,15 +13,15 @@ import (
 
 // An Overview lists the items that need attention in an organisation, newest first.
 type Overview struct {
-	Waiting []*Run  // for a decision or a recovery
+	Waiting []*Run  // runs that wait for a decision or a recovery
 	Failed  []*Run  // each is its stack's last apply or last attempt at a change
 	Drifted []*Run  // each is its stack's last drift check, and found drift that is not ignored
-	Locked  []Stack // other than by a run; by name
+	Locked  []Stack // stacks whose lock is not held by a run, sorted by name
 
-	FailedChecks []*Run        // for drift
+	FailedChecks []*Run        // drift checks that failed
 	Held         []StackSource // locked by pull requests
 	Stuck        []*Run        // each has a Wait; oldest first
-	Outdated     []string      // names of the stacks that a surviving state holds
+	Outdated     []string      // names of the stacks that are held for a state that survived a restore
 }
 
 // Planned runs of pull requests and unapproved saved plans come last, so that they cannot crowd out the rest.

@@ -89,8 +89,9 @@ func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
 	return err
 }
 
-// Scripts for earlier releases narrow a pause by setting another, so one without a reason gives way to its
-// author's next. A freeze of applies, or a suspension, gives way only to its like. No pause gives way to a pause of other stacks.
+// A new pause replaces its author's earlier pauses that have the same selection of stacks, and the same reason or none.
+// Scripts for earlier releases rely on this to narrow a pause. A pause without a reason is replaced only by one of the
+// same kind: both must suspend the same organisations, and both or neither must pause only applies.
 const sqlCreatePause = `
 	WITH replaced AS (
 		DELETE FROM pauses WHERE set_by = @by AND reason IN (@reason, '')

@@ -24,8 +24,8 @@ const sqlExpirePolicyRequests = `
 const sqlInsertPolicyRequest = `
 	INSERT INTO policy_requests (principal, key, fingerprint, response, created_at) VALUES (@principal, @key, @fingerprint, @response, @at)`
 
-// runIdempotently runs do and stores its result under the caller's key, if there is one.
-// The same request then gets the stored result, and any other a conflict.
+// runIdempotently runs do and stores its result under the caller's idempotency key, unless the key is "". Repeating the
+// request with that key returns the stored result; a different request with that key gets a conflict.
 func runIdempotently[T any](ctx context.Context, u *Update, who identity.Principal, key string, request []any, do func() (T, error)) (out T, err error) {
 	if key == "" {
 		return do()

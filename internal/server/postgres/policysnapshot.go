@@ -24,7 +24,8 @@ func (u *Update) snapshotPolicies(ctx context.Context, s Stack, runID string) ([
 			WithHint("combine policies, or detach a policy set")
 	}
 	for _, p := range all {
-		// Attaching refuses this, but a stack can move to another project afterwards.
+		// A set cannot be attached to both a stack and its project, but the stack can later move to a project that has
+		// the set.
 		if slices.ContainsFunc(all, func(q run.Policy) bool { return q.Set == p.Set && q.Attachment != p.Attachment }) {
 			return nil, problem.New(api.Conflict, "policy set %s is attached to both stack %s and its project", p.SetName, s.Name).
 				WithAction(problem.DetachPolicy.For(p.SetName, "--stack", s.Name))
@@ -87,7 +88,8 @@ func (v *View) effectivePolicies(ctx context.Context, s Stack) (all []run.Policy
 	}
 	taken := map[string]bool{}
 	for i, p := range all {
-		if taken[p.Name] { // the two APIs have separate names
+		// Names can collide, because /api/v2 and the native API have separate namespaces.
+		if taken[p.Name] {
 			all[i].Name += " (" + p.Set + ")"
 		}
 		taken[p.Name] = true

@@ -71,8 +71,8 @@ const sqlAttemptProviders = `
 		SELECT id FROM (SELECT id, position FROM runs WHERE stack = @stack ORDER BY position DESC LIMIT 20) recent
 		WHERE EXISTS (SELECT FROM run_providers WHERE run = recent.id) ORDER BY position DESC LIMIT 1)`
 
-// AttemptProviders returns the packages of an attempt's run. A plan has yet to select
-// its own, and also gets those that the stack used last.
+// AttemptProviders returns the provider packages of an attempt's run. A plan attempt has not selected its packages yet,
+// so it also gets the packages that the stack used last.
 func (s *Store) AttemptProviders(ctx context.Context, a Attempt) ([]ProviderPackage, error) {
 	return queryRows(ctx, s, sqlAttemptProviders, pgx.NamedArgs{"run": a.Run, "stack": a.Stack, "plan": a.Phase == run.PhasePlan}, pgx.RowToStructByPos[ProviderPackage])
 }

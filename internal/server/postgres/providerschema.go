@@ -44,7 +44,7 @@ func notExtracting() error {
 	return problem.New(api.Forbidden, "the attempt was not told to extract this provider's schema")
 }
 
-// StoreSchema stores the schema that an attempt was assigned, unless there is one.
+// StoreSchema stores the provider schema that an attempt was assigned to extract, unless it is already stored.
 func (s *Store) StoreSchema(ctx context.Context, a Attempt, digest string, content []byte) error {
 	tag, err := s.pool.Exec(ctx, sqlStoreSchema, pgx.NamedArgs{"id": a.ID, "digest": digest, "content": content})
 	if err == nil && tag.RowsAffected() == 0 {
@@ -53,8 +53,8 @@ func (s *Store) StoreSchema(ctx context.Context, a Attempt, digest string, conte
 	return translateError(err)
 }
 
-// EndExtraction ends an attempt and queues the next of the same phase. If it stored no
-// schema, an empty one keeps the next attempt from trying again.
+// EndExtraction ends an attempt and queues the next attempt of the same phase. If the attempt stored no schema, an
+// empty schema is stored, so that the next attempt does not repeat the extraction.
 func (s *Store) EndExtraction(ctx context.Context, a Attempt) error {
 	_, err := s.inAttempt(ctx, a, func(u *Update, r *Run, _ run.Actor) error {
 		tag, err := u.tx.Exec(ctx, sqlStoreSchema, pgx.NamedArgs{"id": a.ID, "digest": nil, "content": []byte{}})

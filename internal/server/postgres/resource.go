@@ -85,7 +85,7 @@ func (u *Update) CreateResource(ctx context.Context, who identity.Principal, d R
 		if err := errors.Join(u.updateLinks(ctx, c, Resource{}, d), u.writeSecrets(ctx, c, Resource{}, d)); err != nil {
 			return err
 		}
-		d, _, err = u.readResource(ctx, kind, d.ID) // as it will be read
+		d, _, err = u.readResource(ctx, kind, d.ID) // return the resource as later reads will see it
 		d.Changeable = true
 		return err
 	})

@@ -24,7 +24,8 @@ const sqlPauseRestored = `
 	ON CONFLICT (singleton) DO UPDATE SET restored = true, backup_at = excluded.backup_at, restore_ids = c.restore_ids || excluded.restore_ids
 	WHERE @id <> ALL (c.restore_ids)`
 
-// The lost server may have acted on any of these. A run keeps its approvals in its history.
+// sqlWithdrawConsent withdraws the approvals, automatic applies and queued apply or unlock commands of a restored
+// database, because the lost server may already have acted on them. A run keeps its approvals in its history.
 const sqlWithdrawConsent = `
 	WITH runs AS (
 		UPDATE runs SET record = jsonb_set(record, '{request,after_restore}', 'true') || '{"approvals": [], "auto_apply": false}'
@@ -54,8 +55,8 @@ func PauseRestored(ctx context.Context, url, id string) error {
 const sqlResumeRestored = `
 	UPDATE launch_controls SET restored = false, resumed_at = now() WHERE restored`
 
-// Every open pull request and followed branch has a due time, which may be far off. A branch at rest
-// has none, but the lost server may have changed its status.
+// sqlWakeRestored makes subjects due at once. Every open pull request and followed branch has a due time, which may be
+// far off. An idle branch has no due time, but is woken too, because the lost server may have changed its status.
 const sqlWakeRestored = `
 	UPDATE rollout_subjects SET due_at = now() WHERE due_at > now() OR split_part(name, '/', 1) = 'push'`
 
@@ -92,7 +93,8 @@ func (s *Store) CheckResumed(ctx context.Context) error {
 	return s.Lookup(ctx, func(v *View) error { return v.checkResumed(ctx) })
 }
 
-// A branch's plans stand for the merged changes that a comment or the API may have applied since.
+// The saved plans of a branch's rollout are listed too, because they hold merged changes that a comment or the API may
+// have applied since the backup.
 const sqlRestoreStatus = `
 	SELECT backup_at, array(
 		SELECT jsonb_build_object('id', r.id, 'stack', o.name || '/' || s.name, 'status', r.stage)

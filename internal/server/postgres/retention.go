@@ -63,7 +63,8 @@ const sqlExpireUploads = `
 			SELECT id FROM runs WHERE stack = @stack AND expired AND ended_at < @before AND id NOT IN (SELECT id FROM needed)))
 	SELECT count(*) FROM old`
 
-// Statuses and guards read a stack's newest run of each kind, so only a later one of that kind replaces a run.
+// Statuses and guards read a stack's newest run of each kind, so a run is deleted only if the stack has a later run of
+// the same kind.
 const sqlDeleteRuns = `
 	WITH deleted AS (DELETE FROM runs WHERE id IN (
 		SELECT id FROM runs r WHERE stack = @stack AND ended_at < @before

@@ -146,8 +146,8 @@ func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repo
 	return docs, nil
 }
 
-// permitMembers requires the permission of c on each stack that the patterns select, or on all
-// without any. The refusal is audited with the stack's scope.
+// permitMembers requires the permission of c on each of the rollout's stacks that the patterns select, or on all its
+// stacks if there are no patterns. A refusal is audited with the stack's scope.
 func (v *View) permitMembers(ctx context.Context, c call, repository forge.Repository, r *hosted.Rollout, patterns ...string) error {
 	denied, err := v.deniedKeys(ctx, c.who, c.needs, repository, r)
 	if err != nil {
@@ -168,7 +168,8 @@ func (v *View) permitMembers(ctx context.Context, c call, repository forge.Repos
 	return nil
 }
 
-// visibleKeys returns the keys of the stacks that the caller sees in a rollout, or nil if that is all or none.
+// visibleKeys returns the keys of the stacks that the caller can see in a rollout. It returns nil if the caller can see
+// all of the stacks, or none.
 func (v *View) visibleKeys(ctx context.Context, who identity.Principal, repository forge.Repository, r *hosted.Rollout) ([]string, error) {
 	hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
 	if err != nil || len(hidden) == 0 || len(hidden) == len(r.Members) {

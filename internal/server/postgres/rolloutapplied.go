@@ -16,7 +16,8 @@ const sqlForgetUnderOtherKeys = `
 	UPDATE repository_stacks o SET unmerged = '{}' FROM repository_stacks s
 	WHERE s.stack = @stack AND o.repository = s.repository AND o.state = s.state AND o.stack <> @stack AND o.unmerged <> '{}'`
 
-// setUnmerged replaces the record of a run's pull request on its stack, or removes it for nil. alone removes the others.
+// setUnmerged stores own on a run's stack as the unmerged apply of the run's pull request; nil removes that record. If
+// alone is set, the records of other pull requests are removed.
 func (u *Update) setUnmerged(r *Run, own *run.UnmergedApply, alone bool) {
 	text, _ := json.Marshal(map[int]*run.UnmergedApply{r.Rollout.PullRequest: own}) // only strings
 	u.tx.queueStatement(sqlSetUnmerged, pgx.NamedArgs{"stack": r.Stack.ID, "own": withoutNUL(text), "alone": alone})
@@ -28,18 +29,20 @@ const sqlMarkApplied = `
 		WHERE stack = @stack AND locked_by = @holder AND EXISTS (SELECT FROM was))
 	SELECT coalesce(NOT bool_or(applied), false), coalesce(bool_or(drifted), false) FROM was`
 
-// sqlUnmarkApplied undoes that after an apply that changed nothing.
+// sqlUnmarkApplied undoes sqlMarkApplied after an apply that changed nothing.
 const sqlUnmarkApplied = `
 	UPDATE repository_stacks SET applied = applied AND NOT @first, drifted = drifted OR @drifted WHERE stack = @stack AND locked_by = @holder`
 
-// markApplied runs with the grant of a rollout's apply: one that is only queued can be taken back.
+// markApplied marks a stack as applied and not drifted. It runs when a rollout's apply is granted, because an apply
+// that is only queued can still be withdrawn.
 func (u *Update) markApplied(ctx context.Context, r *Run) error {
 	m := r.Rollout
 	u.setUnmerged(r, m.Unmerged, false)
 	return u.tx.QueryRow(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": r.Stack.ID, "holder": lockHolderOf(m)}).Scan(&m.FirstApply, &m.WasDrifted)
 }
 
-// settleApplied follows the end of that apply. A complete one leaves nothing of other pull requests.
+// settleApplied updates the marks of [Update.markApplied] when the apply ends. An apply that changed nothing restores
+// the earlier marks. A complete apply removes the unmerged applies of other pull requests.
 func (u *Update) settleApplied(r *Run) {
 	switch m := r.Rollout; {
 	case r.ChangedNothing():

@@ -105,7 +105,8 @@ const sqlHintEnvBranches = `
 	UPDATE rollout_subjects SET hinted = true, due_at = least(due_at, now())
 	WHERE repository = @repository AND name = '' AND (record->'branch_tips' IS NOT NULL OR lease IS NOT NULL)`
 
-// hintEnvBranches schedules a repository that has environment branches, or may be finding some now.
+// hintEnvBranches schedules a repository's reconciliation if the repository has environment branches, or if a running
+// pass may be about to find some.
 func (s *Store) hintEnvBranches(ctx context.Context, repository string) error {
 	tag, err := s.pool.Exec(ctx, sqlHintEnvBranches, pgx.NamedArgs{"repository": repository})
 	if tag.RowsAffected() > 0 {

@@ -30,8 +30,8 @@ const sqlSetStackKey = `
 	WITH named AS (UPDATE stacks SET name = @name, updated_at = @at WHERE id = @id)
 	UPDATE repository_stacks SET key = @key WHERE stack = @id`
 
-// RenameRepositoryStack swaps the stacks of two keys, unless to has state. Their names are
-// swapped too, because a key finds its stack by name after a reconnection.
+// RenameRepositoryStack swaps the stacks of the keys from and to, unless the stack of to has state. The stacks' names
+// are swapped too, because a key finds its stack by name after the repository is reconnected.
 func (s *Store) RenameRepositoryStack(ctx context.Context, repository forge.Repository, subject Subject, from, to string) (renamed bool, err error) {
 	err = s.inRepository(ctx, repository, func(u *Update) error {
 		if err := u.holdSubject(ctx, subject); err != nil {

@@ -52,8 +52,8 @@ const sqlAddRepositoryStacks = `
 	ORDER BY name ON CONFLICT DO NOTHING RETURNING id)
 	INSERT INTO takeovers SELECT id, repository_origin(@repository), @repository, '', 'created' FROM created`
 
-// A repository finds its stacks with generated names again, even after a reconnection. One that
-// it has created under a chosen name and then dropped may have been put to other use.
+// A repository links again to its stacks with generated names, even after a reconnection. A stack that it created under
+// a chosen name and then dropped may need a takeover, because the stack may have been put to other use.
 const sqlLinkRepositoryStacks = `
 	WITH named AS (
 		SELECT n.key, s.id, EXISTS (SELECT FROM takeovers t WHERE t.stack = s.id AND t.origin = repository_origin(@repository) AND t.status <> 'requested'
@@ -69,9 +69,10 @@ const sqlLinkRepositoryStacks = `
 		INSERT INTO repository_stacks (repository, key, stack) SELECT @repository, key, id FROM named WHERE permitted ORDER BY key ON CONFLICT DO NOTHING RETURNING key)
 	SELECT array(SELECT key FROM linked ORDER BY key)`
 
-// EnsureRepositoryStacks links each key to the stack that wanted names, or to one with a
-// generated name, and returns all of the repository's. It creates missing stacks. A key stays absent
-// if its stack belongs to another project or key, or needs [Update.AllowTakeover], which it requests.
+// EnsureRepositoryStacks links each key of wanted to the stack that its value names, or to a stack with a generated
+// name if the value is "". It creates missing stacks, and returns all stacks of the repository. A key is left out if
+// its stack belongs to another project or key. It is also left out if its stack needs [Update.AllowTakeover]; the
+// takeover is then requested.
 func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]hosted.ServerStack, error) {
 	known, err := s.RepositoryStacks(ctx, repository.ID)
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
@@ -104,7 +105,7 @@ func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Rep
 	return s.RepositoryStacks(ctx, repository.ID)
 }
 
-// A stack that only changes its key stays the repository's.
+// A stack that only changes its key still belongs to the repository, so its takeover is marked as allowed.
 const sqlUnlinkRepositoryStacks = `
 	WITH unlinked AS (DELETE FROM repository_stacks l USING stacks s, jsonb_each_text(@wanted) w
 		WHERE l.repository = @repository AND s.id = l.stack AND locked_by = 0 AND w.value <> '' AND (l.key = w.key) <> (lower(s.name) = lower(w.value))
@@ -125,8 +126,8 @@ const sqlUnlinkUnusedStacks = `
 		EXCEPT SELECT unnest(touches) FROM rollouts WHERE repository = @repository AND touches <> '{}') RETURNING stack)
 	INSERT INTO unlinked_stacks SELECT id FROM stacks JOIN unlinked ON id = stack WHERE name ~ '-[0-9a-f]{8}$' ON CONFLICT DO NOTHING`
 
-// UnlinkUnusedStacks removes the links of those keys that were never applied, and that
-// neither the default branch nor a pull request has. Lists then omit those with a generated name.
+// UnlinkUnusedStacks unlinks the stacks of the given keys if they were never applied, and exist neither in the default
+// branch nor in a pull request. Lists then omit the unlinked stacks that have generated names.
 func (s *Store) UnlinkUnusedStacks(ctx context.Context, repository string, keys []string) error {
 	_, err := s.pool.Exec(ctx, sqlUnlinkUnusedStacks, pgx.NamedArgs{"repository": repository, "keys": keys})
 	return translateError(err)
@@ -142,7 +143,8 @@ const sqlRecordStates = `
 	UPDATE repository_stacks l SET state = CASE WHEN s.value->>'ID' <> '' THEN s.value END FROM jsonb_each(@states) s
 	WHERE repository = @repository AND stack = s.key AND (locked_by IN (0, @holder) OR state IS NULL)`
 
-// RecordStates notes which state some stacks have, by their ID. Only its holder changes that of a locked stack.
+// RecordStates records the state address of each stack in states, which is keyed by stack ID. Only the lock's holder
+// can change the recorded address of a locked stack.
 func (s *Store) RecordStates(ctx context.Context, repository forge.Repository, holder int, states map[string]stack.State) error {
 	text, _ := json.Marshal(states) // only strings
 	return s.inRepository(ctx, repository, func(u *Update) error {
@@ -153,7 +155,8 @@ func (s *Store) RecordStates(ctx context.Context, repository forge.Repository, h
 	})
 }
 
-// Two keys with one state are two rows, so row locks would let two pull requests take one each.
+// sqlSerialiseLocks takes one lock for the whole repository. Two keys that share a state have separate rows, so row
+// locks would let two pull requests lock one key each.
 const sqlSerialiseLocks = `
 	SELECT pg_advisory_xact_lock(hashtextextended('repository_stacks ' || @repository, 0))`
 
@@ -166,8 +169,8 @@ const sqlLockRepositoryStacks = `
 	UPDATE repository_stacks SET locked_by = @holder
 	WHERE repository = @repository AND key = ANY (@keys) AND (SELECT count(*) FROM free) = cardinality(@keys)`
 
-// LockStacks gives a pull request the stacks for an apply of the selected ones, or none if another pull
-// request has held one of them since the rollout was created.
+// LockStacks locks, for a pull request, the stacks that an apply of the selected stacks needs. It locks none if another
+// pull request has held one of them since the rollout was created.
 func (s *Store) LockStacks(ctx context.Context, repository forge.Repository, subject Subject, r *hosted.Rollout, selected []string) (locked bool, err error) {
 	var keys []string
 	var unlocks []int

@@ -112,7 +112,7 @@ func (s *Store) WakeRollouts(ctx context.Context, r *hosted.Rollout) error {
 const sqlAddRepositorySubjects = `
 	INSERT INTO rollout_subjects (repository, name) SELECT id, '' FROM repositories ON CONFLICT DO NOTHING`
 
-// AddRepositorySubjects schedules the repositories that have never had a hint.
+// AddRepositorySubjects schedules the first reconciliation of each repository that has no subject of its own yet.
 func (s *Store) AddRepositorySubjects(ctx context.Context) error {
 	_, err := s.pool.Exec(ctx, sqlAddRepositorySubjects)
 	return translateError(err)

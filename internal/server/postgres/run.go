@@ -134,7 +134,7 @@ type RunQuery struct {
 	Selection  v1.StackSelection
 	Search     string // substring of the ID, message, commit, creator or stack
 	Before     int64  // position
-	Applied    bool   // only those whose apply has started
+	Applied    bool   // selects only the runs whose apply has started
 
 	Offset, Limit int
 }

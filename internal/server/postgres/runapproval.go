@@ -17,7 +17,8 @@ const sqlApproverTeams = `
 	SELECT array(SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership
 		WHERE m.user_id = @user AND m.organisation = @organisation ORDER BY 1)`
 
-// gateConditions completes the facts that the gate needs about a run, should who approve it.
+// gateConditions returns the facts that the gate needs about a run. They treat the principal who as a possible
+// approver.
 func (v *View) gateConditions(ctx context.Context, who identity.Principal, r *Run) (run.Conditions, error) {
 	now := r.Now
 	now.Approvers = map[string][]string{}

@@ -55,7 +55,8 @@ func runArtifact(s Stack, inRollout bool, f run.File, digest string) Reference {
 
 // RunFileKind returns the artifact kind of a file that a run's stack owns.
 func RunFileKind(f run.File) string {
-	if _, isResult := f.CheckName(); isResult || f == run.FileCheck { // it can quote the plan
+	// A check's files are stored like plan JSON, because they can quote the plan.
+	if _, isResult := f.CheckName(); isResult || f == run.FileCheck {
 		return KindPlanJSON
 	}
 	return map[run.File]string{run.FileConfiguration: "configuration", run.FileInputs: KindRunInput, run.FileDependencies: KindDependencies,
@@ -209,7 +210,8 @@ func (u *Update) advanceQueue(ctx context.Context, stack string) error {
 		return err
 	}
 	owner := r.Creator
-	if r.Rollout != nil { // anyone can apply it, so even its creator's lock holds it back
+	// Other users can apply a rollout's run, so even a reservation of its creator blocks it.
+	if r.Rollout != nil {
 		owner = Server()
 	}
 	if d, err := u.readWriteContext(ctx, Server(), stack); err != nil || d.lock.blocksPrincipal(owner) {

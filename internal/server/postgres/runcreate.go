@@ -109,7 +109,7 @@ type RolloutInputs struct {
 	run.Membership
 	Archive, Directory string
 	BaseArchive        string // may be ""
-	FormerCode         string // likewise
+	FormerCode         string // digest of the [run.FileFormerCode]; may be ""
 	Tool               api.Tool
 	Policies           []run.Policy
 }
@@ -139,7 +139,9 @@ func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Sta
 		return withCause(problem.New(api.Forbidden, "stack %s is applied from pull requests; other applies require %s", s.Name, identity.StackAdmin).WithHint("open a pull request"), err)
 	}
 
-	var onTrial bool // the other tool applies a stack with a cloud block through the command line
+	// A repository that is connected for plans only still accepts runs from the CLI, because that is how the team's
+	// other tool applies a stack with a cloud block.
+	var onTrial bool
 	if err := u.tx.QueryRow(ctx, sqlOnTrial, pgx.NamedArgs{"stack": s.ID}).Scan(&onTrial); err != nil || !onTrial || source == run.FromCLI {
 		return err
 	}
@@ -285,7 +287,8 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 	var fromLink, speculative bool
 	args["linked"] = link != nil && link.Progress.Stored != ""
 	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &fromLink, &speculative)
-	// The stored files are those of an earlier repository or branch, or precede the link.
+	// The link has stored no commit yet, so the stored files come from an earlier repository or branch, or precede the
+	// link.
 	if link != nil && link.Progress.Stored == "" && link.replacesFiles(fromLink) {
 		return "", "", link.missingCommit()
 	}

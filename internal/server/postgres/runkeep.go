@@ -44,7 +44,8 @@ const sqlLastMembership = `
 	SELECT r.record->'rollout' FROM repository_stacks s JOIN runs r ON r.stack = s.stack
 	WHERE s.stack = @stack AND r.rollout IS NOT NULL ORDER BY r.position DESC LIMIT 1`
 
-// FindLastMembership returns the place of a repository's stack in its latest rollout. It returns nil for any other stack.
+// FindLastMembership returns a stack's membership in its latest rollout, or nil if the stack does not belong to a
+// repository.
 func (s *Store) FindLastMembership(ctx context.Context, stack string) (membership *run.Membership, _ error) {
 	err := s.View(ctx, func(v *View) error {
 		return v.tx.QueryRow(ctx, sqlLastMembership, pgx.NamedArgs{"stack": stack}).Scan(&membership)

@@ -43,7 +43,7 @@ func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l La
 			l.OnlyStacks = p.OnlyStacks
 		} else if len(p.OnlyStacks) > 0 {
 			l.OnlyStacks = slices.DeleteFunc(l.OnlyStacks, func(id string) bool { return !slices.Contains(p.OnlyStacks, id) })
-			if len(l.OnlyStacks) == 0 { // no stack is exempt from both
+			if len(l.OnlyStacks) == 0 { // no stack is exempt from both pauses
 				l.PauseRuns, l.PauseApplies = true, true
 			}
 		}
@@ -78,7 +78,8 @@ func (u *Update) clearLaunchControls(ctx context.Context, who identity.Principal
 		return err
 	}
 	meant := slices.DeleteFunc(slices.Clone(all), func(p v1.Pause) bool { return identity.IsID(pauseID, p.ID) })
-	if len(meant) == 0 && len(all) == 1 && hasSelection(all[0]) { // such a client has not been shown that pause
+	// A client that cannot name a pause has not been shown the pauses of selected stacks.
+	if len(meant) == 0 && len(all) == 1 && hasSelection(all[0]) {
 		return problem.New(api.Refused, "the pause in force is for selected stacks").WithHint("end it with DELETE /v1/pauses/%s", all[0].ID)
 	}
 	if len(meant) == 0 && len(all) > 1 {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// LogValue is the column of live log chunks, as a place of secrets.
+// LogValue names the column that holds the encrypted chunks of live logs.
 const LogValue = "run_logs.value"
 
 // LogTopic is notified when a run's log grows.
@@ -82,7 +82,7 @@ type LogRange struct {
 	Stack   string
 	Chunks  []LogChunk
 	Size    int64   // of all chunks of the log
-	End     *string // the text after them; nil while the log can grow
+	End     *string // the text after the log's last chunk; nil while the log can grow
 	Expired bool
 }
 
@@ -97,7 +97,8 @@ const sqlLogChunks = `
 		(SELECT min(finish) FROM run_logs WHERE run = @run AND phase = @phase AND finish >= @to), @to)
 	ORDER BY finish LIMIT 5000`
 
-// RunLog returns the chunks that overlap [from, to), or the first of them.
+// RunLog returns the chunks of a run's log that overlap the bytes [from, to). If there are many, it returns only the
+// first 5,000.
 func (v *View) RunLog(ctx context.Context, who identity.Principal, id string, phase run.Phase, from, to int64) (l LogRange, err error) {
 	args := pgx.NamedArgs{"run": id, "phase": string(phase), "from": from, "to": to}
 	var s Stack

@@ -27,8 +27,8 @@ type RunTrigger struct {
 
 	// Set only by CreateRunTrigger.
 	ClosesCycle  bool     `db:"-"`
-	InRepository bool     `db:"-"` // of the stack, whose triggered runs then have no configuration
-	LocalStacks  []string `db:"-"` // names of those of the two in local mode
+	InRepository bool     `db:"-"` // the stack belongs to a repository, so triggered runs have no configuration
+	LocalStacks  []string `db:"-"` // names of the stack and the source, each only if it is in local mode
 }
 
 // Warning explains that a new trigger has no effect or closes a cycle, or returns "".

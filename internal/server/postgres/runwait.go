@@ -131,7 +131,7 @@ func (s *Store) RunWaits(ctx context.Context, id string) (map[string]wait.Wait, 
 	return waits, err
 }
 
-// The runs that wait for the same thing on a stack have the same cause, so the first stands for them.
+// Runs that wait for the same thing on one stack have the same cause, so only the oldest of them is selected.
 const sqlLongestWaiting = `
 	SELECT id FROM (SELECT DISTINCT ON (stack, stage, waiting) id, position FROM runs
 		WHERE ended_at IS NULL AND stage IN ('queued', 'plan_queued', 'planning', 'checking', 'apply_queued')

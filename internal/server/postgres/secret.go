@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// A secretColumn is a column in which secrets stand sealed (docs/guides/secrets.md).
+// A secretColumn is a column that holds encrypted secrets (docs/guides/secrets.md).
 type secretColumn struct{ field, list, replace string }
 
 const sqlVariableValues = `
@@ -74,7 +74,7 @@ type secretRow struct {
 	Value []byte
 }
 
-// nextSecrets returns the next ones of a column.
+// nextSecrets returns the next batch of a column's secrets, starting after the given row.
 func (s *Store) nextSecrets(ctx context.Context, column secretColumn, after string) ([]secretRow, error) {
 	query := column.list
 	rows, err := s.pool.Query(ctx, query, pgx.NamedArgs{"after": after})

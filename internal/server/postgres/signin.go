@@ -87,9 +87,9 @@ type ExternalIdentity struct {
 const sqlSignedIn = `
 	SELECT u.id, u.name FROM sign_ins s JOIN users u ON u.id = s.user_id WHERE s.issuer = @issuer AND s.subject = @subject`
 
-// SignIn returns the user that a provider identified, and updates their teams from their
-// groups. A new user needs a verified address and an invitation, a mapped group or the
-// consent of open (docs/operations/identity.md#single-sign-on).
+// SignIn returns the user that a provider identified, and updates their teams from their groups. A new user needs a
+// verified address, and also an invitation, a mapped group or an address that the function open accepts
+// (docs/operations/identity.md#single-sign-on).
 func (s *Store) SignIn(ctx context.Context, v ExternalIdentity, open func(email string) bool) (who identity.Principal, err error) {
 	err = s.Update(ctx, func(u *Update) error {
 		who = identity.Principal{Kind: identity.Person}

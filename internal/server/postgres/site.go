@@ -63,7 +63,8 @@ func (u *Update) SetSiteAdmin(ctx context.Context, who identity.Principal, user 
 		if err == nil && tag.RowsAffected() == 0 {
 			return notFound()
 		}
-		if err != nil || admin || who.Kind == identity.Server { // which can appoint another one
+		// The server may remove the last administrator, because it can appoint another.
+		if err != nil || admin || who.Kind == identity.Server {
 			return err
 		}
 		return u.checkHasAdministrator(ctx)

@@ -81,7 +81,8 @@ type stackCreation struct {
 	at  identity.Scope
 }
 
-// considerDefaultProject lets c use the permission for the default project, if it has no other.
+// considerDefaultProject makes c require [identity.StackCreateDefault] instead of its own permission, if c is about the
+// default project and the caller has only the former permission.
 func (u *Update) considerDefaultProject(ctx context.Context, c *call) error {
 	organisation := identity.Scope{Organisation: c.at.Organisation}
 	grants, err := u.grantsOf(ctx, c.who)

@@ -36,7 +36,7 @@ type StackStatus struct {
 	Run         *Run   // gives the stack its status and change counts; may be nil
 	Drift       string // StatusDrifted, StatusDriftIgnored, StatusNoDrift or "" for unknown
 	LastCheck   *Run   // the drift check that says so, or nil
-	FailedCheck *Run   // a later one, or nil
+	FailedCheck *Run   // a failed drift check that is later than LastCheck, or nil
 }
 
 // StatusWord returns the status of the stack's run, StatusIdle or StatusAbandoned.
@@ -76,8 +76,9 @@ func (s StackStatus) EffectiveTags() []Tag {
 	return tags
 }
 
-// Planned for its arguments, this reads only names and keys unless a filter or the order needs more.
-// The first condition on the search only lets indexes find its candidates, which IN would not.
+// sqlListStacks is planned for its actual arguments, so it reads only names and keys unless a filter or the order needs
+// more. The first condition on @search exists only so that indexes can find the candidates; the second condition's IN
+// would prevent that.
 const sqlListStacks = `
 	WITH by_key AS (
 		SELECT stack FROM repository_stacks WHERE repository IN (SELECT id FROM repositories WHERE organisation = @organisation)
@@ -122,8 +123,8 @@ const sqlStacksByLabel = `
 			UNION ALL SELECT id, lower(key), name FROM visible JOIN repository_stacks ON stack = id) AS labelled
 		ORDER BY CASE WHEN @direction < 0 THEN label END DESC, label, name OFFSET @offset LIMIT @limit)`
 
-// selectStacks returns the IDs on a page, and the total. The list as it first opens, of all stacks
-// or a project's, needs neither to count nor to sort every stack.
+// selectStacks returns the IDs of the stacks on a page, and the total. A list that is sorted by name and filtered at
+// most by project uses faster queries, which neither count nor sort every stack.
 func (v *View) selectStacks(ctx context.Context, q ListQuery, args pgx.NamedArgs) (ids []string, total int, err error) {
 	filtered := q.Repository != "" || q.Stack != "" || q.Pattern != "" || len(q.Search)+len(q.Statuses)+len(q.Tags) > 0 || !q.From.IsZero() || !q.To.IsZero()
 	if filtered || q.Sort != "name" {

@@ -39,7 +39,7 @@ type Kept struct {
 	Size      int64
 	Details   string // outputs and resources, or ""
 	JSON      string // the `show -json` representation, or ""
-	Outputs   int    // how many
+	Outputs   int    // number of outputs
 	Resources int
 	Format    int
 	Tool      string // version of the tool that wrote them
@@ -95,7 +95,7 @@ const sqlCurrentStates = `
 	SELECT current.* FROM unnest(@stacks::text[]) AS s (id), LATERAL (
 		SELECT * FROM state_history WHERE stack = s.id AND sequence > 0 ORDER BY sequence DESC LIMIT 1) AS current`
 
-// currentVersions returns the versions that count, by the ids of their stacks.
+// currentVersions returns the current state version of each stack, by stack ID.
 func (v *View) currentVersions(ctx context.Context, stacks ...string) (map[string]*StateVersion, error) {
 	rows, err := v.tx.Query(ctx, sqlCurrentStates, pgx.NamedArgs{"stacks": stacks})
 	if err != nil {

@@ -70,7 +70,8 @@ func (u *Update) rememberBroken(d writeContext) {
 		"session": d.lock.Session, "serial": serial, "at": u.at, "since": u.at.Add(-brokenLockMemory)})
 }
 
-// A job counts up from the serial that it knew, so a lower one comes from someone else.
+// sqlLostLock reports whether a writer may be a job whose lock was broken. Such a job counts up from the serial that it
+// knew, so without a session, a write with a lower serial must come from another job.
 const sqlLostLock = `
 	SELECT EXISTS (SELECT FROM state_broken_locks
 		WHERE stack = @stack AND holder_id = @holder AND session = @session AND (session <> '' OR serial < @serial) AND broken_at > @since)`

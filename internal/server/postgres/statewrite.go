@@ -148,7 +148,8 @@ func (u *Update) insertState(d writeContext, v *StateVersion, uploads []Upload) 
 		return
 	}
 	u.allowUploads(v.Stack, v.ID, uploads)
-	if v.Writer.Kind != identity.Runner { // losing it would make the run uncertain
+	// A runner's pending version is committed synchronously, because losing it would make the run uncertain.
+	if v.Writer.Kind != identity.Runner {
 		u.tx.queueStatement(sqlSafeLater, nil)
 	}
 }

@@ -26,7 +26,7 @@ type Survivor struct {
 	state.Stored
 	Readable  bool
 	Resources int
-	LaterName string // that the owner got after the backup and lacks now, or ""
+	LaterName string // a name that the owner got after the backup and lacks now, or ""
 
 	// Changed is the time of the lost rename or rollback for which the search offers the state, or nil.
 	Changed *time.Time `db:"-"`
@@ -78,7 +78,8 @@ const sqlSurvivors = `
 	LEFT JOIN LATERAL (SELECT stack FROM state_holds WHERE state = x.id ORDER BY stack <> x.owner LIMIT 1) h ON true
 	ORDER BY 5, 6, x.serial DESC, x.written_at DESC`
 
-// readSurvivors returns the state with an "id", or the undecided ones of an "owner" and "name", or of "all".
+// readSurvivors returns the surviving states that selector names. "id" selects one state, "owner" and "name" select the
+// undecided states of a stack, and "all" selects every undecided state.
 func (v *View) readSurvivors(ctx context.Context, selector pgx.NamedArgs) ([]Survivor, error) {
 	rows, err := v.tx.Query(ctx, sqlSurvivors, selector)
 	if err != nil {
@@ -87,8 +88,8 @@ func (v *View) readSurvivors(ctx context.Context, selector pgx.NamedArgs) ([]Sur
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Survivor])
 }
 
-// SurvivingStates returns the undecided states that who may recover or whose stack they see,
-// or all to a site administrator.
+// SurvivingStates returns the undecided states that the caller may recover, or whose stack the caller can see. A site
+// administrator gets all undecided states.
 func (v *View) SurvivingStates(ctx context.Context, who identity.Principal) ([]v1.SurvivingState, error) {
 	all, err := v.readSurvivors(ctx, pgx.NamedArgs{"all": true})
 	if err != nil || len(all) == 0 {

@@ -104,8 +104,8 @@ const sqlRecordCopy = `
 	SELECT @id, @stack, artifact, organisation, organisation_name, stack_name, false, readable, serial, lineage, resources, now(), now()
 	FROM surviving_states WHERE id = @original ON CONFLICT DO NOTHING`
 
-// RecordSurvivorCopy keeps the search from offering the copy that an adoption stores for another
-// stack, should the adoption be refused.
+// RecordSurvivorCopy records the copy of a surviving state that an adoption stores for another stack. If the adoption
+// is then refused, the search does not offer the copy as a further surviving state.
 func (s *Store) RecordSurvivorCopy(ctx context.Context, original, stack string) error {
 	_, err := s.executeStatement(ctx, sqlRecordCopy, pgx.NamedArgs{"id": newID(state.SurvivorID), "original": original, "stack": stack})
 	return err

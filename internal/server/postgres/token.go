@@ -141,7 +141,7 @@ const sqlInsertToken = `
 func (u *Update) putToken(ctx context.Context, who identity.Principal, t identity.Credential, g identity.Grant) error {
 	args := holderArgs(t.Owner)
 	if args == nil {
-		args = pgx.NamedArgs{"user": nil, "team": nil} // the organisation's own
+		args = pgx.NamedArgs{"user": nil, "team": nil} // an organisation's token has no user or team
 	}
 	args["id"], args["kind"], args["organisation"] = t.ID, string(t.Kind), nullIfEmpty(t.Organisation)
 	args["description"], args["digest"], args["created"] = t.Description, t.Digest, t.Created

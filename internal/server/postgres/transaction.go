@@ -201,7 +201,7 @@ func (s *Store) updateWithRetry(ctx context.Context, level pgx.TxIsoLevel, queue
 	}
 }
 
-// attemptUpdate makes one attempt, which is nil if there was no connection for it.
+// attemptUpdate runs fn in one transaction. The returned Update is nil if no connection could be acquired.
 func (s *Store) attemptUpdate(ctx context.Context, level pgx.TxIsoLevel, chains []string, fn func(*Update) error) (*Update, error) {
 	conn, err := s.pool.Acquire(ctx)
 	if err != nil {
@@ -218,7 +218,7 @@ func (s *Store) attemptUpdate(ctx context.Context, level pgx.TxIsoLevel, chains 
 	return u, connectionError(ctx, conn, err)
 }
 
-// connectionError is err, or that the connection broke if that is why.
+// connectionError returns a database outage error if err was caused by a broken connection, and otherwise err.
 func connectionError(ctx context.Context, conn *pgxpool.Conn, err error) error {
 	var known *problem.Error
 	if err != nil && ctx.Err() == nil && conn.Conn().IsClosed() && !errors.As(err, &known) {

@@ -24,9 +24,9 @@ const VariableValue = "variables.value"
 type Variable struct {
 	ID           string
 	Organisation string // id
-	Project      string // id of the one that it or its owner is in; "" for a set of the organisation
-	Stack        string // id; or
-	Set          string // id
+	Project      string // id of the project that it belongs to, directly or through its owner; "" in an organisation's set
+	Stack        string // id, if a stack owns it
+	Set          string // id, if a variable set owns it
 	Category     string // "terraform": an input of the configuration; "env": of the environment
 	Key          string
 	Description  string

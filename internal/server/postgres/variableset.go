@@ -27,8 +27,8 @@ type VariableSet struct {
 	Priority     bool // its variables override stack variables
 	LegacyOrder  bool // it ranks without regard to its owner or the case of its name
 	Created      time.Time
-	Stacks       []string // ids of those to which it was applied, unless they have left its project
-	Projects     []string // ids of those to which it was applied
+	Stacks       []string // ids of the stacks that the set was applied to, unless they have left its project
+	Projects     []string // ids of the projects that the set was applied to
 	Variables    []string // ids
 }
 

@@ -32,7 +32,7 @@ type VCSLink struct {
 	Progress     vcslink.Progress
 	Revision     int64
 
-	// Of a stack.
+	// These fields are set only if the target is a stack.
 	Project     string // ID
 	Mode        string // of execution
 	Speculative bool
@@ -96,8 +96,8 @@ func (l VCSLink) Notice() problem.Notice {
 	return n
 }
 
-// A stack of the repository is a rival while a pull request holds it, or if it has been in
-// use and the default branch still has it.
+// A rival is one of the repository's own stacks that already applies a link's directory. It counts while a pull request
+// holds it, or if it has been in use and the default branch still has it.
 const sqlVCSLinks = `
 	SELECT l.target, l.organisation, coalesce(s.name, p.name, d.name), l.spec, coalesce(l.repository, ''), l.projects IS NOT NULL, l.progress, l.revision,
 		coalesce(s.project, ''), coalesce((SELECT mode FROM stack_modes WHERE stack = l.stack), ''),

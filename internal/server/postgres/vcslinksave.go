@@ -22,9 +22,9 @@ func linkJSON[T vcslink.Link | vcslink.Progress](value T) json.RawMessage {
 const sqlUpdateVCSLink = `
 	UPDATE vcs_links SET spec = @spec, progress = CASE WHEN @reset THEN '{}' ELSE progress END, revision = revision + @reset::boolean::int WHERE target = @target`
 
-// syncVCSLink makes a link follow a change of its target's settings. Only a new repository
-// or branch creates one: clients send unchanged values too, and those of earlier releases
-// must not start to apply.
+// syncVCSLink updates a link after its target's settings have changed. It creates a link only if the repository or
+// branch is new. Clients also send unchanged values, and settings that an earlier release stored must not suddenly take
+// effect.
 func (u *Update) syncVCSLink(ctx context.Context, who identity.Principal, organisation, target string, before, after json.RawMessage) error {
 	kind := linkKind(target)
 	if kind == "" {
@@ -94,7 +94,7 @@ func (u *Update) saveVCSLink(ctx context.Context, who identity.Principal, organi
 	default:
 		args["deposit"] = target
 	}
-	u.hintVCSLink(target) // the repository that it has had
+	u.hintVCSLink(target) // wakes the link's previous repository
 	u.tx.queueStatement(sqlSaveVCSLink, args)
 	if was == nil || !was.Spec.SameSource(spec) {
 		u.markEarlierSource(target)

@@ -33,7 +33,7 @@ func (s *Store) QueueLinks(ctx context.Context, repository string) error {
 const sqlWakeLinks = `
 	UPDATE rollout_subjects SET due_at = least(due_at, CASE WHEN failures = 0 OR lease IS NOT NULL THEN now() END) WHERE repository = @repository AND name = 'links'`
 
-// wakeLinks has the commit status of a push follow its run.
+// wakeLinks schedules a repository's links when the run of a push changes, so that the commit status is updated.
 func (u *Update) wakeLinks(r *Run) {
 	if r.Request.Source == run.FromPush && len(r.Events) > r.saved && r.NeedsAttempt() == "" {
 		u.tx.queueStatement(sqlWakeLinks, pgx.NamedArgs{"repository": r.Request.Repository})

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// readRuleFacts reads what the approval rules need to know, and nothing unless one concerns the
-// pull request. After a merge, it returns the rules of the default branch's tip.
+// readRuleFacts reads the facts that the approval rules need. It reads nothing unless a rule concerns the pull request.
+// After a merge, it returns the rules at the default branch's tip.
 func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []settings.ApprovalRule, err error) {
 	r := p.state.Rollout
 	if p.state.HasMergedRuleApproval() {
@@ -47,7 +47,8 @@ func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []set
 	return nil, p.outlinePlans(ctx, r, r.Members)
 }
 
-// findNewDependent looks for a reader that the base branch has gained since the plans, which does not outdate them.
+// findNewDependent looks for a dependent stack that the base branch has gained since the plans were made. Such a stack
+// does not make the plans outdated, so the rollout lacks it.
 func (p *pass) findNewDependent(ctx context.Context, r *hosted.Rollout) (string, error) {
 	tip := p.state.PushedTip()
 	if r.MergedWith == tip || p.hasAncestor(ctx, r.Commit, tip) {

@@ -62,8 +62,8 @@ func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	return nil
 }
 
-// compareApprovedCode finds the stacks that no push has changed since an approval, and those that
-// the base has not changed since they were announced to one.
+// compareApprovedCode finds the stacks that no push has changed since an approval. For approvals that came before the
+// plans, it also finds the stacks that the base branch has not changed since their code was announced.
 func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
 	for _, head := range p.state.Reviews.ListApprovedHeads(p.state.Rollout, p.state.PullRequest, p.state.PushedTip(), reviews) {
 		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
@@ -116,7 +116,8 @@ func (p *pass) compareCode(ctx context.Context, base, earlier, current string) (
 	if err != nil {
 		return flow.CodeChange{}, err
 	}
-	trusted := !found.ChangesPolicies && p.state.Rollout.PolicyChange == nil // its own settings could hide a change
+	// A pull request that changes settings or policies could use them to hide a change.
+	trusted := !found.ChangesPolicies && p.state.Rollout.PolicyChange == nil
 	if !trusted || found.ChangesHooks || found.Graph == nil {
 		return flow.CodeChange{}, nil
 	}

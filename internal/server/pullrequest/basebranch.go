@@ -54,7 +54,8 @@ func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) 
 	return nil
 }
 
-// readNewCommits makes up for a branch's subject that lags behind, as after a lost webhook.
+// readNewCommits adds the changes of the commits that the base branch's subject has not scanned yet, as after a lost
+// webhook.
 func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	repository, err := p.subjects.readRecord(ctx, "")
 	if err != nil {
@@ -62,7 +63,8 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	}
 	from := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.state.EnvBranch.Name))
 	to := p.state.PushedTip()
-	if p.state.PullRequest.Merged && to == p.state.PullRequest.MergeCommit { // its own requirements are known
+	// The pull request's own merge commit is skipped, because its requirements are already known.
+	if p.state.PullRequest.Merged && to == p.state.PullRequest.MergeCommit {
 		if to, err = p.source.Parent(ctx, to); err != nil {
 			return err
 		}

@@ -21,7 +21,8 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	var broken error
 	if scanned, err := p.Store.GraphCommit(ctx, p.state.Repository.ID); err != nil {
 		return err
-	} else if scanned != p.state.FetchedTip || len(p.state.Commands) > 0 { // a command follows an allowed takeover
+	} else if scanned != p.state.FetchedTip || len(p.state.Commands) > 0 {
+		// Allowing a takeover queues a command, which forces a new scan.
 		p.state.Consumed = len(p.state.Commands)
 		if broken = p.scanDefaultBranch(ctx); broken != nil && control.Retryable(broken) {
 			return broken

@@ -22,7 +22,8 @@ func (p *publisher) publishChecks(ctx context.Context) (err error) {
 	if slices.ContainsFunc(checks, p.state.DependsOnSiblings) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
 			return nil
-		} else if err != nil { // only a pass can do harm
+		} else if err != nil {
+			// Without the siblings' results, skip the checks that depend on them: only a wrong pass can do harm.
 			checks = slices.DeleteFunc(checks, p.state.DependsOnSiblings)
 		}
 	}
@@ -74,7 +75,8 @@ func (p *publisher) readCurrentRollout(ctx context.Context, pr forge.PullRequest
 // resetInheritedChecks makes the checks pending when a pull request is opened, reopened, retargeted or
 // pushed onto a commit that already has some. It precedes the scan, which takes time and can fail.
 func (p *publisher) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) error {
-	if err := p.announceReset(ctx, pr.Number); err != nil { // by a pass that was interrupted
+	// First announce any reset that an interrupted pass has left unannounced.
+	if err := p.announceReset(ctx, pr.Number); err != nil {
 		return err
 	}
 	if !p.state.MayInheritChecks(pr) {
@@ -108,8 +110,9 @@ func (p *publisher) announceReset(ctx context.Context, own int) error {
 	return err
 }
 
-// announceResults has the siblings write their checks again once this pull request's results have
-// changed, or it has left their commit. That also corrects a write that raced with its own.
+// announceResults tells the other pull requests with the same head commit to write their checks again. It does so when
+// this pull request's results or head commit have changed. That also corrects any write of theirs that raced with this
+// pull request's.
 func (p *publisher) announceResults(ctx context.Context) error {
 	r := p.state.Rollout
 	pr := p.state.PullRequest

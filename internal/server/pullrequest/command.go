@@ -71,7 +71,8 @@ func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applie
 		}
 	}
 
-	// A pass reads runs before comments, so an override may have come after the former and still before an apply command.
+	// A pass reads runs before comments, so it can see an apply command but miss an override made just before it. The
+	// blocked runs are therefore read again.
 	if len(applies) > 0 {
 		err = p.readRuns(ctx, p.state.BlockedStacks()...)
 	}

@@ -57,7 +57,7 @@ func (p *planReader) comparePlans(ctx context.Context, key string, earlier, late
 }
 
 // compareRunInputs reports whether two runs planned a stack from the same configuration, and from the same other files.
-// In doubt, they did not.
+// If it cannot tell, both results are false.
 func (p *pass) compareRunInputs(ctx context.Context, key, earlierRun, laterRun string) (sameConfiguration, sameFiles bool) {
 	before, errBefore := p.findCommitOfRun(ctx, earlierRun)
 	now, errNow := p.findCommitOfRun(ctx, laterRun)

@@ -118,7 +118,9 @@ func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.D
 		return p.state.Next, nil
 	}
 
-	if (p.state.Rollout != nil || p.state.Kind == v1.RolloutPullRequest) && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
+	// The lease does not stop late writes to the forge. This pass may have overwritten the new holder's checks and
+	// comments, so it asks for them to be written again.
+	if (p.state.Rollout != nil || p.state.Kind == v1.RolloutPullRequest) && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) {
 		late, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer stop()
 		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, hosted.Command{Verb: flow.VerbRewrite}))

@@ -28,7 +28,8 @@ func (p *pass) offerPlans(ctx context.Context, next *hosted.Rollout) error {
 	return ctx.Err()
 }
 
-// keepPlan gives a stack its offered plan instead of the new run n, if that would start from the same inputs.
+// keepPlan gives a stack the plan that an earlier rollout offered, instead of starting the new run n, if both have the
+// same inputs.
 func (p *pass) keepPlan(ctx context.Context, m *hosted.Member, n control.NewRun) (kept bool, _ error) {
 	if !p.state.WantsOffered(m) {
 		return false, nil

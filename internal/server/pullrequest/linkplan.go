@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/vcslink"
 )
 
-// linksDigest identifies all that decides which linked stacks a pull request plans. It is
-// "" without any, as in the rollouts of earlier releases.
+// linksDigest returns a digest of everything that decides which linked stacks a pull request plans. Without linked
+// stacks it is "", which matches the rollouts of earlier releases.
 func (p *pass) linksDigest() string {
 	var parts []any
 	for _, l := range p.linkedStacks() {

@@ -46,7 +46,7 @@ func (e *Engine) newPass(s postgres.Subject) *pass {
 	return p
 }
 
-// readClock precedes the decisions that follow slow work.
+// readClock updates the pass's current time. Call it after slow work, before the next decision.
 func (p *pass) readClock() { p.state.Now = p.engine.System.Now() }
 
 // storedRecord returns the part of p that is stored.
@@ -99,7 +99,7 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 	}
 	kind, argument, _ := strings.Cut(p.state.Subject, "/")
 	p.state.Kind = kind
-	switch kind { // these have no rollout
+	switch kind { // the subjects of the repository and of its links have no rollout
 	case "":
 		return p.reconcileRepository(ctx)
 	case postgres.LinksSubject:
@@ -110,7 +110,7 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 		return err
 	}
 
-	switch kind { // each takes the commands, refreshes the rollout and evaluates the gate
+	switch kind { // each case takes the commands, refreshes the rollout and evaluates the gate
 	case v1.RolloutPullRequest:
 		err = p.reconcilePullRequest(ctx, argument)
 	case v1.RolloutPush:
@@ -156,7 +156,7 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	if r.Status == v1.RolloutPlanning || !r.Appliable() {
 		return nil
 	}
-	return p.Store.WakeRollouts(ctx, r) // their overlaps and locks have changed
+	return p.Store.WakeRollouts(ctx, r) // the other rollouts' overlaps and locks have changed
 }
 
 // retireRollout ends the current rollout, unless one of its applies is running.

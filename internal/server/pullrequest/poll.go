@@ -85,7 +85,8 @@ func (p *pass) findUnaffected(ctx context.Context) (map[int]bool, error) {
 	return unaffected, nil
 }
 
-// findFootprintSince returns that of the default branch's commits after an earlier tip, or nil in doubt.
+// findFootprintSince returns the footprint of the default branch's commits after an earlier tip, or nil if it cannot be
+// determined.
 func (p *pass) findFootprintSince(ctx context.Context, earlier string) *stack.Footprint {
 	if !p.hasAncestor(ctx, p.state.FetchedTip, earlier) {
 		return nil

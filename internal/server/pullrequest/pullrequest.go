@@ -132,7 +132,8 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	return p.confirmUnmerged(ctx)
 }
 
-// confirmUnmerged follows a fetch. The new tip may be this pull request's own merge, which must not supply its settings.
+// confirmUnmerged returns an error if the pull request has been merged since it was read. Call it after a fetch: the
+// new tip could be this pull request's own merge commit, which must not supply the settings that govern it.
 func (p *pass) confirmUnmerged(ctx context.Context) error {
 	now, err := p.client.PullRequest(ctx, p.state.PullRequest.Number)
 	if err == nil && now.Merged != p.state.PullRequest.Merged {
@@ -168,7 +169,7 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 	switch freshness {
 	case flow.Current:
 		return nil
-	case flow.Outdated: // its runs stop before the scan, which takes time and can fail
+	case flow.Outdated: // stop the old rollout's runs before the scan, which takes time and can fail
 		if ended, err := p.retireRollout(ctx, v1.RolloutSuperseded); !ended || err != nil {
 			return err
 		}

@@ -32,7 +32,9 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 		if _, listed := tips[name]; listed && tips[name] == "" {
 			tips[name] = last // a branch that is created again is compared with its old tip
 		}
-		if last == "" || (last == tips[name] && p.state.BranchesAt == p.state.FetchedTip) { // the default branch has its policies
+		// A new tip of the default branch also counts as a change, because that branch holds the environment branch's
+		// policies.
+		if last == "" || (last == tips[name] && p.state.BranchesAt == p.state.FetchedTip) {
 			continue
 		}
 		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, flow.PushSubject(name), hosted.Command{Push: &hosted.PushRequest{Since: last}}); err != nil {
@@ -54,7 +56,8 @@ func (p *pass) recordEnvStates(ctx context.Context) error {
 	recorded := map[string]string{}
 	for name, tip := range p.state.BranchTips {
 		if tip != p.state.StatesAt[name] {
-			if err := p.recordStatesOf(ctx, name); isTemporary(ctx, err) && p.state.MayRetry() { // the branch's rollouts report the others
+			// Other errors are ignored here, because the branch's rollouts report them.
+			if err := p.recordStatesOf(ctx, name); isTemporary(ctx, err) && p.state.MayRetry() {
 				return err
 			}
 		}
@@ -84,7 +87,7 @@ func (p *pass) recordStatesOf(ctx context.Context, name string) error {
 	return p.stacks.recordStates(ctx, p.state.SelectNewStates(found.Members))
 }
 
-// wakePullRequests schedules the open ones into a branch.
+// wakePullRequests schedules the open pull requests that target the branch base.
 func (p *pass) wakePullRequests(ctx context.Context, base string) error {
 	open, err := p.client.OpenPullRequests(ctx)
 	for _, pr := range open {
@@ -95,8 +98,8 @@ func (p *pass) wakePullRequests(ctx context.Context, base string) error {
 	return err
 }
 
-// fetchPushedBranch fetches the default branch and the subject's environment branch, if it has
-// one. It ends the rollout and reports false if that is no longer listed, or has been deleted.
+// fetchPushedBranch fetches the default branch and the subject's environment branch, if it has one. If the environment
+// branch has been deleted or is no longer listed, it ends the rollout and reports false.
 func (p *pass) fetchPushedBranch(ctx context.Context, name string) (found bool, err error) {
 	if _, err := p.fetchRefs(ctx); err != nil || name == "" {
 		return err == nil, err

@@ -19,7 +19,8 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	if !settled || err != nil {
 		return false, err
 	}
-	if err := p.stacks.readStacks(ctx); err != nil { // after their unlocks
+	// The stacks are read only now, after the merged pull requests have unlocked them.
+	if err := p.stacks.readStacks(ctx); err != nil {
 		return false, err
 	}
 
@@ -44,7 +45,8 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	return true, p.wakeOutdatedMerges(ctx, contributors)
 }
 
-// wakeOutdatedMerges keeps reviewers from approving plans that the branch has left behind.
+// wakeOutdatedMerges schedules the merged pull requests whose plans the branch has made outdated, so that reviewers do
+// not approve those plans.
 func (p *pass) wakeOutdatedMerges(ctx context.Context, contributors []flow.Contributor) (err error) {
 	for _, c := range contributors {
 		if c.Failures == 0 && c.PullRequest.Merged && p.state.ShowsOutdatedMerge(c.Rollout) {

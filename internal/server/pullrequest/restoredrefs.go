@@ -20,8 +20,8 @@ import (
 
 const compareTimeout = 20 * time.Second
 
-// ChangedRepositories compares the stored refs of all repositories, or of those with a name, with
-// their forges. No subject is reconciled after a restore, so until the resume they are the backup's.
+// ChangedRepositories compares the stored refs of all repositories, or of those with a name, with the refs on their
+// forges. No subject is reconciled during the pause after a restore, so the stored refs are still those of the backup.
 func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.RestoredRepository, error) {
 	followed, err := e.Store.FollowedRepositories(ctx, name)
 	if err != nil {
@@ -102,7 +102,7 @@ func (c *refChanges) sorted() []v1.ChangedRef {
 	return c.found
 }
 
-// addRef notes a ref that is no longer at before. That is "" if it did not exist.
+// addRef records a ref that no longer points to the commit before. before is "" if the ref did not exist.
 func (c *refChanges) addRef(ref, before string, links ...string) {
 	change := v1.ChangedRef{Ref: ref, Change: "moved", Before: before, After: c.now.Commits[ref], Links: links}
 	switch {
@@ -143,7 +143,8 @@ func (c *refChanges) addLink(l postgres.VCSLink) (err error) {
 	return err
 }
 
-// addPullRequests includes those that were only updated, because a comment can have applied them.
+// addPullRequests records the pull requests that were opened, pushed to or closed. It also records pull requests that
+// were only updated, because a comment may have applied them.
 func (c *refChanges) addPullRequests(client forge.Client, known, open []forge.PullRequest) {
 	add := func(number int, change, before, after string) {
 		c.found = append(c.found, v1.ChangedRef{Ref: client.HeadRef(forge.PullRequest{Number: number}), Change: change, Before: before, After: after})

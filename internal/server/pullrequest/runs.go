@@ -197,7 +197,8 @@ func (p *pass) plannedOutputs(ctx context.Context, m *hosted.Member, cache previ
 	return json.Marshal(pending)
 }
 
-// reviewedVariables returns those of a unit's current plan, some of which its replan keeps.
+// reviewedVariables returns the variable values in a Terragrunt unit's current plan, because its replan keeps some of
+// them.
 func (p *pass) reviewedVariables(ctx context.Context, m *hosted.Member) (map[string]json.RawMessage, error) {
 	if m.Unit == "" || m.Is(api.StackDeferred) {
 		return nil, nil
@@ -209,7 +210,7 @@ func (p *pass) reviewedVariables(ctx context.Context, m *hosted.Member) (map[str
 	defer release()
 
 	reviewed, err := p.plans.readPlan(ctx, m.Run)
-	if err != nil && problem.Code(err) == api.NotFound { // the comparison reports it
+	if err != nil && problem.Code(err) == api.NotFound { // the later comparison of the plans reports a missing plan
 		return nil, nil
 	} else if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ type stackKeeper struct {
 	state   *flow.State
 }
 
-// dropLinks frees the server stacks that only a retired rollout had a directory for.
+// dropLinks unlinks the server's stacks whose directories existed only in a retired rollout.
 func (k *stackKeeper) dropLinks(ctx context.Context) error {
 	if k.state.Rollout == nil || k.state.PullRequest.Merged {
 		return nil
@@ -92,14 +92,16 @@ func (k *stackKeeper) completeRenames(ctx context.Context) error {
 	for _, m := range k.state.SelectRenames() {
 		if moved, err := k.Store.RenameRepositoryStack(ctx, k.state.Repository, *k.subject, m.MovedFrom, m.Key); err != nil {
 			return err
-		} else if !moved && !m.DeclaresRename() { // the branch's subject may have been first
+		} else if !moved && !m.DeclaresRename() {
+			// The branch's subject may have completed the rename first.
 			k.state.ReportUnmoved(m)
 		}
 	}
 	return k.readStacks(ctx)
 }
 
-// completeLateRenames reports whether a member of a branch's commit has got the state of its former key only now.
+// completeLateRenames gives the renamed stacks of a branch's commit the states that are still under their former keys.
+// It reports whether it moved any state.
 func (k *stackKeeper) completeLateRenames(ctx context.Context, commit string, members []*hosted.Member) (renamed bool, _ error) {
 	late := k.state.SelectLateRenames(commit, members)
 	if len(late) == 0 {

@@ -16,7 +16,8 @@ type subjectReader struct {
 	repository string // ID
 }
 
-// readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
+// readPullRequests returns the pull requests that are open, unread, or merged as one of the commits, without their
+// rollouts.
 func (sr *subjectReader) readPullRequests(ctx context.Context, commits []string) ([]flow.Contributor, error) {
 	subjects, err := sr.Store.PullRequestSubjects(ctx, sr.repository, commits)
 	if err != nil {

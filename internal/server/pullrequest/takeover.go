@@ -32,7 +32,7 @@ func (k *stackKeeper) failTakeovers(ctx context.Context, r *hosted.Rollout, want
 	return err
 }
 
-// readTakeovers looks for those that the rollout waits for.
+// readTakeovers records whether any of the takeovers that the rollout waits for has been allowed.
 func (k *stackKeeper) readTakeovers(ctx context.Context) (err error) {
 	var names []string
 	for _, m := range k.state.Rollout.Members {

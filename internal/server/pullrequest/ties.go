@@ -78,7 +78,7 @@ func (p *planReader) isEmpty(ctx context.Context, d hosted.Dependent) (bool, err
 		return empty || (!seen && d.OnlyServer), err
 	}
 
-	// Its state may be in a stack that the repository has not been allowed to take over.
+	// The dependent's state may be in a stack that the repository has not been allowed to take over.
 	withheld, err := p.Store.WithheldStacks(ctx, p.state.Repository, map[string]string{d.Key: ""})
 	return d.OnlyServer && len(withheld) == 0, err
 }
@@ -169,7 +169,7 @@ func (p *planReader) observeKeepers(ctx context.Context, objects []string) error
 	for _, object := range slices.Sorted(maps.Keys(managers)) {
 		for _, id := range managers[object] {
 			key, own := keys[id]
-			if !own { // the repository's readers may have no right to its name
+			if !own { // show only the ID, because the repository's readers may not be allowed to see the stack's name
 				key = id
 			}
 			if m := r.Member(key); key != "" && (m == nil || m.Ties.Destroyed[object] == "") {
@@ -197,7 +197,8 @@ func (p *planReader) keysByStack(ctx context.Context) (map[string]string, error)
 	keys := map[string]string{}
 	for key, s := range p.state.Stacks {
 		keys[s.Stack] = ""
-		if present[key] || s.Applied { // by a pull request that adds it
+		// A stack that the branch lacks still counts if it was applied, by the pull request that adds it.
+		if present[key] || s.Applied {
 			keys[s.Stack] = key
 		}
 	}

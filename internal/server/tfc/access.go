@@ -160,11 +160,13 @@ func workOf(level string) workFlags {
 	return noWork()
 }
 
-// showHeld makes the flags say what a grant gives, where they do not come from its request.
+// showHeld sets the flags from the permissions that a grant actually gives, for grants that were not made with these
+// flags.
 func (f *workFlags) showHeld(a postgres.Access) {
 	held := a.Permissions()
 	f.PolicyOverrides = f.PolicyOverrides || held.Has(identity.PolicyOverrideSoft)
-	// Grants from before the state-reader role must not get state from an update of another attribute.
+	// A reader grant that predates the state-reader role must not gain access to the state when a client updates
+	// another attribute.
 	if a.Role == identity.Reader && !held.Has(identity.StateRead) {
 		f.StateVersions = "read-outputs"
 	}

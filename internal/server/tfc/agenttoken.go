@@ -45,7 +45,8 @@ func listAgentTokens(r *request) (apiResponse, error) {
 }
 
 func createAgentToken(r *request) (apiResponse, error) {
-	wanted, err := r.readTokenOptions("agent-tokens") // go-tfe's type; the tfe provider has the usual one since 0.80
+	// go-tfe sends the type "agent-tokens". The tfe provider has sent the usual token type since 0.80.
+	wanted, err := r.readTokenOptions("agent-tokens")
 	if err != nil {
 		return apiResponse{}, err
 	}

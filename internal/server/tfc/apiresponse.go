@@ -38,7 +38,7 @@ func pageResponse[T any](docs []*T, p page) apiResponse {
 	return apiResponse{status: http.StatusOK, doc: docs, page: &p}
 }
 
-// withoutPagination returns a list without a word about pages.
+// withoutPagination returns the response without its pagination metadata.
 func (a apiResponse) withoutPagination() apiResponse {
 	a.page = nil
 	return a

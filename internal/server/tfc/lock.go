@@ -137,7 +137,8 @@ func (r *request) changeLock(fn func(u *postgres.Update, stack string) error) (a
 	return okResponse(doc), err
 }
 
-// lockedDoc is the workspace, in few questions: the stack's other updates wait.
+// lockedDoc builds the workspace document after a lock change. It uses few queries, because the stack's other updates
+// wait for this transaction.
 func (r *request) lockedDoc(v *postgres.View, stack string) (*workspaceDoc, error) {
 	x, err := v.Setting(r.Context(), r.who, stack)
 	if err != nil {

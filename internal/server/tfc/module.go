@@ -90,7 +90,7 @@ func putModule(_ *request, d *postgres.Resource, s *moduleSettings, was moduleSe
 	if err := s.completeVCSRepo(was); err != nil {
 		return err
 	}
-	if d.Name != "" { // it stays
+	if d.Name != "" { // an existing module keeps its name and all settings but these two
 		was.NoCode, was.VCSRepo = s.NoCode, s.VCSRepo
 		*s = was
 		return nil
@@ -158,7 +158,7 @@ func (r *request) namedModules(v *postgres.View) ([]*moduleDoc, error) {
 	return docs, nil
 }
 
-// pathMatches reports whether a part of the path is this, or not there.
+// pathMatches reports whether the path parameter named part is absent or equals value, ignoring case.
 func (r *request) pathMatches(part, value string) bool {
 	given := r.PathValue(part)
 	return given == "" || strings.EqualFold(given, value)

@@ -41,7 +41,7 @@ type enforcement struct {
 // policySettings are a policy's stored settings, other than its name and text.
 type policySettings struct {
 	Kind        string  `json:"kind"`
-	Query       *string `json:"query"` // of opa alone
+	Query       *string `json:"query"` // only for the kind opa
 	Description string  `json:"description"`
 	Level       string  `json:"enforcement-level"`
 	Path        string  `json:"path"`
@@ -82,7 +82,7 @@ func putPolicy(r *request, d *postgres.Resource, s *policySettings, was policySe
 	setIfSent(&d.Name, sent.Name)
 	if s.Kind != "opa" {
 		s.Query = nil
-		r.warnUnsupported("policies", map[string]any{"kind": s.Kind}) // also when it is the default
+		r.warnUnsupported("policies", map[string]any{"kind": s.Kind}) // warn even if the client omitted the kind
 	}
 	if len(sent.Enforce) > 0 {
 		s.Path, s.Level = sent.Enforce[0].Path, sent.Enforce[0].Mode

@@ -90,7 +90,7 @@ func putPolicySet(r *request, d *postgres.Resource, s *policySetSettings, was po
 		return err
 	}
 	r.addWarning(localModeWarning)
-	r.warnUnsupported("policy-sets", map[string]any{"kind": s.Kind}) // also when it is the default
+	r.warnUnsupported("policy-sets", map[string]any{"kind": s.Kind}) // warn even if the client omitted the kind
 	setIfSent(&d.Name, sent.Name)
 	workspace, project := func(r *workspaceRef) string { return r.ID }, func(r *projectRef) string { return r.ID }
 	d.Links["policies"] = idsIfSent(d.Links["policies"], sent.Policies, func(r *policyRef) string { return r.ID })

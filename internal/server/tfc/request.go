@@ -21,7 +21,7 @@ import (
 // have their own limits.
 const bodyMax = 1 << 20
 
-// readBody returns a whole request of at most so many bytes, with stored IDs.
+// readBody reads the whole request body and replaces its public IDs with stored IDs. most is the size limit in bytes.
 func (r *request) readBody(most int64) ([]byte, error) {
 	data, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, most))
 	var large *http.MaxBytesError

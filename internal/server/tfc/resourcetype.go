@@ -222,7 +222,7 @@ func (n resourceType[D, S]) linkHandler(relation, kind string) func(*request) (a
 	}
 }
 
-// unlinkHandler ends that.
+// unlinkHandler returns a handler that removes a resource's links to the request's resources of the given type.
 func (n resourceType[D, S]) unlinkHandler(relation, kind string) func(*request) (apiResponse, error) {
 	return func(r *request) (apiResponse, error) {
 		ids, err := r.readReferences(kind)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Response header values that clients check. Without the second, a client that streams structured
-// output shows no plan at all; it must look like a version of Terraform Enterprise.
+// Response header values that clients check. tfeVersion must look like a version of Terraform Enterprise; without it, a
+// client that streams structured output shows no plan at all.
 const (
 	apiVersion = "2.6"
 	tfeVersion = "v202501-1"

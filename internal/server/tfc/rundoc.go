@@ -98,8 +98,8 @@ func (r *request) newRunDoc(x *postgres.Run) *runDoc {
 	return d
 }
 
-// clientSeesChanges returns a run's has-changes. Without it, the CLIs leave an apply after
-// its plan. For a saved plan it decides -detailed-exitcode instead, and the apply ignores it.
+// clientSeesChanges returns a run's has-changes attribute. If it is false, the CLIs stop following an apply after its
+// plan. For a saved plan, the attribute decides -detailed-exitcode instead, and the apply ignores it.
 func clientSeesChanges(x *postgres.Run) bool {
 	return x.HasChanges || x.UpdatesState && !x.Request.SavePlan
 }

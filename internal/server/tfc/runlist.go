@@ -52,8 +52,8 @@ func (r *request) filterValues(name string) []string {
 	return strings.FieldsFunc(r.URL.Query().Get("filter["+name+"]"), func(c rune) bool { return c == ',' })
 }
 
-// runQuery returns a query for at least the runs that matchesRun accepts, and whether it
-// finds only those.
+// runQuery returns a query that finds every run that matchesRun accepts. exact reports whether the query finds no other
+// runs.
 func (r *request) runQuery() (q postgres.RunQuery, exact bool) {
 	get := r.URL.Query().Get
 	q = postgres.RunQuery{Operations: r.filterValues("operation"), StackNames: r.filterValues("workspace_names"),

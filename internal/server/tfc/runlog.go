@@ -44,7 +44,7 @@ var logViews = map[string]struct {
 	"plan":          {run.PhasePlan, startOfText},
 	"apply":         {run.PhaseApply, startOfText + skipped},
 	"apply-waiting": {run.PhaseApply, startOfText + skipped + "Waiting for approval. Send the run's URL above to a reviewer.\n\n"},
-	// Earlier releases issued these, and their readers outlive an upgrade.
+	// Earlier releases issued URLs with the following views, and clients may still be reading them after an upgrade.
 	"apply-paused": {run.PhaseApply, startOfText + skipped + "Waiting: " + postgres.RestoredNotice + ".\n\n"},
 	"plan-agent":   {run.PhasePlan, startOfText + agentWait},
 	"apply-agent":  {run.PhaseApply, startOfText + skipped + agentWait},

@@ -253,7 +253,7 @@ func (r *request) applyTeam(u *postgres.Update, t postgres.Team, c teamChange) (
 	if err := c.settings.applyTo(&sent); err != nil {
 		return nil, err
 	}
-	// Repeating the flags renews them, but must not replace a role that they only describe.
+	// Sending unchanged flags grants them again, unless they only describe a role that was granted another way.
 	if wanted.Access != was || sent.Access != nil && t.Access.Level != "" && t.Access.Exact == 0 {
 		at := identity.Scope{Organisation: t.Organisation}
 		a, err := grantAt(nil, customLevel, wanted.Access, wanted.Access.permissions(), t.ID, at)

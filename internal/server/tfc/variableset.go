@@ -32,12 +32,13 @@ func variableSets() []route {
 
 // A variableSetDoc is a set of variables.
 type variableSetDoc struct {
-	ID           string           `jsonapi:"primary,varsets"`
-	Name         string           `jsonapi:"attr,name"`
-	Description  string           `jsonapi:"attr,description"`
-	Global       bool             `jsonapi:"attr,global"`
-	Priority     bool             `jsonapi:"attr,priority"`
-	HCPOrder     bool             `jsonapi:"attr,assize-hcp-order"` // earlier releases omit it, and rank otherwise
+	ID          string `jsonapi:"primary,varsets"`
+	Name        string `jsonapi:"attr,name"`
+	Description string `jsonapi:"attr,description"`
+	Global      bool   `jsonapi:"attr,global"`
+	Priority    bool   `jsonapi:"attr,priority"`
+	// Earlier releases omit HCPOrder, and rank variable sets in another order.
+	HCPOrder     bool             `jsonapi:"attr,assize-hcp-order"`
 	Organisation *organisationRef `jsonapi:"relation,organization"`
 	Parent       *parentRef       `jsonapi:"polyrelation,parent"`
 	Workspaces   []*workspaceRef  `jsonapi:"relation,workspaces"`

@@ -169,7 +169,7 @@ func (r *request) workspaceDocs(v *postgres.View, o postgres.Organisation, stack
 	return docs, r.addCurrentRuns(v, o.ID, docs)
 }
 
-// workspaceDoc builds a workspace document from only the stack and the shelf.
+// workspaceDoc builds a workspace document from only the stack and the shared data in sh.
 func (sh *workspaceContext) workspaceDoc(s postgres.Stack) (*workspaceDoc, error) {
 	w, err := settingsOf(s)
 	if err != nil {

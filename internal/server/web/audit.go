@@ -39,7 +39,7 @@ func (s *server) searchAudit(r *request, q postgres.AuditQuery) (matches []audit
 	words := r.searchWords()
 	for _, e := range found.Entries {
 		line := describeEntry(e, found.Names)
-		// An entry has the names of its time, so the current ones are searched too.
+		// An entry holds the names from when it was written, so the current names are searched too.
 		text := fmt.Sprintln(line.Sentence, e.Action, e.Principal.Name, e.Object, e.Outcome, slices.Collect(maps.Values(e.Detail)),
 			e.Scope.Stack, found.Names[e.Scope.Stack], found.Names[e.Object])
 		if containsWords(text, words) {

@@ -195,7 +195,7 @@ func clausesOf(e identity.Entry) (clauses []string) {
 		add(to, "apply it to {to}")
 		add(from, "remove it from {from}")
 	case "team:change":
-		// Only the entry of a mapping lacks the new name.
+		// Only the entry for a change of the team's group mapping lacks the new name.
 		add(renamed(e.Detail, "name"), "rename team {name} to {now}")
 		add(e.Detail["now"] == "" && e.Detail["group"] != "", "map group {group} to team {name}")
 		add(e.Detail["now"] == "" && e.Detail["group"] == "", "remove the group of team {name}")

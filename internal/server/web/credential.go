@@ -24,7 +24,7 @@ func (s *server) credentialRoutes() []route {
 	}
 }
 
-// onProfile refuses the form of an earlier profile with the same name.
+// onProfile wraps a handler to refuse a form that was opened for an earlier credential profile with the same name.
 func (s *server) onProfile(h handler) handler {
 	return func(r *request) error {
 		p, err := s.control.CredentialProfile(r.ctx, r.who, r.profileRequest())

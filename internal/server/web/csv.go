@@ -63,7 +63,8 @@ func escapeFormulas(text string) string {
 			atStart = false
 		case strings.ContainsRune(",;\t\r\n", c):
 			atStart = true
-		case c != '"' && !unicode.IsSpace(c) && unicode.IsGraphic(c): // importers strip the others
+		case c != '"' && !unicode.IsSpace(c) && unicode.IsGraphic(c):
+			// Importers strip quotes, spaces and invisible characters, so a formula can still start after them.
 			atStart = false
 		}
 		b.WriteRune(c)

@@ -37,7 +37,8 @@ type explorerPage struct {
 
 	Controls listControls // has only the projects
 
-	Unknown excerpt[postgres.Found[postgres.VersionCount]] // which the version filter cannot compare
+	// Unknown lists the versions that the version filter cannot compare.
+	Unknown excerpt[postgres.Found[postgres.VersionCount]]
 }
 
 // explorerHandler shows one of the Explorer's lists, or with ?format=csv exports it. An invalid filter keeps the form.
@@ -61,7 +62,9 @@ func explorerHandler[T any](s *server, list string,
 		var unknown []postgres.Found[postgres.VersionCount]
 		if err == nil && q.Version != "" && q.Name == "" {
 			q.After, q.Limit, q.UnknownVersion = "", exportMax+1, true
-			if exporting { // a file has no room for a note, and must not read as "nobody uses it"
+			// A CSV file has no room for a note on unknown versions, so it lists their rows. Without them, it could
+			// suggest that nobody uses the version.
+			if exporting {
 				var more []postgres.Found[T]
 				more, err = control.Read(r.ctx, s.control, r.who, search, q)
 				found = append(found, more...)

@@ -75,7 +75,7 @@ func (s *server) addForge(r *request) error {
 	return r.finishForm(s.saveForge(r, c), "/repositories", "Forge added. Now connect a repository.")
 }
 
-// onForge refuses the form of an earlier forge with the same name.
+// onForge passes the forge in the path to h. It refuses a form that was opened for an earlier forge with the same name.
 func (s *server) onForge(h func(*request, forge.Connection) error) handler {
 	return func(r *request) error {
 		c, err := s.findForge(r, r.PathValue("forge"))

@@ -76,7 +76,7 @@ func (s *server) listRegistry(r *request) error {
 	return r.renderPage("registry", r.subpage("Modules", "Private registry", struct {
 		listing[registryModule]
 		Host   string
-		Usable bool // as a registry
+		Usable bool // the host name has a dot, which a module registry needs
 	}{searchRows(r, all, moduleName), host, strings.Contains(host, ".")}))
 }
 

@@ -33,7 +33,7 @@ func (s *server) policySetRoutes() []route {
 
 func (s *server) listPolicySets(r *request) (err error) {
 	var all []control.PolicySetStatus
-	if r.can(identity.PolicyRead, r.orgScope()) { // else the page explains where to look
+	if r.can(identity.PolicyRead, r.orgScope()) { // without this permission, the page explains where to look
 		if all, err = s.control.PolicySets(r.ctx, r.who, r.org.ID, 1); err != nil {
 			return err
 		}

@@ -137,7 +137,7 @@ func (v view) FormPage() string {
 // formField returns a form or query value without surrounding space.
 func (r *request) formField(name string) string { return strings.TrimSpace(r.FormValue(name)) }
 
-// formText is field for a textarea, whose line breaks browsers send as CRLF.
+// formText is [request.formField] for a textarea. It converts the CRLF line breaks that browsers send to LF.
 func (r *request) formText(name string) string {
 	return strings.ReplaceAll(r.formField(name), "\r\n", "\n")
 }

@@ -145,7 +145,8 @@ func (s *server) saveStackLink(r *request, k stackPage) error {
 		notice, edit = "The stack no longer follows a repository.", nil
 	}
 	saved, err := s.control.EditVCSLink(r.ifUnchanged(linkEditor(r, k)), r.who, r.org.Name, vcslink.Stack, k.Name, edit)
-	if err == nil && edit != nil && k.Mode == run.ModeLocal { // or no push would start a run
+	// In local mode no push would start a run, so the stack switches to remote mode.
+	if err == nil && edit != nil && k.Mode == run.ModeLocal {
 		notice = "The stack follows the repository, and now has remote execution."
 		err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, nil, func(x *run.Settings) { x.ExecutionMode = run.ModeRemote })
 		saved.Mode = run.ModeRemote

@@ -11,7 +11,8 @@ import (
 )
 
 func stackListKind() listKind {
-	// Only a plan that is never applied can be previewed, and a discarded run leaves no status.
+	// A stack never has the status "previewed", which only a plan that is never applied can have, or "discarded",
+	// because a discarded run does not set its stack's status.
 	ofRuns := slices.DeleteFunc(postgres.StatusWords(), func(word string) bool {
 		return word == "previewed" || word == "discarded" || word == postgres.StatusDrifted
 	})
@@ -93,7 +94,7 @@ func (s *server) stackCells(r *request, k postgres.StackStatus) []string {
 	var tags []string
 	for _, t := range k.EffectiveTags() {
 		text := tagText(t)
-		if strings.Contains(text, ",") { // or it would read as two tags
+		if strings.Contains(text, ",") { // without quotes, it would read as two tags
 			text = strconv.Quote(text)
 		}
 		tags = append(tags, text)

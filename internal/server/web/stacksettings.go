@@ -88,7 +88,7 @@ func (s *server) listSettingsChoices(r *request, k stackPage) (d stackSettingsPa
 		d.Modes[1].Label = "Remote: fails until the server has HTTPS"
 	}
 	if k.InRepository {
-		d.Modes = d.Modes[1:] // its rollouts would fail
+		d.Modes = d.Modes[1:] // omit local mode, in which the stack's rollouts would fail
 	}
 	d.Projects = []choice{{k.Project, k.Above.Name}}
 	err := s.control.View(r.ctx, func(v *postgres.View) error {

@@ -30,7 +30,7 @@ type editor struct {
 	read    func(*postgres.View) (url.Values, error)
 	initial url.Values
 
-	names map[string]string // of the IDs among the values
+	names map[string]string // display names of the IDs among the values, by ID
 }
 
 type editField struct {
@@ -78,7 +78,8 @@ func (r *request) loadedValues() url.Values {
 	return values
 }
 
-// changedFields omits a field that the user has changed in the same way, as by a double click.
+// changedFields returns the fields whose stored values have changed since the page was opened. It omits a field if the
+// user has submitted the same new value, as after a double click.
 func (r *request) changedFields(e editor, current url.Values) (changed []editField) {
 	loaded := r.loadedValues()
 	for _, f := range e.fields {
@@ -132,7 +133,8 @@ func (r *request) mergeInput(e editor, current url.Values, form *editForm) {
 		case edited || !stale:
 			form.values[f.name] = r.PostForm[f.name]
 		}
-		if !stale || secret && current.Has(f.secretIf) { // a hidden field reports a stored secret's change
+		// A stored secret is skipped here, because a separate hidden field reports its change.
+		if !stale || secret && current.Has(f.secretIf) {
 			continue
 		}
 		c := fieldChange{Label: f.label, Was: e.describeValues(loaded[f.name]), Now: e.describeValues(abridgeValues(current[f.name]))}

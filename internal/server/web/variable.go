@@ -59,7 +59,8 @@ func (s *server) variableEditor(r *request, owner, id string) editor {
 		x, err := s.control.ReadVariable(r.ctx, v, r.who, owner, id)
 		values := url.Values{"key": {x.Key}, "category": {x.Category}, "value": {x.Shown}, "description": {x.Description}, "revision": {"plain text"}}
 		if x.Sensitive {
-			values.Set("revision", "revision "+shortFingerprint(x.Value)) // of the ciphertext, which other edits keep
+			// The fingerprint is of the ciphertext, which changes only when the value is edited.
+			values.Set("revision", "revision "+shortFingerprint(x.Value))
 		}
 		return withChecks(values, map[string]bool{"hcl": x.HCL, "sensitive": x.Sensitive}), err
 	}
@@ -140,7 +141,9 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 	}
 	change := postgres.VariableChange{Category: &x.Category, Key: &x.Key, Description: &x.Description, HCL: &x.HCL, Sensitive: &x.Sensitive}
 	if !x.Sensitive && r.loadedValues().Get("sensitive") == "" {
-		change.Sensitive = nil // if it has become sensitive since, that is a conflict
+		// Leave Sensitive unchanged, so that a variable that has become sensitive since the page was opened causes a
+		// conflict.
+		change.Sensitive = nil
 	}
 	if _, err := s.control.ChangeVariable(r.ifUnchanged(s.variableEditor(r, owner.ID, id)), r.who, owner.ID, id, change, value); err != nil {
 		return err

@@ -47,7 +47,7 @@ func (s *server) listVariableSets(r *request) error {
 	var d struct {
 		listing[postgres.VariableSet]
 		Readable bool
-		Owners   []choice // in which the user can create one
+		Owners   []choice // the owners in which the user can create a variable set
 	}
 	readable, err := s.projectChoices(r, identity.VariableSetRead)
 	if err != nil {

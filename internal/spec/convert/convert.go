@@ -51,7 +51,7 @@ type Converted struct {
 	Text      []byte     // formatted CUE
 	Left      []Omission // the parts not converted, by address
 	Resources int
-	Moved     int // of them, those that have another address from now on
+	Moved     int // number of resources whose address changes
 
 	from *converter
 }
@@ -120,7 +120,7 @@ type converter struct {
 	instantiated map[*native.ResourceConfig]bool // the resources that have an instance in the state
 
 	tops    map[string]bool   // fields of the package that are referred to
-	nested  map[string]bool   // names that stand further inside, where they hide one outside
+	nested  map[string]bool   // names of nested fields, which shadow outer fields of the same name
 	aliases map[string]string // aliases for fields whose own names are unusable
 }
 

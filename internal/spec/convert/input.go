@@ -13,7 +13,7 @@ import (
 type input struct {
 	name     string // as the source writes it
 	source   string // equal to the source of the candidates that stand for it
-	computed bool   // no reference to it can replace the expression
+	computed bool   // the expression computes with the input, so a plain reference cannot replace it
 	repeated bool   // it is read once for each element of a collection
 }
 

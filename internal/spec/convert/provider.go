@@ -18,7 +18,7 @@ type provider struct {
 	name   string // of the field, with its $
 	pkg    string // the import's name
 	config *native.ProviderConfig
-	at     scope // whose references its expressions have
+	at     scope // the module instance in which its references are resolved
 	block  *native.Body
 }
 

@@ -28,7 +28,8 @@ type reach struct {
 	items []*item // every referenced instance
 }
 
-// traceReferences follows references from a place; i is the item that refers, or nil.
+// traceReferences returns the targets of references that are written in the module instance at. i is the item that has
+// the references, or nil.
 func (c *converter) traceReferences(refs []string, at scope, i *item) *reach {
 	r := &reach{}
 	c.followReferences(r, refs, at, i, 0)

@@ -14,7 +14,7 @@ type valueWriter struct {
 	*reach
 	c      *converter
 	used   []*item
-	taken  []string // the source of each reference
+	taken  []string // the source of each reference that was written
 	secret bool     // has a sensitive part that is not a reference, so it cannot be written
 }
 

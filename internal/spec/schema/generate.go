@@ -57,10 +57,10 @@ func (p *Provider) Generate(pkg Package) string {
 	w.close("}")
 	body := w.text.String()
 	head, begin := "package "+pkg.Name+"\n\n", "#Provider: {\n"
-	if strings.Contains(body, "strconv.Quote") { // CUE refuses an import that nothing uses,
+	if strings.Contains(body, "strconv.Quote") { // CUE refuses an unused import
 		head += "import \"strconv\"\n\n"
 	}
-	if strings.Contains(body, "P.#name") { // and an alias
+	if strings.Contains(body, "P.#name") { // CUE refuses an unused alias
 		begin = "#Provider: P={\n"
 	}
 	return head + begin + body

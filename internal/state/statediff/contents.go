@@ -12,7 +12,7 @@ type Contents struct {
 	objects map[string]object
 	outputs map[string]any
 	found   secret.Collector
-	secrets secret.Set // of found
+	secrets secret.Set // index of the secrets in found
 }
 
 // Read decodes a state. Empty data is a state without contents.
@@ -44,8 +44,8 @@ func Read(data []byte) (*Contents, error) {
 	return c, nil
 }
 
-// ExceptPublic returns contents that do not mask the copies of public texts. A state has the marks
-// of a secret variable's members, but not the variable. c may be nil.
+// ExceptPublic returns contents that do not mask copies of the texts that public accepts. This is needed because a
+// state marks all members of a secret variable, without recording the variable itself. c may be nil.
 func (c *Contents) ExceptPublic(public func(string) bool) *Contents {
 	if c == nil {
 		return nil
@@ -67,7 +67,8 @@ func (c *Contents) Output(name string) (value any, mask bool) {
 // IsTainted reports whether the state has an instance whose creation did not complete.
 func (c *Contents) IsTainted(address string) bool { return c.objects[address]["(status)"] != nil }
 
-// Secrets returns the state's secrets. Those of nil, a state that could not be read, are incomplete.
+// Secrets returns the state's secrets. A nil c stands for a state that could not be read, and its catalog is marked as
+// incomplete.
 func (c *Contents) Secrets() secret.Catalog {
 	if c == nil {
 		return secret.Catalog{Incomplete: true}

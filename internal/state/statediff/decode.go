@@ -105,7 +105,8 @@ func (r resource) flattenInstance(i instance, found secret.Collector) object {
 		i.Attributes = i.Flat
 	}
 	marked := found
-	if _, isPlain := secret.PlainParameter(r.Type, i.Attributes); isPlain { // its copies are no secrets
+	// The provider marks even a plain SSM parameter as sensitive, but copies of its value need no masking.
+	if _, isPlain := secret.PlainParameter(r.Type, i.Attributes); isPlain {
 		marked = secret.Collector{}
 	}
 	for _, path := range i.Sensitive {
@@ -119,8 +120,8 @@ func (r resource) flattenInstance(i instance, found secret.Collector) object {
 	return o
 }
 
-// markSensitive wraps the value at path. Where the path cannot be followed, as into a set, it
-// wraps all that remains. name is that of v.
+// markSensitive wraps the value at path in v as sensitive. If the path cannot be followed, as into a set, it wraps the
+// whole value that it has reached. name is the attribute name of v.
 func markSensitive(name string, v any, path []step, found secret.Collector) any {
 	v = unwrapDynamic(v)
 	if _, done := v.(sensitive); done || v == nil {

@@ -28,7 +28,7 @@ type Cluster struct {
 	ended     chan struct{} // closed once all its processes have exited
 	gaveUp    bool          // valid once ended is closed
 
-	programs Programs // these two are for Restart
+	programs Programs // programs and dir are kept for Restart
 	dir      string
 }
 
@@ -169,7 +169,7 @@ func run(ctx context.Context, programs Programs, as user, lock *os.File, at layo
 		"-D", at.data, "-k", at.sockets, "-c", "listen_addresses=", "-c", "unix_socket_permissions=0700"}, options...)
 	cmd := as.newCommand(context.Background(), "/bin/sh", args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = held, log, log, []*os.File{lock}
-	detachProcess(cmd) // an interrupt from a keyboard is for us to pass on
+	detachProcess(cmd) // Ctrl-C must reach only this process, which then stops Postgres
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, keepAlive.Close())
 	}

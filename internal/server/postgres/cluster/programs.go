@@ -46,7 +46,8 @@ func Find(also ...string) (Programs, error) {
 		dirs = append(dirs, filepath.Dir(path))
 	}
 	dirs = append(dirs, installedBinDirs("/")...)
-	if program, err := os.Executable(); err == nil { // tools/build links one there
+	// tools/build links a PostgreSQL installation next to the executable.
+	if program, err := os.Executable(); err == nil {
 		dirs = append(dirs, filepath.Join(filepath.Dir(program), "postgres"))
 	}
 	for _, dir := range append(dirs, also...) {
