@@ -13,7 +13,7 @@ import (
 // An Edit is one argument or nested block whose code differs between two versions of a file.
 type Edit struct {
 	Kind  string // the type of the top-level block, such as resource or locals
-	Block string // as in [Declaration]
+	Block string // the block's name, as in [Declaration.Block]
 	// Argument is as in [Declaration]. It is "" for a block that is added or removed, and for a whole local value.
 	Argument string
 	Whole    bool // the block is added or removed

@@ -59,7 +59,7 @@ func (g *Graph) OwnFeed(address, argument string) Feed {
 // A tracer follows references to collect the declarations of one [Feed].
 type tracer struct {
 	skipsResources bool
-	influence      *Influence // nil unless the tracer collects that instead
+	influence      *Influence // nil unless the tracer collects an [Influence] instead of a feed
 
 	graph  *Graph
 	seen   map[*Declaration]bool
@@ -222,13 +222,15 @@ func normalise(file, text string) string {
 		return out.String()
 	}
 
-	tokens, _ := hclsyntax.LexConfig([]byte(text+"\n"), file, hcl.InitialPos) // a heredoc ends with its line
+	// Append a line break, because the closing marker of a heredoc needs one.
+	tokens, _ := hclsyntax.LexConfig([]byte(text+"\n"), file, hcl.InitialPos)
 	tokens = slices.DeleteFunc(tokens, func(t hclsyntax.Token) bool {
 		return t.Type == hclsyntax.TokenComment || t.Type == hclsyntax.TokenNewline
 	})
 	closers := []hclsyntax.TokenType{hclsyntax.TokenCBrack, hclsyntax.TokenCBrace, hclsyntax.TokenCParen}
 	for i, token := range tokens {
-		isTrailingComma := token.Type == hclsyntax.TokenComma && slices.Contains(closers, tokens[i+1].Type) // the last token is EOF
+		// A comma always has a next token, because the last token is EOF.
+		isTrailingComma := token.Type == hclsyntax.TokenComma && slices.Contains(closers, tokens[i+1].Type)
 		if !isTrailingComma {
 			fmt.Fprintf(&out, "%q", token.Bytes)
 		}

@@ -8,11 +8,12 @@ import (
 // StateOutputs is the block name under which an [Influence] records that code reads the outputs of another state.
 const StateOutputs = "state"
 
-// An Influence collects the names of the code that can change some effects, such as a provisioner's command. Unlike a [Feed],
-// it also has the arguments that are not set, because a change may have removed them. The names omit the module,
-// so they can be compared with the edits of a file wherever that file is used.
+// An Influence collects the names of the blocks and arguments whose edits can change an effect, such as a provisioner's
+// command. Unlike a [Feed], it also has the arguments that are not set, because a change may have removed them. The names
+// omit the module, so they can be compared with the edits of a file in any module that uses that file.
 type Influence struct {
-	// Effects holds the first effect that was added for each block and argument. The argument * stands for all arguments.
+	// Effects maps a block and an argument to the effect that they influence. If there are several effects, it holds the
+	// effect that was added first. The argument * stands for all arguments.
 	Effects map[string]map[string]string
 
 	direct, own tracer
@@ -27,7 +28,7 @@ func (g *Graph) NewInfluence() *Influence {
 	return in
 }
 
-// IsTraced reports whether every module on the way was found, and could be parsed.
+// IsTraced reports whether every module that the references lead through was found and could be parsed.
 func (in *Influence) IsTraced() bool { return in.direct.traced && in.own.traced }
 
 // AddArguments adds some arguments of a block, the code that feeds them, and the code that decides whether the block has instances.
@@ -59,7 +60,8 @@ func (in *Influence) AddOwnFeed(effect, address, argument string) {
 	}
 }
 
-// note does nothing on the nil influence of a tracer that collects a [Feed].
+// note records that some arguments of a block influence the current effect. It does nothing if the influence is nil, as it
+// is in a tracer that collects a [Feed].
 func (in *Influence) note(block string, arguments ...string) {
 	if in == nil {
 		return
@@ -94,7 +96,7 @@ func (t *tracer) followAttribute(from *Declaration, r Reference) {
 		}
 	}
 	set, exists := t.graph.Arguments(ModulePrefix(from.Module) + block)
-	if !exists { // such as path.module, or the variable of a for expression
+	if !exists { // the reference names no block, as with path.module or the variable of a for expression
 		return
 	}
 

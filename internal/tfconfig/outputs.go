@@ -110,8 +110,8 @@ func (g *Graph) UsedOutputsOfBlocks(kind, label string) (names []string, all boo
 			all = all || usesAll
 		}
 	}
-	// The query without a key misreads data.a.b[0].outputs: it takes the index for the attribute, and "outputs" for the name
-	// of an output. Remove that false name.
+	// The call of UsedOutputs without an instance key misreads data.a.b[0].outputs. It takes the index for the attribute,
+	// and "outputs" for the name of an output. Remove that false name.
 	return slices.DeleteFunc(names, func(name string) bool { return name == "outputs" }), all
 }
 

@@ -66,7 +66,8 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 
 // Stamp returns the program's digest together with the version of its file, or "" if it cannot be read.
 func (t Tool) Stamp() string {
-	info, err := os.Stat(t.Path) // before hashing, so that a change during the read makes the stamp outdated
+	// Read the metadata before hashing, so that a change to the file during the hash makes the stamp outdated.
+	info, err := os.Stat(t.Path)
 	if err != nil {
 		return ""
 	}

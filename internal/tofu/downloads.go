@@ -102,7 +102,8 @@ func (s Session) initWithCache(ctx context.Context, c call, f *initCache) error 
 	if len(offered) == 0 {
 		_, err := s.run(ctx, c)
 		if err != nil && f != nil && f.completed {
-			// Restore the lock file, because a failed init without Assize would not have changed it.
+			// Restore the lock file to which Assize has added checksums. Without Assize, a failed init would have left the
+			// file unchanged.
 			_ = s.writeLockFile(f.lockFile)
 		}
 		return err

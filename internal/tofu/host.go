@@ -120,7 +120,8 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 	switch output := ansi.Strip(errs.held.String()); {
 	case err == nil || stopped:
 	case report.Refusal != "" && (len(report.Schemas) == 0 || !c.survives):
-		// An apply is repeated only if the host served no schema, because it cannot have changed anything by then.
+		// An apply is repeated only if the provider host served no schema, because an apply without schemas cannot have
+		// changed anything.
 		if !c.quick {
 			printNote(c, "not using the provider host: %s", report.Refusal)
 		}
@@ -222,9 +223,9 @@ func (s Session) locateTypes(c call) *providerhost.TypeSources {
 	return &providerhost.TypeSources{Modules: slices.Compact(slices.Sorted(maps.Values(modules))), Names: s.host.stateTypes}
 }
 
-// provisionerDataDir returns the data directory for the host's local-exec plugin, or "" if the command does not need it.
-// A plan runs no provisioner, but validates it. If the plugin lacks an argument of a newer tool, the plan is
-// therefore repeated without the host, and the apply does without it too.
+// provisionerDataDir returns the data directory for the provider host's local-exec plugin, or "" if the command does not
+// need the plugin. A plan gets the plugin too, because it validates provisioners. So if the plugin lacks an argument that a
+// newer tool has added, the plan is repeated without the host, and the apply then does not use the host either.
 func (s Session) provisionerDataDir(c call) (string, error) {
 	switch command := c.args[0]; {
 	case command == "apply" && s.usesPluginDir(nil):

@@ -21,7 +21,7 @@ func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 	reselects := slices.ContainsFunc(c.args, func(arg string) bool {
 		return arg == "-upgrade" || arg == "-backend=false"
 	})
-	// A download can add checksums to the lock file.
+	// An init that downloads a provider must run in the ordinary way, because a download can add checksums to the lock file.
 	downloads := slices.ContainsFunc(s.providerLocks(), func(lock providerhost.Lock) bool {
 		return findPackage(lock, s.providersDir(), s.plugins) == "" || s.extendsLock(lock)
 	})

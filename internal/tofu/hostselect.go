@@ -163,7 +163,7 @@ func (s Session) DescribeHost(ctx context.Context) (string, error) {
 func (t Tool) allConfigFiles() []string {
 	files, home := t.ConfigFiles(), t.Getenv("HOME")
 	if t.Getenv("TF_CLI_CONFIG_FILE")+t.Getenv("TERRAFORM_CONFIG") != "" {
-		// With either variable, the tools read no other configuration file.
+		// If TF_CLI_CONFIG_FILE or TERRAFORM_CONFIG is set, the tools read no other configuration file.
 		return files
 	}
 	for _, dir := range []string{filepath.Join(home, ".terraform.d"), filepath.Join(home, ".config", "opentofu"), filepath.Join(t.Getenv("XDG_CONFIG_HOME"), "opentofu")} {

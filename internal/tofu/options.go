@@ -26,7 +26,7 @@ const (
 	Execution                 // how a command runs
 	Setup                     // where init finds the backend and providers
 	Display                   // how output looks
-	implied                   // already true of every command that Assize runs
+	implied                   // options that are already in effect for every command that Assize runs
 )
 
 type valueType int
@@ -34,7 +34,7 @@ type valueType int
 const (
 	boolean valueType = iota
 	text
-	list // text that can be repeated
+	list // a text option that can be repeated
 	duration
 	count
 )
@@ -64,10 +64,11 @@ var knownOptions = map[string]option{
 	"-exclude-file": {Scope, list, ""},
 	"-replace":      {Scope, list, ""},
 
-	"-lock":                   {Execution, boolean, "init," + writers},
-	"-lock-timeout":           {Execution, duration, "init," + writers},
-	"-parallelism":            {Execution, count, "plan,apply,import"},
-	"-upgrade":                {Execution, boolean, ""}, // only the init before a new plan may change the lock file
+	"-lock":         {Execution, boolean, "init," + writers},
+	"-lock-timeout": {Execution, duration, "init," + writers},
+	"-parallelism":  {Execution, count, "plan,apply,import"},
+	// No command gets -upgrade by default, because only the init before a new plan may change the lock file.
+	"-upgrade":                {Execution, boolean, ""},
 	"-ignore-remote-version":  {Execution, boolean, "init,import,state mv,state rm"},
 	"-policies":               {Execution, list, "init,plan,apply"},
 	"-suppress-forget-errors": {Execution, boolean, "apply"},

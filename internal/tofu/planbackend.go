@@ -12,11 +12,11 @@ import (
 
 // The fields of an encoded plan that hold its backend.
 const (
-	backendField = 13 // the backend, in the plan
+	backendField = 13 // the field of the plan that holds the backend
 
 	typeField, configField, workspaceField = 1, 2, 3 // the fields within the backend
 
-	msgpackField = 1 // the encoded value, in the backend's configuration
+	msgpackField = 1 // the field of the backend's configuration that holds the encoded value
 )
 
 // UseCurrentLogin gives a plan file the settings of the initialised backend, whose address must be the same as

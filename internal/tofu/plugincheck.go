@@ -28,7 +28,7 @@ func checksumOf(ctx context.Context, dir string) string {
 // usablePackages returns the locked packages whose cached copy has a checksum in the lock file. It removes the
 // stack's links to cached copies with other checksums, so that init installs those packages again.
 func (s Session) usablePackages(ctx context.Context, cache string) (usable []string) {
-	// The setting that skips checksums applies only to the user's own cache.
+	// The setting plugin_cache_may_break_dependency_lock_file, which skips checksums, applies only to the user's own cache.
 	unchecked := s.plugins != DownloadCache().Dir && s.tool.trustsCache()
 	for _, lock := range s.providerLocks() {
 		cached, installed := filepath.Join(cache, lock.Path()), filepath.Join(s.providersDir(), lock.Path())

@@ -158,7 +158,7 @@ func (s Session) newInitCache(ctx context.Context, args []string) (*initCache, e
 	if s.plugins == "" {
 		return nil, nil
 	}
-	cache, err := filepath.EvalSymlinks(s.plugins) // as the tools resolve it
+	cache, err := filepath.EvalSymlinks(s.plugins) // the tools resolve links in this path too
 	if err != nil {
 		return nil, nil
 	}

@@ -42,7 +42,7 @@ type call struct {
 	ok       []int         // exit codes besides 0 that count as success
 	survives bool          // the command keeps running if this process dies
 	quick    bool          // the command can be killed without losing anything
-	started  func(pid int) // may be nil
+	started  func(pid int) // called with the PID once the process has started; may be nil
 	minimal  *minimalPass  // nil unless the command is a plan with a minimal refresh
 
 	schemas *providerhost.TypeSources // for a command that prints schemas, the only types that the caller needs
@@ -159,7 +159,7 @@ func (s Session) interpretExit(c call, stopRequested bool, err error) (int, erro
 	var exit *exec.ExitError
 	switch {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay) && c.survives:
-		// A successful apply counts as one even if another process still holds its output open.
+		// An apply that exited successfully counts as a success, even if another process still holds its output open.
 		return 0, nil
 	case !errors.As(err, &exit):
 		return -1, problem.New(api.Unavailable, "%s: %w", name, err)

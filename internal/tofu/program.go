@@ -50,7 +50,8 @@ func (s Session) InitForOutputs(ctx context.Context, flags []string) error {
 		}
 	}
 	if backendOnly {
-		// Init with -plugin-dir has left this file, which later inits would obey.
+		// The init with -plugin-dir has left the file plugin_path. Remove it, or later inits would keep using that plugin
+		// directory.
 		_ = os.Remove(filepath.Join(s.DataDir(), "plugin_path"))
 	}
 	return s.init(ctx, true, flags...)

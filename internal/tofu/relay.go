@@ -94,8 +94,8 @@ func RunRelay() int {
 		if err != nil {
 			return 1
 		}
-		// Feed the part that is already logged to the redactor and discard it, because a secret may begin in that part
-		// and end in the rest.
+		// Feed the output that is already logged to the redactor, and discard the result. A secret may begin in that output
+		// and end in the output that follows.
 		to := &struct{ io.Writer }{io.Discard}
 		clean := redact.New(secrets).Writer(to)
 		defer clean.Close()

@@ -58,7 +58,7 @@ func (s Session) Version(ctx context.Context) (string, error) {
 	if json.Unmarshal(out, &v) != nil || v.Version == "" {
 		return "", problem.New(api.Unavailable, "%s did not report a version; is it %s?", s.tool.Path, s.tool.Name)
 	}
-	// The version is displayed, and a user-selected program can print anything.
+	// Reject unprintable characters, because the version is displayed and a user-selected program can print anything.
 	if strings.ContainsFunc(v.Version, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", problem.New(api.Unavailable, "%s reported an invalid version: %q", s.tool.Path, v.Version)
 	}
@@ -78,7 +78,8 @@ func (s Session) Init(ctx context.Context, flags ...string) error {
 
 // InitLocked is like [Session.Init], but leaves the lock file unchanged.
 func (s Session) InitLocked(ctx context.Context, flags ...string) error {
-	// Otherwise init must download the locked providers, so its progress is shown.
+	// Show init's progress only if it must download the locked providers, that is, if there is a lock file but no data
+	// directory.
 	quiet := pathExists(s.DataDir()) || !pathExists(filepath.Join(s.dir, tfconfig.LockFileName))
 	file := filepath.Join(s.dir, tfconfig.LockFileName)
 	locked, _ := os.ReadFile(file)

@@ -36,7 +36,8 @@ func (s Session) waitForExit(ctx context.Context, group processGroup, ended <-ch
 	for {
 		select {
 		case err := <-ended:
-			if interrupts > 0 && c.script != "" { // a shell's background jobs ignore interrupts
+			// Kill the rest of an interrupted script's process group, because a shell's background jobs ignore interrupts.
+			if interrupts > 0 && c.script != "" {
 				group.kill()
 			}
 			return interrupts, err
@@ -62,8 +63,9 @@ func (s Session) waitForExit(ctx context.Context, group processGroup, ended <-ch
 }
 
 // signalsGroup reports whether an interrupt goes to a command's descendants too, as Ctrl-C would. That is needed because a
-// shell waits for its child, and a provider for its script. A wrapper's descendants get no signal, because the wrapper would
-// pass on a second interrupt, which makes the tool exit at once. Nor do they in a sandbox, which ends all its processes anyway.
+// shell waits for its child, and a provider waits for its script. A wrapper's descendants get no signal, because the wrapper
+// would pass on a second interrupt, which makes the tool exit at once. In a sandbox, the tool's descendants get no signal
+// either, because the sandbox ends all its processes anyway.
 func (s Session) signalsGroup(c call) bool {
 	return c.script != "" || s.kill == nil && s.tool.isOriginal()
 }

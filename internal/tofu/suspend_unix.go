@@ -45,7 +45,8 @@ func followSuspension(leader int) (stop func()) {
 
 // suspendFollowers stops the process groups that follow Ctrl-Z, calls wait, and then continues the groups.
 func suspendFollowers(wait func()) {
-	terminalLent.Lock() // lending the terminal to a group would continue that group
+	// Keep the terminal from being lent meanwhile, because lending it to a stopped group would continue that group.
+	terminalLent.Lock()
 	defer terminalLent.Unlock()
 	followers.Lock()
 	defer followers.Unlock()

@@ -65,7 +65,8 @@ func lendTerminal(terminal, group int) {
 	if foreground, err := unix.IoctlGetInt(terminal, unix.TIOCGPGRP); err != nil || foreground != own {
 		return // the group waits until this process is in the foreground
 	}
-	signal.Ignore(syscall.SIGTTOU) // taking the terminal back would stop this process
+	// Ignore SIGTTOU, which would stop this process when it takes the terminal back.
+	signal.Ignore(syscall.SIGTTOU)
 	if unix.IoctlSetPointerInt(terminal, unix.TIOCSPGRP, group) != nil {
 		return
 	}

@@ -112,7 +112,8 @@ func MergeRepo(stored, sent json.RawMessage) (json.RawMessage, error) {
 	if json.Unmarshal(stored, &merged) != nil || merged == nil {
 		merged = map[string]any{}
 	}
-	if changes["oauth-token-id"] != nil || changes["github-app-installation-id"] != nil { // only one of the two may be set
+	// A repository has either an OAuth token or a GitHub App installation, so setting either ID clears both stored IDs.
+	if changes["oauth-token-id"] != nil || changes["github-app-installation-id"] != nil {
 		delete(merged, "oauth-token-id")
 		delete(merged, "github-app-installation-id")
 	}

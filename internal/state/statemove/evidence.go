@@ -21,8 +21,8 @@ func (m *matcher) findEvidence(from, to located) evidence {
 	if !from.couldBecome(to.profile) {
 		return noEvidence
 	}
-	// An object that is part of another, such as a bucket policy, is new if its owner is new, whatever its name. The exception
-	// is an owner that may itself be moving.
+	// A created object that is part of another object, such as a bucket policy, counts as new if its owner is new, even if
+	// the names match. The owner does not count as new if it may itself be moving.
 	hasNewOwner := slices.ContainsFunc(from.identifying, func(t trait) bool {
 		return t.role == owning && to.isUnknown(t.at) && len(m.findReferents(from, t)) == 0
 	})
@@ -114,7 +114,9 @@ func findKinship(destroyed, created []*profile) (found kinship) {
 			isPart := slices.ContainsFunc(from.identifying, func(t trait) bool { return t.role == owning })
 			if different > 0 {
 				found = differentNames
-			} else if same > 0 && !isPart { // a part of another object often has a name that is constant in the module
+			} else if same > 0 && !isPart {
+				// Equal names count only if the object is not a part of another object, because a module often gives a
+				// part a constant name.
 				return sameNames
 			}
 		}

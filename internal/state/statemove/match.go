@@ -177,8 +177,9 @@ func (m *matcher) isTaken(c match) bool {
 	return slices.ContainsFunc(m.matches[c.from.profile], excludes) || slices.ContainsFunc(m.matches[c.to.profile], excludes)
 }
 
-// proposeReferents returns candidate matches for the objects that waiting matches with strong evidence depend on. Without
-// these candidates, a VPC with a new label would hide the move of everything in the VPC.
+// proposeReferents returns further candidate matches. It takes each waiting match that has strong evidence, and proposes
+// matches for the objects that this match waits for. Without these candidates, a VPC with a new label would hide the move of
+// everything in the VPC.
 func (m *matcher) proposeReferents(waiting []match, tried map[*profile]bool) (proposed []match) {
 	for _, c := range waiting {
 		if c.evidence() < byAddress && c.evidence() != byDependent {

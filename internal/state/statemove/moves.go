@@ -21,7 +21,7 @@ func Partner(m api.StateMove, key string) string {
 // Leaves reports whether a move takes objects out of a stack's current state.
 func Leaves(m api.StateMove, key string) bool { return m.Source == key && !m.Renamed }
 
-// Includes reports whether one of the moves comes from the same entry as m.
+// Includes reports whether one of the moves comes from the same moved entry as the move m.
 func Includes(moves []api.StateMove, m api.StateMove) bool {
 	return slices.ContainsFunc(moves, func(other api.StateMove) bool { return EntryOf(other, "") == EntryOf(m, "") })
 }

@@ -27,7 +27,7 @@ type profile struct {
 	shown        string // the address with secrets masked
 	provider     string
 	instances    int  // how many instances of the object's resource the plan creates, or destroys
-	leavesOthers bool // the object's resource may keep other instances
+	leavesOthers bool // the plan may keep other instances of the object's resource
 	hasID        bool
 
 	values      map[string]string // the non-empty values by dotted path; nil if only the address is known

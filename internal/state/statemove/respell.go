@@ -7,9 +7,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
-// respell returns corrected copies of the moved entries that may be misspelt, and meant for an object that a plan deletes or
-// creates. A misspelt entry is an error only in the change that adds it, and that change can be pushed without a plan, so
-// later plans must allow for the mistake.
+// respell returns corrected copies of the moved entries that may be misspelt, and that were probably meant for an object
+// which a plan deletes or creates. A misspelt entry is an error only in the change that adds it. That change can be pushed
+// without a plan, so later plans must allow for the mistake.
 func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (meant []Entry) {
 	for _, e := range entries {
 		leaves := e.Source == own.Key && change.Action == plan.Delete
@@ -49,7 +49,7 @@ func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (me
 func (e Entry) findSimilarOrphan(stacks Stacks) string {
 	state, err := stacks.ReadState(Side{Key: e.Source})
 	if err != nil {
-		return "" // the check of the entry itself reports an unreadable state
+		return "" // an unreadable state is reported when the entry itself is checked
 	}
 	if state.Has(e.From) {
 		return ""

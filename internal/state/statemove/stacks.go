@@ -41,11 +41,14 @@ func (s Side) String() string {
 
 // A Backend holds the settings that locate a state, for use when its stack's files are not available. It holds no credentials.
 type Backend struct {
-	Type      string            `json:"type,omitempty"`
-	ID        string            `json:"id,omitempty"` // the state's address; "" if the files do not give it
-	Workspace string            `json:"workspace,omitempty"`
-	Settings  map[string]string `json:"settings,omitempty"` // nested as in workspaces.name; "" means that it must be unset
-	Unknown   bool              `json:"unknown,omitempty"`  // the state has no ID, although objects were moved into it
+	Type      string `json:"type,omitempty"`
+	ID        string `json:"id,omitempty"` // the state's address; "" if the files do not give it
+	Workspace string `json:"workspace,omitempty"`
+	// Settings holds the backend's arguments by dotted name, such as workspaces.name. The value "" means that the argument
+	// must be unset.
+	Settings map[string]string `json:"settings,omitempty"`
+	// Unknown means that objects were moved into the state, but its address is not known.
+	Unknown bool `json:"unknown,omitempty"`
 }
 
 // Locations are the state addresses that a server has found in Git's history. The server passes them to a runner, which

@@ -34,7 +34,8 @@ func (o object) attributes() map[string]any {
 
 // provider returns the source address of the object's provider.
 func (o object) provider() string {
-	// With OpenTofu's for_each on providers, the instance names the provider. Otherwise the resource does.
+	// With OpenTofu's for_each on providers, the state records the provider for each instance. Otherwise it records the
+	// provider for the whole resource.
 	configuration := cmp.Or(textOf(o.instance, "provider"), textOf(o.resource, "provider"))
 	_, source, _ := strings.Cut(configuration, `provider["`)
 	source, _, _ = strings.Cut(source, `"`)

@@ -37,7 +37,7 @@ type place struct {
 // A Resolution is the effect that the moved entries have on one stack's state.
 type Resolution struct {
 	Moves      []api.StateMove
-	Unfinished []Entry // the entry behind each element of Moves
+	Unfinished []Entry // the moved entry that causes each element of Moves
 
 	key       string
 	stacks    Stacks
@@ -177,7 +177,8 @@ func (r *Resolution) addMove(e Entry, source, destination *State) error {
 		r.transfers = append(r.transfers, transfer{e, o, to, copied})
 		m.Objects, m.Addresses, m.Copied = m.Objects+1, append(m.Addresses, o.name), m.Copied && copied
 	}
-	if m.Objects > 0 || !source.Has(e.From) { // a former state may have only outputs to clear
+	// A move without objects is recorded too, because a former state may have only outputs left to clear.
+	if m.Objects > 0 || !source.Has(e.From) {
 		r.Moves, r.Unfinished = append(r.Moves, m), append(r.Unfinished, e)
 	}
 	return nil

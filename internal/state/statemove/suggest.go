@@ -105,8 +105,8 @@ func listEntries(arrivals []match) (entries []string) {
 	})
 }
 
-// SuggestRename returns the instruction for giving the stack key the whole former state of the stack former. The two keys are
-// equal if only the state's address has changed.
+// SuggestRename returns the instruction for moving a whole former state to another stack. former is the key of the state's
+// old stack, and key is the key of its new stack. The two keys are equal if only the state's address has changed.
 func SuggestRename(former, key string) string {
 	step := describeEntries(key, []string{formatEntry(place{Side: Side{Key: former}}, place{Side: Side{Key: key}})})
 	if instance := instanceOf(key); instance != "" && instance != instanceOf(former) {

@@ -13,10 +13,10 @@ import (
 // A counterpart is a state and address at which an object may be, or may have been, according to the moved entries.
 type counterpart struct {
 	place
-	entry   Entry  // the last entry on the way to this place
+	entry   Entry  // the last of the moved entries that lead to this counterpart
 	via     Side   // the other state that this entry names
-	named   string // the address that this entry gives for the counterpart's state
-	dropped bool   // the work tree lacks one of the entries on the way
+	named   string // the address that this entry names in the counterpart's state
+	dropped bool   // one of the entries that lead to this counterpart is not in the work tree
 }
 
 // listCounterparts returns the places in other states that the moved entries connect to start. It follows entries in both
@@ -110,7 +110,8 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 	if other.findDeclaration(stacks) == Present {
 		return nil
 	}
-	if other.Former && other.named == "" { // a whole state moves at once, so any object in its successor means it has moved
+	// The entry moves a whole former state at once, so the move is complete if the succeeding state has any object.
+	if other.Former && other.named == "" {
 		if successor, err := other.entry.readState(stacks, other.via); err != nil || successor.Has("") {
 			return err
 		}
@@ -119,7 +120,9 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 		return err
 	}
 	holder := other.Side.String()
-	if other.Former { // on an outdated branch, the unused state is in fact the newer state
+	// The message avoids calling the state "former", because on an outdated branch the unused state is in fact the newer
+	// state.
+	if other.Former {
 		holder = "a state of " + other.Key + " that this branch does not use"
 	}
 	return problem.New(api.Conflict, "the plan would create %s again, which is in %s (%s)", own.address, holder, other.entry.Position).
@@ -128,7 +131,8 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 
 func checkDestroy(own place, other counterpart, stacks Stacks, change *plan.Change, destroysAll bool) error {
 	presence := other.findDeclaration(stacks)
-	// With a declared entry, a block whose instances are unknown may hold only the instances that have moved.
+	// If the work tree has the moved entries, the destroy is allowed even if the other stack's block has unknown instances,
+	// because that block may declare only the instances that have moved.
 	if presence == Absent || presence == Possible && !other.dropped {
 		return nil
 	}
@@ -166,7 +170,8 @@ func (c counterpart) suggestMove(from, to place) string {
 		return "move the whole state to " + e.Destination + " first, and this object in a later change"
 	case source == from.Side && destination == to.Side:
 		from.address, to.address = e.From, e.To
-	case source == to.Side && e.From == "" && !from.Former: // the stack that took the whole state may also have objects that stay
+	case source == to.Side && e.From == "" && !from.Former:
+		// The stack that took the whole state may also have objects that stay, so each returning object needs its own entry.
 		return behind + describeEntries(to.Key, []string{formatEntry(from, to)}) + ", with an entry for each object that returns"
 	case source == to.Side && destination == from.Side:
 		from.address, to.address = e.To, e.From

@@ -14,7 +14,7 @@ import (
 // lookups fail with ENOENT. Other calls fail with EPERM.
 var calls = [...]uint32{
 	unix.SYS_READ, unix.SYS_WRITE, unix.SYS_PREAD64, unix.SYS_CLOSE, unix.SYS_FCNTL, unix.SYS_FSTAT,
-	// memory
+	// memory management
 	unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MADVISE, unix.SYS_MINCORE, unix.SYS_MREMAP, unix.SYS_BRK,
 	// threads, waiting and time
 	unix.SYS_FUTEX, unix.SYS_SCHED_YIELD, unix.SYS_SCHED_GETAFFINITY, unix.SYS_GETPID, unix.SYS_GETTID,
@@ -41,7 +41,8 @@ func filterCalls() error {
 	if !listed {
 		return nil
 	}
-	// prctl and seccomp apply to the calling thread, so it must not change. seccomp also synchronises the other threads.
+	// prctl and seccomp apply to the calling thread, so the goroutine must stay on one thread. seccomp then copies the
+	// filter to the other threads.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
@@ -69,7 +70,8 @@ func seccompFilter(m machine, pid uint32) []unix.SockFilter {
 	load := func(offset uint32) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: offset}
 	}
-	// unless skips the next skip instructions if the accumulator is not k.
+	// unless returns a jump instruction. If the accumulator is not k, the jump passes over as many instructions as skip
+	// says.
 	unless := func(k uint32, skip uint8) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: skip, K: k}
 	}

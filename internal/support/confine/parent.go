@@ -31,7 +31,9 @@ func (p *Process) Call(head any, raw []byte) ([]byte, error) {
 	if err != nil {
 		return nil, p.lostChildError(size)
 	}
-	<-sent // a child may respond before it has read the request, and must not get two at once
+	// Wait until the request is fully sent. A child may respond before it has read the whole request, and two requests must
+	// not be written at once.
+	<-sent
 	if !p.timer.Stop() {
 		p.Close() // the timeout is already killing the child, but its response arrived first and is valid
 	}
@@ -69,7 +71,8 @@ func (p *Process) Close() {
 func (p *Process) sendRequest(head any, raw []byte) {
 	_ = writePair(p.in, head, raw)
 	if len(raw) > big {
-		debug.FreeOSMemory() // free the memory that reading the input took; the child now needs as much
+		// Free the memory that was used to read the input, because the child now needs as much memory.
+		debug.FreeOSMemory()
 	}
 }
 
@@ -78,7 +81,8 @@ func (p *Process) sendRequest(head any, raw []byte) {
 var outOfMemory = []string{
 	"fatal error: runtime: out of memory", "fatal error: runtime: cannot", "fatal error: failed to reserve",
 	"fatal error: out of memory", "fatal error: cannot allocate", "runtime: out of memory", "runtime: failed to create new OS thread", "runtime/cgo: pthread_create failed",
-	// This entry is a line of a stack trace. Go 1.26's collector does not check the allocation of its span queue, and faults.
+	// This entry matches a line of a stack trace. Go 1.26's garbage collector does not check the allocation of its span
+	// queue, and crashes if that allocation fails.
 	"runtime.(*spanQueue).",
 }
 

@@ -52,7 +52,8 @@ func (r Rules) checkTarget(ctx context.Context, target Endpoint, addr netip.Addr
 		if e.Port != target.Port {
 			continue
 		}
-		addrs, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", e.Host) // an unresolved rule allows nothing
+		// A rule whose host name does not resolve allows nothing.
+		addrs, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", e.Host)
 		if slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == addr }) {
 			return nil
 		}

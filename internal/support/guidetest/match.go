@@ -27,12 +27,12 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`\b(tofu|OpenTofu|Terraform) v?\d+\.\d+\.\d+(-dev)?`, // the tool's version
 	`(^| )/[\w.-]+/[\w./-]+`,                             // an absolute path
 	`^  timings .*`,                                      // the durations of a run
-	`\d+ artifacts( \(\d+ bytes\))?`,                     // a count that includes garbage
+	`\d+ artifacts( \(\d+ bytes\))?`,                     // the number of artifacts, which includes garbage
 }, "|"))
 
 var (
 	colour  = regexp.MustCompile("\x1b\\[[0-9;]*m")
-	padding = regexp.MustCompile(` {2,}`) // the width of a column depends on varying text
+	padding = regexp.MustCompile(` {2,}`) // padding between columns, whose width depends on varying text
 )
 
 // omittedCell matches a table's cell that a page leaves out, because it has varying text.

@@ -3,6 +3,6 @@ package machine
 import "golang.org/x/sys/unix"
 
 func totalMemory() uint64 {
-	size, _ := unix.SysctlUint64("hw.memsize") // 0 after an error
+	size, _ := unix.SysctlUint64("hw.memsize") // after an error, the size is 0
 	return size
 }

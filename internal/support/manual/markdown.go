@@ -28,8 +28,8 @@ type markdownLinker struct {
 	strings.Builder
 	site      Site
 	room      int       // bytes that links may still add
-	linked    []Address // have a link in their own place
-	remaining []Address // are in places that cannot have a link
+	linked    []Address // the addresses that were linked where they occur
+	remaining []Address // the addresses that occur where a link is not possible
 }
 
 // writeLine links the references of a line. isLiteral says that the line is not read as Markdown.

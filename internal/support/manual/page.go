@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Index is the page that lists all others.
+// Index is the page that lists all other pages of the manual.
 const Index = "README.md"
 
 // movedTable is the file that lists a former and a current address on each line.
@@ -20,7 +20,7 @@ const movedTable = "moved.txt"
 // An Address names a page of the manual, or one of its sections.
 type Address struct {
 	Page   string // its path in the manual's files, such as "reference/refusals.md"
-	Anchor string // of a heading; may be empty
+	Anchor string // the anchor of a section's heading; may be empty
 }
 
 // String returns the address in the form that messages use.
@@ -110,7 +110,7 @@ func Anchor(heading string) string {
 func cutSection(page, anchor string) string {
 	var section strings.Builder
 	var code fence
-	level := 0 // of the section's heading, once it is found
+	level := 0 // the level of the section's heading, once that heading is found
 	for line := range strings.Lines(page) {
 		var heading []string
 		if !code.contains(line) {

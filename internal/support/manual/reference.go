@@ -9,10 +9,10 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// folder is the manual's place in the source tree and on a server.
+// folder is the manual's directory, both in the source tree and in a server's URLs.
 const folder = "docs/"
 
-// command prints the page that follows it.
+// command is the start of the command line that prints a page. The page's address follows it.
 const command = "assize manual "
 
 // A Reference is the place in a text that names a page of the manual.
@@ -30,13 +30,13 @@ var (
 	continuation = lazy.Regexp("^`? lists ")
 )
 
-// Find returns the references in a text. The text may also name a file of the user's, so a path counts only if
-// the manual has that page, and if the path has an anchor, follows "see" or "(", or precedes "lists".
+// Find returns the references in a text. The text may also name a user's own file, so a path counts only if the manual has
+// that page. In addition, the path must have an anchor, follow "see" or "(", or precede "lists".
 func Find(text string) (found []Reference) {
 	if !strings.Contains(text, folder) {
 		return nil
 	}
-	const context = 40 // bytes
+	const context = 40 // how many bytes before a path are examined
 	for _, m := range pagePath().FindAllStringSubmatchIndex(text, -1) {
 		r := Reference{Address: Address{Page: text[m[2]:m[3]]}, Start: m[0], End: m[1]}
 		if m[4] >= 0 {

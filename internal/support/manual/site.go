@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// A Site is the URL, without a final slash, below which a copy of the manual has its folder. A server's URL is a Site.
-// The zero value adds no links.
+// A Site is the base URL of a copy of the manual, without the docs/ folder and without a final slash. A server's URL is a
+// Site. The zero value adds no links.
 type Site string
 
 // revisionPattern captures the commit in the output of git describe or in a Go pseudo-version, or else a release's tag.

@@ -97,7 +97,8 @@ func reportForms(s string) (forms []string) {
 // garble formats s as a Printf format without operands, which mangles its % verbs: "%d" becomes "%!d(MISSING)".
 func garble(s string) string {
 	var none []any
-	return strings.TrimSuffix(fmt.Sprintf(s, none...), "%!(NOVERB)") // after a final %, the text that follows s completes the verb
+	// Drop the NOVERB marker of a final %, because in real output the text that follows s completes that verb.
+	return strings.TrimSuffix(fmt.Sprintf(s, none...), "%!(NOVERB)")
 }
 
 // xmlForms returns s as XML and HTML encoders escape it. The encoders differ in how they write quotation marks.
@@ -206,7 +207,8 @@ var escape = lazy.Regexp(`%[0-9A-F]{2}`)
 // encodeURIComponent and Python's quote, each with upper- and lower-case hex digits.
 func urlForms(s string) []string {
 	query := url.QueryEscape(s)
-	component := strings.ReplaceAll(query, "+", "%20") // a plus itself is %2B
+	// A literal plus sign is already escaped as %2B, so every "+" stands for a space.
+	component := strings.ReplaceAll(query, "+", "%20")
 	script := strings.NewReplacer("%21", "!", "%27", "'", "%28", "(", "%29", ")", "%2A", "*").Replace(component)
 	user := strings.TrimPrefix(url.UserPassword("", s).String(), ":")
 	forms := []string{query, url.PathEscape(s), component, strings.ReplaceAll(component, "%2F", "/"), script, user}

@@ -1,11 +1,10 @@
 package redact
 
-// A tree finds all of many texts in one pass over a stream (Aho and Corasick, 1975). Existing
-// libraries need the whole text at once, or do not report how much may still become a match, which
-// streaming requires.
+// A tree finds every occurrence of many strings in one pass over a stream (Aho and Corasick, 1975). Existing libraries
+// either need the whole input at once, or do not report how many bytes may still become a match, which streaming requires.
 type tree struct {
 	nodes []node       // the first node is the root
-	rows  [][256]int32 // for the root and for nodes with many children: the next node, by input byte
+	rows  [][256]int32 // lookup tables from an input byte to the next node, for the root and for nodes with many children
 }
 
 // A node of the search tree stands for a prefix of some encoded secret or name.

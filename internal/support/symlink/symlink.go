@@ -21,6 +21,6 @@ func Explain(err error) error {
 	if !errors.Is(err, errPrivilegeNotHeld) {
 		return err
 	}
-	// The remedy is no hint, because callers replace hints.
+	// The remedy is part of the message and not a hint, because callers replace hints.
 	return problem.New(api.Unavailable, "Windows allows symbolic links only in Developer Mode, so turn that on in its settings, or run as an administrator: %w", err)
 }

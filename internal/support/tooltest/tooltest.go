@@ -59,9 +59,9 @@ func Path(t testing.TB, name string) string {
 	return path
 }
 
-// LeaveCheckout changes to the tools' directory for the remaining tests of a package, which must read no file of the checkout.
-// go test mistakes the names that a test opens in an [os.Root] for files in the working directory, and would otherwise tie its
-// cached result to the checkout.
+// LeaveCheckout makes the tools' directory the working directory for the remaining tests of a package. Those tests must read
+// no file of the checkout. go test mistakes the names that a test opens in an [os.Root] for files in the working directory,
+// so its cached result would otherwise depend on the checkout.
 func LeaveCheckout(t testing.TB) {
 	t.Helper()
 	if err := os.Chdir(Path(t, ".")); err != nil {

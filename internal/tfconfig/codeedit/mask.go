@@ -44,7 +44,8 @@ func namesSecrets(name string) bool { return redact.Group.IsSecret(name) && name
 // maskLines returns the text of each line, without the values that are named or formed like a credential.
 func maskLines(lines []line) []string {
 	texts := make([]string, len(lines))
-	var ends func(text string) bool // while set, the lines belong to a multi-line secret, until this test finds its end
+	// While ends is set, the lines belong to a multi-line secret. It returns true for the first line after that secret.
+	var ends func(text string) bool
 	for i, l := range lines {
 		if ends != nil && !ends(l.text) {
 			texts[i] = l.text[:indentation(l.text)] + masked

@@ -165,7 +165,7 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 // namesSecret reports whether the names in a reference to a resource or an iterator suggest that its value is a secret.
 func namesSecret(names []string) bool {
 	switch {
-	case len(names) == 2 && names[1] == "key" && !strings.Contains(names[0], "_"): // such as each.key
+	case len(names) == 2 && names[1] == "key" && !strings.Contains(names[0], "_"): // an iterator's key, such as each.key, is no secret
 		return false
 	case len(names) > 2 && slices.Contains([]string{"id", "arn", "name"}, names[len(names)-1]): // such as the ARN of a key
 		return false

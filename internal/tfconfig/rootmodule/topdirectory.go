@@ -34,7 +34,9 @@ func TopDirectoryUse(sources map[string]map[string][]byte, dir string) (position
 	for _, key := range slices.Sorted(maps.Keys(sources)) {
 		nodes, locals := parsePathUsers(sources[key])
 		scope := pathScope(cwd, key == "", locals)
-		var alternatives []hcl.Range // a node is listed before its children, so its alternatives are known in time
+		// A node is listed before its children, so the range of an alternative is recorded before the nodes inside it are
+		// checked.
+		var alternatives []hcl.Range
 		for _, node := range nodes {
 			alternatives = append(alternatives, alternativesOf(node)...)
 			if !extractsName(node, scope) {

@@ -80,7 +80,8 @@ func readPosition(d *api.Diagnostic, lines []string) []string {
 		}
 	}
 	for len(lines) > 0 && sourceLine().MatchString(lines[0]) {
-		// Variable and backend files can have any name, and hold secrets that no plan has marked yet.
+		// Quote only the lines of code files. Variable and backend files can have any name, and hold secrets that no plan
+		// has marked yet.
 		if number := codeLine().FindString(lines[0]); number != "" && !codeFile().MatchString(d.File) {
 			snippet = append(snippet, number+" (not quoted: the file may hold secrets)")
 		} else if !strings.HasPrefix(lines[0], "  (") {

@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// A Step is the main part of a resource's change that a failed apply has made. An [api.ApplyResult] stores it as a
-// suffix of the resource's address. Released runs have these suffixes, so their text never changes.
+// A Step says how far a failed apply got with a resource's change. An [api.ApplyResult] stores it as a suffix of the
+// resource's address. Runs stored by earlier releases have these suffixes, so their text never changes.
 type Step string
 
 // The steps after which an apply can fail.

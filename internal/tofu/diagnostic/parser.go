@@ -29,7 +29,7 @@ var (
 type block struct {
 	severity, summary string
 	heading           string // the printed line that has the severity and the summary
-	after             *block // an earlier provisioner error; this block may be only output that the error quotes
+	after             *block // an earlier provisioner error, whose quoted output this block may turn out to be part of
 	lines             []string
 	size, dropped     int
 	lastEmpty         bool
@@ -59,7 +59,7 @@ func (p *parser) readLine(line string) {
 	case m != nil && crashError().MatchString(m[2]): // readCrash reports a plugin's crash, with the panic message
 		p.close()
 	case m != nil && m[1] == "Warning" && p.open.isLocatedError():
-		// The tools print warnings before errors, so this line is a part of the error's text.
+		// The tools print warnings before errors, so a warning heading after an error is part of that error's text.
 		p.open.addLine(line)
 	case m != nil && (p.open == nil || p.open.lastEmpty): // the tools print an empty line before a heading
 		p.startUnframed(&block{severity: strings.ToLower(m[1]), summary: m[2], heading: line, trusted: p.plain})

@@ -63,7 +63,7 @@ func (c *connection) beginCall(ctx context.Context, method string, from *pool, k
 	defer c.mu.Unlock()
 	c.active++
 	c.used = c.configuration != nil
-	// An ephemeral resource may exist only in the provider's process.
+	// Never suspend a process that has opened an ephemeral resource, because the resource may exist only in that process.
 	c.pinned = c.pinned || strings.HasSuffix(method, "/OpenEphemeralResource")
 	if !c.suspended || method == known.stop {
 		return nil

@@ -46,7 +46,7 @@ func Extract(ctx context.Context, dir string, environ []string) ([]byte, error) 
 	shared.environment, _ = describeEnvironment(environ)
 	without, with := extractionEnvironments(shared.executable, environ)
 
-	// A plan waits for the extraction, so ask both times at once.
+	// A plan waits for the extraction, so fetch the schemas with and without the cloud variables concurrently.
 	var withCloud [sha256.Size]byte
 	var asking sync.WaitGroup
 	defer asking.Wait()

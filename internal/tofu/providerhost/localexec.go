@@ -154,6 +154,7 @@ func showLines(pipe *os.File, show func(line string)) (last []byte) {
 type promptReader struct{ pipe *os.File }
 
 func (r promptReader) Read(p []byte) (int, error) {
-	_ = r.pipe.SetReadDeadline(time.Now().Add(lineDelay)) // without a deadline, a prompt waits for the end of its line
+	// If the deadline cannot be set, a prompt is shown only once its line ends.
+	_ = r.pipe.SetReadDeadline(time.Now().Add(lineDelay))
 	return r.pipe.Read(p)
 }

@@ -63,7 +63,7 @@ const buildSuffix = ".checksums"
 
 // RecordBuild stores the checksums of the lock file with which a package entered the cache.
 func RecordBuild(dir string, checksums []string) {
-	// Without this file, a damaged package is just not repaired.
+	// Ignore the error: a missing checksum file only means that a damaged package is not repaired.
 	_ = os.WriteFile(dir+buildSuffix, []byte(strings.Join(checksums, "\n")), 0o600)
 }
 
@@ -127,7 +127,8 @@ func (c PackageCache) Prune(age time.Duration) (p Pruned, err error) {
 	return p, err
 }
 
-// usersDir is the cache's subdirectory with a link to each stack's providers directory that links to the cache's packages.
+// usersDir is the cache's subdirectory that records which stacks use the cache's packages. It holds a link to the providers
+// directory of each such stack.
 const usersDir = ".assize-users"
 
 // AddUser records a stack's providers directory, which has the cache's layout and links to its packages. Prune

@@ -25,7 +25,7 @@ type pool struct {
 	ctx         context.Context
 	pkg         Package
 	environ     []string // the providers' environment; nil for this process's environment
-	needsSchema bool     // a new process needs a schema request before any other
+	needsSchema bool     // a new process must get a schema request before any other request
 
 	mu           sync.Mutex
 	unconfigured *process

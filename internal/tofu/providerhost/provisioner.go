@@ -72,7 +72,8 @@ func unlinkProvisioner(dataDir string) {
 
 // serveProvisioner runs the plugin until the tool closes it or ends.
 func serveProvisioner() {
-	// The tool decides when commands stop. The signals are caught, because commands would inherit ignoring them.
+	// The tool decides when commands stop, so catch and drop these signals. If they were ignored instead, the commands would
+	// inherit that setting.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM, syscall.SIGPIPE)
 	stopped, stop := context.WithCancel(context.Background())
 	defer stop()

@@ -37,7 +37,7 @@ type proxy struct {
 	server   *providerrpc.Server
 	protocol int
 
-	prepare   func() error // sets the next three fields, once
+	prepare   func() error // sets schema, schemaKey and first, once
 	schema    schema
 	schemaKey atomic.Pointer[string]
 	first     *process // a process that is started before it is needed; may be nil

@@ -22,7 +22,7 @@ const (
 	listsField        = 9
 	actionsField      = 11
 
-	schemaOptionalField = 2 // a field within the capabilities
+	schemaOptionalField = 2 // a field within the message in capabilitiesField
 
 	identitiesField          = 1
 	identityDiagnosticsField = 2

@@ -50,7 +50,8 @@ func peerEnviron(fd int) ([]string, error) {
 // container's init may never reap it.
 func startTime(pid int) string {
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) // these start at the third field, which is the process's state
+	// The fields after the program's name start with the third field of the stat file, which is the process's state.
+	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	if len(fields) < 20 || string(fields[0]) == "Z" {
 		return ""
 	}
@@ -62,7 +63,8 @@ func runningDataDirs() (dirs []string) {
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
 		name, _ := os.ReadFile(filepath.Join(process, "comm"))
-		if !bytes.HasPrefix(name, []byte("tofu")) && !bytes.HasPrefix(name, []byte("terraform")) { // version managers add a suffix
+		// Compare only the start of the name, because version managers add a suffix.
+		if !bytes.HasPrefix(name, []byte("tofu")) && !bytes.HasPrefix(name, []byte("terraform")) {
 			continue
 		}
 		dir := ".terraform"

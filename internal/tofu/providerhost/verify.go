@@ -24,7 +24,7 @@ const settleTime = time.Second
 // A Package is an installed provider that matches its lock file.
 type Package struct {
 	Address    string
-	Dir        string // without symbolic links
+	Dir        string // the package's directory, with symbolic links resolved
 	Executable string
 	Hash       string // as in the lock file
 	Stamp      string // changes whenever any file of the package changes
@@ -108,7 +108,8 @@ func (c Cache) FileDigest(info fs.FileInfo, compute func() (string, error)) (str
 	if digest := c.readEntry(key); digest != nil {
 		return string(digest), nil
 	}
-	// Read-only images give all files the same round timestamp, which identifies nothing.
+	// Do not cache the digest if the timestamp is a whole second. Read-only images give all files the same round timestamp,
+	// which identifies nothing.
 	cacheable := identity != "" && changed.Nanosecond() != 0 && time.Since(changed) > settleTime
 	digest, err := compute()
 	if err == nil && cacheable {
@@ -129,14 +130,15 @@ func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, 
 	if pkg.Executable, err = findExecutable(pkg.Dir, lock.Type()); err != nil {
 		return pkg, err
 	}
-	// Check now that the file can be run. The tool alone would fail before it changes anything, but the host may
-	// start a provider later.
+	// Check now that the provider can be run. Without the provider host, the tool would fail before it changes anything, but
+	// the host may start a provider only later.
 	_, err = exec.LookPath(pkg.Executable)
 	return pkg, err
 }
 
 func (c Cache) hashPackage(ctx context.Context, dir string, before stamp) (string, error) {
-	defer c.lockEntry(ctx)() // so that the stacks of a wave read a package once
+	// Lock the cache, so that the stacks of a wave hash a package only once.
+	defer c.lockEntry(ctx)()
 	if hash := c.readEntry(before.digest); hash != nil || ctx.Err() != nil {
 		return string(hash), ctx.Err()
 	}

@@ -26,7 +26,7 @@ func Reattach(current string, endpoints map[string]Endpoint) (string, error) {
 	}
 	for address, e := range endpoints {
 		providers[address] = map[string]any{
-			// Without Test, the tool kills the provider's process whenever it closes a provider.
+			// Unless the key Test is true, the tool kills the provider's process whenever it closes a provider.
 			"Protocol": "grpc", "ProtocolVersion": e.Protocol, "Pid": e.PID, "Test": true,
 			"Addr": map[string]string{"Network": "unix", "String": e.Socket},
 		}

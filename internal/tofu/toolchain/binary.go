@@ -111,7 +111,7 @@ func (s *Store) addBinary(name string, src io.Reader) (Pin, error) {
 		return Pin{}, err
 	}
 	pin := Pin{Name: name, Digest: digest}
-	// Replacing an intact copy could detach it from a sandbox that is mounting it.
+	// Keep an intact copy of the binary, because replacing it could detach it from a sandbox that is mounting it.
 	if s.isInstalled(pin) {
 		return pin, nil
 	}

@@ -44,7 +44,8 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	programs, failures := make([]selection.Program, len(tools)), make([]error, len(tools))
 	for i, tool := range tools {
 		session := tofu.NewSession(tofu.Config{Tool: tool, Dir: l.Dir, Console: tofu.Console{Out: io.Discard, Err: io.Discard}})
-		// A shim fails if its version is not installed. It then matches no candidate.
+		// A version manager's shim fails if the version that it selects is not installed. The shim then matches no
+		// candidate.
 		if programs[i].Version, failures[i] = session.Version(ctx); failures[i] == nil {
 			programs[i].Tool = tool.Name
 		}
@@ -57,7 +58,7 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	if i := choice.Pick(programs); i >= 0 {
 		return l.preferRelease(ctx, choice, tools[i], programs[i]), nil
 	}
-	// If nothing in the stack names a tool, download the tool of which some version is installed.
+	// No installed program fits. If the stack names no tool, the download is of a tool that is installed in another version.
 	candidate := choice.Candidates[0]
 	missing := problem.New(api.NotFound, "no %s was found on the PATH", cmp.Or(choice.Tool(), "tofu or terraform"))
 	if i := slices.IndexFunc(tools, func(t tofu.Tool) bool { return t.Name == candidate.Tool }); i >= 0 && failures[i] != nil {

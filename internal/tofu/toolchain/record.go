@@ -61,7 +61,8 @@ func (s *Store) lockRelease(ctx context.Context, name, release string) (*os.File
 	if err != nil {
 		return nil, err
 	}
-	// Any other error leaves the file unlocked, which at worst repeats a download.
+	// Wait only while another holder has the lock. Any other error leaves the file unlocked, which at worst repeats a
+	// download.
 	for errors.Is(filelock.TryLock(f, filelock.Exclusive), filelock.ErrLocked) {
 		select {
 		case <-ctx.Done():

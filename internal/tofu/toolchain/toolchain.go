@@ -38,14 +38,14 @@ type Options struct {
 	// addition to the vendors' keys. See [ReadKeyring].
 	Keyring string
 
-	Downloading func(release string) // may be nil
-	Warn        func(string)         // may be nil
+	Downloading func(release string) // called before a release is downloaded; may be nil
+	Warn        func(string)         // receives warnings; may be nil
 }
 
 // A Store resolves and installs pins. Goroutines and processes may share its directory.
 type Store struct {
 	opts    Options
-	locks   sync.Map // key -> chan struct{}
+	locks   sync.Map // tool name -> chan struct{}
 	files   sync.Map // path -> knownFile
 	indexes sync.Map // tool name -> index
 	digests tofu.Digests
@@ -104,7 +104,8 @@ func (s *Store) ResolveChoice(ctx context.Context, choice selection.Choice) (Pin
 		switch {
 		case errors.Is(err, errNotFound):
 		case err != nil && len(pins) == 0 && len(candidate.Requirements) == 0:
-			// Without a version requirement, falling back to the newest release would be a guess.
+			// The program on PATH is unusable. Without a version requirement, falling back to the newest release would be a
+			// guess.
 			return Pin{}, err
 		case err != nil:
 			found = append(found, err.Error())

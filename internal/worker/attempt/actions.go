@@ -32,7 +32,7 @@ type Job struct {
 type Claim struct {
 	Run    string `path:"run" json:"-"`
 	Mode   string `json:"mode"`
-	Digest string `json:"digest" max:"100"` // of the bootstrap token
+	Digest string `json:"digest" max:"100"` // the digest of the bootstrap token
 	// Job is a random secret that a GitHub Actions job sends with each of its claims. It identifies the job on GitHub
 	// Enterprise Server, whose OIDC tokens do not.
 	Job string `json:"job,omitempty" max:"100"`

@@ -27,14 +27,14 @@ const Protocol = 1
 // The routes that a runner calls. All are idempotent, so a runner retries after network errors, 408, 429 and 5xx. Every
 // route but SessionRoute takes the session token, and 401 means that the attempt is over.
 const (
-	SessionRoute   = "POST /runner/session"       // Session -> Manifest, with the bootstrap token
-	HeartbeatRoute = "POST /runner/heartbeat"     // Heartbeat -> Heartbeat
-	DownloadRoute  = "GET /runner/files/{name}"   // a file in Manifest.Files
-	UploadRoute    = "PUT /runner/files/{name}"   // once per name
-	LogRoute       = "PUT /runner/log/{sequence}" // counted from 0; 413 once the log is full
-	PinRoute       = "POST /runner/tool"          // PinTool
-	GrantRoute     = "POST /runner/grant"         // -> Grant, or 409
-	ResultRoute    = "POST /runner/result"        // Result
+	SessionRoute   = "POST /runner/session"       // sends a Session with the bootstrap token; returns a Manifest
+	HeartbeatRoute = "POST /runner/heartbeat"     // sends and returns a Heartbeat
+	DownloadRoute  = "GET /runner/files/{name}"   // downloads a file that Manifest.Files lists
+	UploadRoute    = "PUT /runner/files/{name}"   // uploads a file, once per name
+	LogRoute       = "PUT /runner/log/{sequence}" // sends a log chunk, numbered from 0; 413 once the log is full
+	PinRoute       = "POST /runner/tool"          // sends a PinTool
+	GrantRoute     = "POST /runner/grant"         // returns a Grant, or 409
+	ResultRoute    = "POST /runner/result"        // sends a Result
 )
 
 // The time limits for stopping (docs/reference/runs.md#stopping-a-run).
@@ -50,14 +50,14 @@ const (
 // Size limits in bytes.
 const (
 	LogChunkMax = 256 << 10
-	LogMax      = 100_000_000 // per phase
+	LogMax      = 100_000_000 // the log of one phase
 	FileMax     = 100_000_000
 )
 
 // Bootstrap is the message that an executor writes to a runner's standard input, or to the file that
 // follows [Argument].
 type Bootstrap struct {
-	Server string `json:"server"` // URL
+	Server string `json:"server"` // the server's URL
 	CA     string `json:"ca"`     // PEM certificates to trust in addition to the system's
 	Token  string `json:"token"`
 	Tool   string `json:"tool"` // path of the binary; if "", the runner installs it
@@ -84,8 +84,8 @@ type Bootstrap struct {
 type Session struct {
 	Protocol   int    `json:"protocol"`
 	Version    string `json:"version"`            // the runner's build
-	Digest     string `json:"digest"`             // of the session token, which user code must not see
-	ToolDigest string `json:"tool_digest"`        // of the token for state and private modules
+	Digest     string `json:"digest"`             // the digest of the session token, which user code must not see
+	ToolDigest string `json:"tool_digest"`        // the digest of the token for state and private modules
 	Extracts   bool   `json:"extracts,omitempty"` // the runner accepts Manifest.Extract
 
 	GrantVariables bool `json:"grant_variables,omitempty"` // the runner accepts Grant.Variables
@@ -96,15 +96,15 @@ type Manifest struct {
 	Attempt      string              `json:"attempt"`
 	Run          string              `json:"run"`
 	Phase        run.Phase           `json:"phase"`
-	Deadline     time.Time           `json:"deadline"`     // interrupt the tool; the sandbox is killed after KillDelay
-	Organisation string              `json:"organisation"` // name
-	Project      string              `json:"project"`      // name
-	Stack        string              `json:"stack"`        // name
+	Deadline     time.Time           `json:"deadline"`     // when the tool is interrupted; the sandbox is killed KillDelay later
+	Organisation string              `json:"organisation"` // the organisation's name
+	Project      string              `json:"project"`      // the project's name
+	Stack        string              `json:"stack"`        // the stack's name
 	StackID      string              `json:"stack_id"`
-	Directory    string              `json:"directory"` // in the configuration
+	Directory    string              `json:"directory"` // the stack's directory in the configuration
 	Request      run.Request         `json:"request"`
 	Tool         api.Tool            `json:"tool"`
-	Files        map[run.File]string `json:"files"` // digests
+	Files        map[run.File]string `json:"files"` // the digest of each file
 	Inputs       Inputs              `json:"inputs"`
 	Repository   *Repository         `json:"repository,omitempty"`
 	ToolChoice   *selection.Choice   `json:"tool_choice,omitempty"`
@@ -151,9 +151,10 @@ type Repository struct {
 	FormerInputs []string `json:"former_inputs,omitempty"`
 
 	// The remaining fields are set only in the plan and apply phases.
-	Name          string `json:"name,omitempty"`           // owner/name
-	Forge         string `json:"forge,omitempty"`          // URL
-	RelaysModules bool   `json:"relays_modules,omitempty"` // in the plan phase; see ModuleRefsRoute
+	Name  string `json:"name,omitempty"`  // the repository's owner/name
+	Forge string `json:"forge,omitempty"` // the forge's URL
+	// RelaysModules says that the server relays private Git modules; see ModuleRefsRoute. It is set only in the plan phase.
+	RelaysModules bool `json:"relays_modules,omitempty"`
 }
 
 // Inputs are the values that a run snapshots when it is created.

@@ -11,9 +11,9 @@ type Credential struct {
 	Identity string `json:"identity"` // role ARN, client ID or service account email
 	Token    string `json:"token"`    // "" if a speculative run has no identity
 
-	Tenant string `json:"tenant,omitempty"` // Azure
+	Tenant string `json:"tenant,omitempty"` // set only for Azure
 
-	// Google Cloud.
+	// The remaining fields are set only for Google Cloud.
 	Provider         string `json:"provider,omitempty"` // the audience of the token exchange
 	TokenURL         string `json:"token_url,omitempty"`
 	ImpersonationURL string `json:"impersonation_url,omitempty"`

@@ -3,10 +3,13 @@ package attempt
 // The routes for provider packages, which an organisation stores once. {digest} is the
 // lock file's h1 checksum in hexadecimal (docs/concepts/execution.md#providers).
 const (
-	ProviderUseRoute      = "POST /runner/providers/{digest}" // keeps a stored package for the run, or 404
+	// ProviderUseRoute keeps a stored package for the run. The response is 404 if the package is not stored.
+	ProviderUseRoute      = "POST /runner/providers/{digest}"
 	ProviderUploadRoute   = "PUT /runner/providers/{digest}"
 	ProviderDownloadRoute = "GET /runner/providers/{digest}"
-	ProviderHandOverRoute = "POST /runner/handovers/{digest}" // ProviderPlace; replaces the upload, or 404
+	// ProviderHandOverRoute sends a ProviderPlace instead of uploading the package. The response is 404 if the server cannot
+	// take the package from there.
+	ProviderHandOverRoute = "POST /runner/handovers/{digest}"
 )
 
 // A ProviderPlace says where a sandbox has an unpacked provider, so that a server on the same machine can copy the
@@ -18,8 +21,8 @@ type ProviderPlace struct {
 
 // The routes for the stored schemas of provider packages.
 const (
-	SchemaUploadRoute   = "PUT /runner/schemas/{digest}" // only for Manifest.Extract
-	SchemaDownloadRoute = "GET /runner/schemas/{digest}" // or 404
+	SchemaUploadRoute   = "PUT /runner/schemas/{digest}" // only for the provider that Manifest.Extract names
+	SchemaDownloadRoute = "GET /runner/schemas/{digest}" // 404 if the schema is not stored
 )
 
 // Limits on providers.

@@ -15,14 +15,15 @@ const CapacityMax = 1000
 
 // A Worker is a server replica or an agent that supervises sandboxes.
 type Worker struct {
-	Protocol  int    `json:"protocol"`
-	Version   string `json:"version"`
-	Name      string `json:"name,omitempty"` // of an agent
-	Process   string `json:"process"`        // identifies the process that owns the worker's attempts
-	Host      string `json:"host"`           // workers with the same host share sandboxes and capacity
-	Placement string `json:"placement"`      // a run continues only in the placement of its plan
+	Protocol int    `json:"protocol"`
+	Version  string `json:"version"`
+	Name     string `json:"name,omitempty"` // the name, if the worker is an agent
+	Process  string `json:"process"`        // identifies the process that owns the worker's attempts
+	Host     string `json:"host"`           // workers with the same host share sandboxes and capacity
+	// Placement is the worker's platform or region. A run continues only in the placement in which it was planned.
+	Placement string `json:"placement"`
 	Capacity  int    `json:"capacity"`
-	Timeout   int    `json:"timeout"` // of one attempt, in seconds
+	Timeout   int    `json:"timeout"` // the time limit of one attempt, in seconds
 }
 
 // Progress is the changing part of an [Assignment]. The server answers a waiting [Poll] as soon as the progress changes.
@@ -53,7 +54,7 @@ type Assignments struct {
 // at most one new attempt for each Digest, so the worker can repeat a poll whose response was lost.
 type Poll struct {
 	Worker   Worker     `json:"worker"`
-	Digest   string     `json:"digest,omitempty"` // of the next bootstrap token
+	Digest   string     `json:"digest,omitempty"` // the digest of the next bootstrap token
 	Known    []Progress `json:"known,omitempty"`
 	Draining bool       `json:"draining,omitzero"` // neither claim nor adopt attempts
 	NoWait   bool       `json:"no_wait,omitzero"`
@@ -73,9 +74,9 @@ func (Leave) Route() string { return "POST /agent/leave" }
 // An Event is a step in the life of a sandbox.
 type Event string
 
-// The events.
+// The events that a worker reports for a sandbox.
 const (
-	Created Event = "created" // Detail is the provider's identifier
+	Created Event = "created" // Report.Detail is the backend's identifier of the sandbox
 	Lost    Event = "lost"    // no result will come; Detail is the reason
 	Failed  Event = "failed"  // like Lost, but a retry would not help
 	Stopped Event = "stopped" // the sandbox is preserved, and still uses capacity
@@ -116,7 +117,7 @@ func (PinTool) Route() string { return "POST /agent/tool" }
 // Requirements list the dependencies that a worker mounts in a local sandbox.
 type Requirements struct {
 	Tool      Pin      `json:"tool"`
-	Providers []string `json:"providers"` // digests
+	Providers []string `json:"providers"` // the digests of the provider packages
 
 	Choice *selection.Choice `json:"choice,omitempty"` // the allowed tools and versions, until Tool has a digest
 }

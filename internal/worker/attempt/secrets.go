@@ -30,7 +30,7 @@ func (i Inputs) Secrets() secret.Catalog {
 func (i Inputs) CollectSecrets() secret.Collector {
 	collected, others := secret.Collector{}, Inputs{SSHKey: i.SSHKey}
 	for _, v := range i.Variables {
-		// Teams often mark every environment variable, such as a region or a stage.
+		// Teams often mark every environment variable as sensitive, even a region or a stage.
 		if v.Sensitive && v.Env && !strings.HasPrefix(v.Key, "TF_VAR_") && secret.IsCommon(v.Value) {
 			collected.MarkedAs(v.Key, v.Value, true)
 		} else {

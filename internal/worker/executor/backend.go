@@ -16,9 +16,10 @@ type Backend interface {
 	// Processes whose backends have the same host share its sandboxes and its capacity.
 	Host(ctx context.Context) (string, error)
 
-	// Create starts the sandbox's runner at most once, even if a response is lost. A backend whose service assigns its own
-	// identifier passes that identifier to record before it does anything else in the sandbox. An error with code
-	// api.Unavailable retries the attempt, and any other error fails the run. Delete is called after either.
+	// Create starts the sandbox's runner at most once, even if a response is lost. If the backend's service assigns its own
+	// identifier, Create calls the function record with that identifier before it does anything else in the sandbox. An
+	// error with code api.Unavailable retries the attempt, and any other error fails the run. Delete is called after both
+	// kinds of error.
 	Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, record func(id string) error) error
 
 	// Wait returns once the runner has stopped, was never started, or cannot start. An error means
@@ -49,7 +50,7 @@ type Sandbox struct {
 	Organisation string    `json:"organisation"`
 	Phase        run.Phase `json:"phase"`
 	Deadline     time.Time `json:"deadline"`     // the backend kills the runner after attempt.KillDelay
-	ID           string    `json:"id,omitempty"` // as recorded by Create
+	ID           string    `json:"id,omitempty"` // the backend's own identifier, as Create has recorded it
 }
 
 // An Exit describes a runner that has stopped. It matters only if the runner sent no result.

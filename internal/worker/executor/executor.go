@@ -53,7 +53,7 @@ type Executor struct {
 // ends first, shared sandboxes and applies keep running, and other attempts are interrupted and return to the queue. An
 // error means that the server rejects the agent.
 func (e *Executor) Run(ctx, claiming context.Context) error {
-	// A process that has its host to itself uses the host's name as its own, so it still owns its
+	// A process that shares its host with no other process identifies itself by the host's name, so it still owns its
 	// attempts after a restart.
 	e.Worker.Protocol, e.Worker.Version, e.Worker.Process = attempt.Protocol, executable.Build(), e.Worker.Host
 	if e.Shared {
@@ -65,7 +65,8 @@ func (e *Executor) Run(ctx, claiming context.Context) error {
 	if err := e.serveQueue(ctx, claiming); err != nil {
 		for _, t := range e.stopTasks() {
 			e.Log.Warn("waiting for a running attempt before exiting", "run", t.Run, "error", err)
-			_, _ = e.Backend.Wait(ctx, t.Sandbox) // in a container, exiting would kill the sandbox
+			// Wait for the runner, because in a container the exit of this process would kill the sandbox.
+			_, _ = e.Backend.Wait(ctx, t.Sandbox)
 		}
 		return err
 	}
@@ -106,7 +107,8 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 			}
 			connected = false
 			if e.Shared && time.Since(renewed) > attempt.OwnershipTime/3 {
-				e.stopTasks()             // before another process can adopt a sandbox that is being created
+				// Stop the tasks before another process can adopt a sandbox that this process is still creating.
+				e.stopTasks()
 				e.token = mint.RunToken() // an adopted attempt may have the old token
 			}
 			Sleep(active, time.Second)

@@ -51,7 +51,8 @@ func (l *Local) mountProviders(ctx context.Context, s Sandbox, digests []string,
 		return []string{b.ProviderCache}, nil
 	}
 	paths := []string{b.ProviderCache, b.ProviderMirror}
-	err := filepath.WalkDir(b.ProviderMirror+"/", func(path string, entry fs.DirEntry, err error) error { // the slash follows a link
+	// The trailing slash makes WalkDir follow the mirror's path if that is a symbolic link.
+	err := filepath.WalkDir(b.ProviderMirror+"/", func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type() == fs.ModeSymlink {
 			paths = append(paths, path)
 		}
@@ -84,7 +85,8 @@ func (l *Local) removeChangedProviders(ctx context.Context, cache string) error 
 	entries, err := os.ReadDir(cache)
 	for _, entry := range entries {
 		dir, want := filepath.Join(cache, entry.Name()), archive.ProviderChecksum(entry.Name())
-		if archive.ProviderDigest(want) != entry.Name() { // being unpacked or removed
+		// Skip an entry whose name is not a digest, because that package is being unpacked or removed.
+		if archive.ProviderDigest(want) != entry.Name() {
 			continue
 		}
 		if pkg, _ := l.checksumCache().Inspect(ctx, dir); ctx.Err() != nil {
@@ -117,7 +119,7 @@ func (l *Local) cacheProvider(ctx context.Context, s Sandbox, digest, dir string
 
 // addProvider adds a package to the cache. install must verify the package, and create dir.
 func (l *Local) addProvider(digest, dir string, install func() error) error {
-	l.pruneProviders() // first, in case the disk is full
+	l.pruneProviders() // prune before installing too, in case the disk is full
 	if err := install(); err != nil {
 		return err
 	}

@@ -14,7 +14,8 @@ import (
 const shutdownTime = 10 * time.Second
 
 func (e *Executor) shutdown(ctx context.Context) (err error) {
-	if e.Shared { // a half-created sandbox would cost its run a retry
+	// Finish creating sandboxes before they are handed over, because a half-created sandbox would cost its run a retry.
+	if e.Shared {
 		waiting, done := context.WithTimeout(ctx, shutdownTime)
 		_ = e.pollAssignments(waiting, attempt.Poll{Draining: true, NoWait: true}) // finds an attempt that a canceled poll claimed
 		go func() { e.creating.Wait(); done() }()

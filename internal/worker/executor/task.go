@@ -144,7 +144,8 @@ func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
 		return ctx.Err()
 	}
 	event := attempt.Lost
-	if exit.Permanent || s.Phase != run.PhaseApply && time.Now().After(s.Deadline) { // a retry would time out too
+	// A timeout before the apply phase is a permanent failure, because a retry would time out too.
+	if exit.Permanent || s.Phase != run.PhaseApply && time.Now().After(s.Deadline) {
 		event = attempt.Failed
 	}
 	return e.reportEvent(ctx, s, event, cmp.Or(exit.Reason, "the runner stopped without a result"))

@@ -169,7 +169,8 @@ func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decisio
 func (ph *applyPhase) rescueState(guard *stateGuard) error {
 	state, err := readFile(ph.module, erroredFile)
 	switch {
-	case guard.state != nil: // the tool prints the state if it cannot write errored.tfstate either
+	case guard.state != nil:
+		// The tool prints the state if it can write neither to its backend nor to errored.tfstate.
 		state, err = guard.state, nil
 	case errors.Is(err, fs.ErrNotExist) && guard.ambiguous:
 		return errors.New("the tool's output contained an incomplete or repeated state, which was withheld")

@@ -36,7 +36,9 @@ func (ph *checkPhase) execute(ctx context.Context) (err error) {
 	if ph.Check == nil {
 		return errors.New("the server named no check")
 	}
-	if ph.Check.BeforePlan { // a line logged after the plan would be quoted in comments as the plan's text
+	// Announce only a check that precedes the plan. Comments would quote a line that is logged after the plan as part of the
+	// plan's text.
+	if ph.Check.BeforePlan {
 		fmt.Fprintf(ph.log, "Running the check %s...\n", ph.Check.Name)
 	}
 	ph.check = checkrun.Check{Spec: *ph.Check, Dir: path.Clean(strings.Trim(ph.Directory, "/")), Key: ph.Stack, ServerStack: ph.Stack}
@@ -197,7 +199,8 @@ func (ph *checkPhase) installForCheck(c *checkrun.Check, configuration run.File)
 		return err
 	}
 	isReadable := func(name string) bool {
-		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment" // that file selects a cloud block's workspace
+		// The file "environment" selects a cloud block's workspace.
+		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment"
 	}
 	if err := ph.extractArchive(run.FileDependencies, dir, isReadable); err != nil {
 		return err

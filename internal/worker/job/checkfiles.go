@@ -47,7 +47,9 @@ func replaceCheckFiles(tree *os.Root, spec checkspec.Spec) error {
 		}
 	}
 	for _, link := range links {
-		if err == nil && len(spec.Globs) > 0 && isDirectory(tree, link) { // only globs depend on the directory
+		// Only a glob can match a file because of the directory that it appears in, so other checks need no search behind
+		// links.
+		if err == nil && len(spec.Globs) > 0 && isDirectory(tree, link) {
 			err = refuseFilesBehind(tree, link, spec.Globs, owns)
 		}
 	}

@@ -32,7 +32,7 @@ type client struct {
 	token     string
 	toolToken string
 	deadline  time.Time
-	outages   atomic.Int64 // failed heartbeats
+	outages   atomic.Int64 // the number of heartbeats that failed with a temporary error
 }
 
 // A statusError is an error response.
@@ -61,7 +61,7 @@ func newHTTPClient(roots *x509.CertPool) *http.Client {
 // connectServer exchanges the bootstrap token for a session. It loads the system's root certificates only if the server's
 // own authority is not enough, because parsing them takes a fifth of a runner's CPU time.
 func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err error) {
-	var roots *x509.CertPool // nil stands for the system's
+	var roots *x509.CertPool // nil stands for the system's root certificates
 	if boot.CA != "" {
 		roots = x509.NewCertPool()
 		roots.AppendCertsFromPEM([]byte(boot.CA))
@@ -76,7 +76,9 @@ func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err e
 	err = c.callAPI(attempt.SessionRoute, hello, &m)
 	if roots != nil && errors.As(err, new(*tls.CertificateVerificationError)) {
 		if system, errSystem := x509.SystemCertPool(); errSystem == nil {
-			system.AppendCertsFromPEM([]byte(boot.CA)) // an HTTPS proxy may need the one, and the server the other
+			// Trust both, because an HTTPS proxy may need the system's roots and the server the bootstrap CA, or the
+			// reverse.
+			system.AppendCertsFromPEM([]byte(boot.CA))
 			c.http = newHTTPClient(system)
 			err = c.callAPI(attempt.SessionRoute, hello, &m)
 		}
@@ -148,7 +150,8 @@ func (c *client) tryRequest(ctx context.Context, r request) (temporary bool, err
 	defer res.Body.Close()
 	if status := res.StatusCode; status >= 300 {
 		e := &statusError{status: status}
-		_ = json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&e.body) // a proxy sends other text
+		// Ignore a decoding error, because a proxy's error response is not the server's JSON.
+		_ = json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&e.body)
 		return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500, e
 	}
 	body := &responseBody{Reader: res.Body}

@@ -32,7 +32,8 @@ func (w *stackWorkspace) readCommittedData() (c committedData) {
 // select another state in a developer's clone. The runner cannot obey the committed files, because
 // stacks are locked and ordered by the state that their settings name.
 func (ph *planPhase) checkCommittedData() error {
-	if ph.settings.Instance != "" { // an instance has its own data directory in a clone too
+	// Skip an instance of a stack, which has its own data directory in a developer's clone too.
+	if ph.settings.Instance != "" {
 		return nil
 	}
 	workspace, err := ph.stack.Session().Workspace()

@@ -73,7 +73,7 @@ func (w *workspace) setEnvironment() error {
 		"WORKSPACE_SLUG=" + w.Organisation + "/" + w.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + w.Request.Commit} {
 		env.Export("TFC_"+entry, "TF_VAR_TFC_"+entry)
 	}
-	// With TFC_RUN_ID set, the tools reject import blocks below this version.
+	// If TFC_RUN_ID is set, the tools reject import blocks unless TFC_AGENT_VERSION is at least this version.
 	env.Export("TFC_AGENT_VERSION=1.10.0")
 	own, err := w.hostCLIConfig()
 	if err != nil {
@@ -83,8 +83,8 @@ func (w *workspace) setEnvironment() error {
 }
 
 // cliConfig returns the tool's CLI configuration, with the server's token and the provider mirror. The token is also in a
-// TF_TOKEN_ variable, but a shell drops that variable if its name contains a port.
-// The tool searches the directory placeholders, unless that is "", before a mirror on this machine.
+// TF_TOKEN_ variable, but a shell drops that variable if its name contains a port. If placeholders is not "", it names a
+// directory that the tool searches before a provider mirror on this machine.
 func (w *workspace) cliConfig(placeholders string) string {
 	config := fmt.Sprintf("credentials %q {\n  token = %q\n}\n", w.server.url.Host, w.server.toolToken)
 	const method = "  %s {\n    %s = %q\n  }\n"

@@ -31,7 +31,7 @@ func (h *errorHold) Write(p []byte) (int, error) {
 			h.holding = bytes.HasSuffix(h.head, []byte(errorPrefix)) && diagnostic.StartsError(string(h.head))
 		}
 	}
-	if h.held.Len() < attempt.LogMax { // the log would drop the rest
+	if h.held.Len() < attempt.LogMax { // hold no more than the log can take
 		h.held.Write(p[passed:])
 	}
 	_, err := h.to.Write(p[:passed])

@@ -188,7 +188,7 @@ func (ph *applyPhase) repeatDeletions(list []byte) error {
 	if err := json.Unmarshal(list, &names); err != nil {
 		return err
 	}
-	for _, name := range slices.Backward(names) { // files before their directory
+	for _, name := range slices.Backward(names) { // reverse order removes files before their directory
 		if was, ok := ph.original[name]; ok && ph.reachesApply(name) {
 			// Removing a directory may fail, because it can still hold a file whose deletion must not reach the apply.
 			if err := ph.tree.Remove(name); err != nil && !was.mode.IsDir() {

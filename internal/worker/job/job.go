@@ -47,7 +47,7 @@ type job struct {
 
 	spool   *spooledLog
 	log     *redact.Writer // redacts text on its way to spool
-	secrets *redact.Set    // the mask of log
+	secrets *redact.Set    // the log's mask: the set of secrets that it redacts
 
 	// [job.addSecrets] builds the mask from these secrets and from the run's inputs.
 	redacted        []string       // the secrets that the attempt has created or received
@@ -182,7 +182,8 @@ func (j *job) executePhase(ctx context.Context) error {
 // classifyOutcome returns the outcome of a phase and the error to report.
 func (j *job) classifyOutcome(err, interruption error) (run.Outcome, error) {
 	switch {
-	case isDiskError(interruption) && !j.granted && !errors.Is(err, tofu.ErrLockLeft): // the sandbox may have removed files of the plan
+	case isDiskError(interruption) && !j.granted && !errors.Is(err, tofu.ErrLockLeft):
+		// After a lack of disk space, even a successful phase fails, because the sandbox may have removed files of the plan.
 		return run.OutcomeFailed, interruption
 	case err == nil:
 		return run.OutcomeSucceeded, nil
@@ -193,7 +194,8 @@ func (j *job) classifyOutcome(err, interruption error) (run.Outcome, error) {
 		return run.OutcomeFailed, fmt.Errorf("%v, and then %w", interruption, err)
 	case interruption == errCanceled:
 		return run.OutcomeCanceled, interruption
-	case !j.granted && interruption == errStopped && j.host == nil: // a canceled CI job must not be retried
+	case !j.granted && interruption == errStopped && j.host == nil:
+		// Only a stopped sandbox gets a retry, because a canceled CI job must not be retried.
 		return run.OutcomeUncertain, interruption
 	case !j.granted && interruption == nil && j.server.outages.Load() > 0:
 		return run.OutcomeUncertain, err // the tool may have failed only because the server was unreachable

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	logInterval     = 50 * time.Millisecond // between chunks that are not full
+	logInterval     = 50 * time.Millisecond // the pause between log chunks that are not full
 	logFlushTimeout = 30 * time.Second
 	truncated       = "\n[The log exceeds 100 MB; the rest is not shown.]\n"
 )

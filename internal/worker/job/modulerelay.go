@@ -20,7 +20,7 @@ import (
 // Git is redirected to the forge, where the stack's own credentials apply.
 type moduleRelay struct {
 	server *client
-	forge  string // URL
+	forge  string // the forge's URL
 }
 
 // startModuleRelay points Git at a new relay. The caller restores the tool's environment.
@@ -36,7 +36,8 @@ func (w *stackWorkspace) startModuleRelay() (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	secret := rand.Text() // without a sandbox, other processes share the loopback interface
+	// The relay's URL includes a secret, because without a sandbox, other processes share the loopback interface.
+	secret := rand.Text()
 	w.addSecrets([]string{secret})
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix("/"+secret, moduleRelay{w.server, w.Repository.Forge})}
 	go func() { _ = server.Serve(listener) }() // Git reports a failure
@@ -72,7 +73,8 @@ func (m moduleRelay) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, m.forge+path, http.StatusTemporaryRedirect)
 		return
 	}
-	body, err := io.ReadAll(io.LimitReader(r.Body, attempt.ModuleRequestMax+1)) // the server refuses the excess
+	// Read one byte over the limit, so that the server refuses an oversized request.
+	body, err := io.ReadAll(io.LimitReader(r.Body, attempt.ModuleRequestMax+1))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

@@ -17,7 +17,8 @@ import (
 // same edit, so that a function that reads the file returns the same value as in the plan.
 func (w *stackWorkspace) addStateEdits() error {
 	steps := w.Request.ExtraSteps()
-	if !steps.EditsState() || w.Phase == run.PhaseApply && w.stack.Specified() { // the dependency bundle has the edited specFile
+	// The apply of a CUE specification needs no edit, because the dependency bundle already has the edited specFile.
+	if !steps.EditsState() || w.Phase == run.PhaseApply && w.stack.Specified() {
 		return nil
 	}
 	if err := run.ValidateOperation(steps); err != nil {

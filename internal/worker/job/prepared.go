@@ -44,7 +44,7 @@ func (ph *planPhase) savePrepared(before map[string]fileVersion) error {
 	if len(written)+len(deleted) == 0 {
 		return nil
 	}
-	list, _ := json.Marshal(deleted) // strings cannot fail
+	list, _ := json.Marshal(deleted) // strings always encode
 	if err := ph.tree.RemoveAll(preparedDeletions); err != nil {
 		return err
 	}
@@ -76,7 +76,8 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 	owns, written := spec.Owner(), map[string][]byte{}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		text, err := readFile(tree, name)
-		if err != nil || before[name] != nil && bytes.Equal(text, before[name]) { // reading a directory fails too
+		// Skip unchanged files, and entries that cannot be read, which includes directories.
+		if err != nil || before[name] != nil && bytes.Equal(text, before[name]) {
 			continue
 		}
 		isOwn := func(f policy.File) bool { return f.Name == name && bytes.Equal(f.Data, text) }
@@ -108,7 +109,8 @@ func repeatPreparedDeletions(tree *os.Root) error {
 	if err := json.Unmarshal(list, &names); err != nil {
 		return err
 	}
-	for _, name := range slices.Backward(append(names, preparedDeletions)) { // files before their directory
+	// Reverse order removes files before their directory.
+	for _, name := range slices.Backward(append(names, preparedDeletions)) {
 		if err := tree.RemoveAll(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -50,7 +50,8 @@ func (w *workspace) stackHostMode() (mode, source string, err error) {
 		return mode, hostVariable, err
 	}
 	config, err := w.uploadedSettings()
-	if err != nil || config.Settings.ProviderHost.At == (settings.Position{}) { // the default has no position
+	// A setting without a position is only the default, which the stack has not asked for.
+	if err != nil || config.Settings.ProviderHost.At == (settings.Position{}) {
 		return "", "", err
 	}
 	return config.Settings.ProviderHost.Value, "provider_host", nil
@@ -128,7 +129,8 @@ func (ph *renderPhase) serveSchemas(providers []provider) *providerhost.SchemaSe
 	schemas := map[string]*providerhost.SharedSchema{}
 	for _, p := range providers {
 		schema := ph.sharedSchema(p.Source, p.Digest)
-		if schema == nil && ph.host != nil { // the server trusts a CI job's plan JSON anyway
+		// A CI job may use the schemas from its own plan, because the server trusts that job's plan JSON anyway.
+		if schema == nil && ph.host != nil {
 			schema = ph.host.Schemas[p.Digest]
 		}
 		if schema == nil {

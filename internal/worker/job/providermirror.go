@@ -44,8 +44,9 @@ func (j *job) identifyMirrored(dir string) (digest string, err error) {
 	return archive.HashProvider(dir)
 }
 
-// withPlaceholders runs an init. For a stack without a lock file, the tool finds a tiny placeholder for each large package
-// of the mirror. It selects the versions as usual, and hashes only the placeholders, which the packages then replace.
+// withPlaceholders runs an init. For a stack without a lock file, it gives the tool a tiny placeholder for each large
+// package of the mirror. The tool selects the versions as usual, but hashes only the placeholders. The real packages then
+// replace the placeholders.
 func (ph *planPhase) withPlaceholders(init func() error) error {
 	_, err := ph.module.Lstat(lockFile)
 	if !errors.Is(err, fs.ErrNotExist) || !ph.hasLocalMirror() || ph.stack.IsUnit() || ph.stack.Specified() {
@@ -54,7 +55,7 @@ func (ph *planPhase) withPlaceholders(init func() error) error {
 	placeholders, config := ph.privatePath("placeholders"), ph.privatePath("placeholders.tfrc")
 	count, err := writePlaceholders(ph.boot.ProviderMirror, placeholders)
 	if err != nil || count == 0 {
-		return init() // it reports an unreadable mirror
+		return init() // init reports an unreadable mirror
 	}
 	if err := os.WriteFile(config, []byte(ph.cliConfig(placeholders)), 0o600); err != nil {
 		return err

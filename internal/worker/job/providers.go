@@ -25,7 +25,7 @@ import (
 type provider struct {
 	Source  string   `json:"source"`
 	Version string   `json:"version"`
-	Digest  string   `json:"digest"` // of this platform's package
+	Digest  string   `json:"digest"` // the digest of this platform's package
 	allowed []string // the lock file's digests, one per platform
 }
 
@@ -161,7 +161,7 @@ func (ph *planPhase) findLocked(p provider) (digest, dir string) {
 			return p.Digest, dir
 		}
 	}
-	// Init would hash a package of the mirror twice, and the provider host once more.
+	// Identify a large package of the mirror here. Otherwise init would hash it twice, and the provider host a third time.
 	if dir = ph.mirroredPackage(p); p.isValid() && isLarge(dir) {
 		if digest, err := ph.identifyMirrored(dir); err == nil && slices.Contains(p.allowed, digest) {
 			return digest, dir

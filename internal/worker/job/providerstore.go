@@ -69,7 +69,8 @@ func (ph *planPhase) storeProvider(p provider, dir string) error {
 		return err
 	}
 	large := isLarge(dir)
-	if !large || ph.cachedPackage(p.Digest) == "" { // otherwise the server is about to store the package
+	// Print no message for a large package that is already cached, because the server is about to store that package.
+	if !large || ph.cachedPackage(p.Digest) == "" {
 		fmt.Fprintf(ph.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
 	}
 	if !large {

@@ -104,7 +104,8 @@ func (ph *renderPhase) supplySchemas(providers []provider) (release func(), err 
 			return nil, fmt.Errorf("cannot isolate %s from its providers: %w", ph.Tool.Name, err)
 		}
 		ph.session = ph.session.WithTool(tool)
-	} else if ph.HostUse == run.HostEnabled { // in a CI job, the plan's code has already run unconfined
+	} else if ph.HostUse == run.HostEnabled {
+		// A CI job needs no isolation from the providers, because the plan's code has already run there unconfined.
 		err = ph.configureHost()
 		ph.session = ph.session.WithHost(ph.stack.Host)
 	}
@@ -163,7 +164,7 @@ func (ph *renderPhase) readSchemas(ctx context.Context, providers []provider) ([
 	if err := ph.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
 		return nil, err
 	}
-	return ph.session.WithVariables(nil).Schemas(ctx) // that configuration declares no variables
+	return ph.session.WithVariables(nil).Schemas(ctx) // providers.tf.json declares no variables
 }
 
 // trimSchemas keeps the schemas that a client needs to display the plan.

@@ -26,7 +26,7 @@ func (w *workspace) locateFile(file string) string {
 // recordApply adds the result of an apply to the report. After an uncertain apply, the
 // stored state may be outdated, so it is not read.
 func (ph *applyPhase) recordApply(ctx context.Context, saved *runner.Saved, document []byte, applyErr error) {
-	if p, err := plan.Decode(document); err == nil { // the server has decoded it before
+	if p, err := plan.Decode(document); err == nil { // the server has already decoded this plan successfully
 		ph.stack.RecordApply(ctx, saved, p, applyErr, !errors.As(applyErr, new(uncertainError)))
 	}
 }
@@ -56,7 +56,7 @@ func (ph *planPhase) noteUploadedPolicies() {
 		return
 	}
 	config, err := ph.uploadedSettings()
-	if err != nil { // checkUploadedTool reports it
+	if err != nil { // checkUploadedTool reports this error
 		return
 	}
 	for _, p := range config.Settings.Policies {

@@ -33,7 +33,7 @@ func (j *job) watchAttempt() context.Context {
 			case hasStatus(err, 401):
 				interrupt(errStopped)
 				return
-			case err != nil: // a proxy's error page must not stop an apply
+			case err != nil: // keep trying, because a proxy's error page must not stop an apply
 				time.Sleep(time.Second)
 			case beat.Cancel:
 				interrupt(errCanceled)
@@ -49,7 +49,8 @@ func (j *job) killAfter(ctx context.Context) <-chan struct{} {
 	kill, phase, deadline := make(chan struct{}), j.Phase, j.Deadline
 	context.AfterFunc(ctx, func() {
 		wait := attempt.StopTime
-		if phase == run.PhaseApply { // creating a single resource can take an hour
+		// An apply may run until its deadline, because creating a single resource can take an hour.
+		if phase == run.PhaseApply {
 			wait += time.Until(deadline)
 		}
 		time.AfterFunc(wait, func() { close(kill) })

@@ -60,7 +60,8 @@ func (ph *planPhase) packTemporary(saved []byte) (packed bool, err error) {
 		mentioned[string(match[1])] = true
 	}
 	var names []string
-	files, since := os.DirFS(temporaryDir), ph.started.Add(-time.Second) // file times are coarse
+	// Start a second early, because the modification times of files are coarse.
+	files, since := os.DirFS(temporaryDir), ph.started.Add(-time.Second)
 	for _, top := range slices.Sorted(maps.Keys(mentioned)) {
 		if info, err := fs.Lstat(files, top); err != nil || top == "." || info.Mode().Type() == fs.ModeSymlink {
 			continue

@@ -60,7 +60,8 @@ func (w *stackWorkspace) offerTerragrunt() error {
 		return nil
 	}
 	w.stack.Remote.Environ = append(w.stack.Remote.Environ, "ASSIZE_TERRAGRUNT_BIN="+w.boot.Terragrunt)
-	search, err := tofu.Tool{Name: "terragrunt", Path: w.boot.Terragrunt, Env: w.stack.Env.Current()}.OnPath(w.privatePath("bin")) // for hooks
+	// Put Terragrunt on the PATH, so that hooks find it.
+	search, err := tofu.Tool{Name: "terragrunt", Path: w.boot.Terragrunt, Env: w.stack.Env.Current()}.OnPath(w.privatePath("bin"))
 	w.stack.Env.Export(search)
 	return err
 }
@@ -115,7 +116,8 @@ func (ph *planPhase) enterUnit(ctx context.Context, command []string) (written [
 func (ph *planPhase) skipUnit(ctx context.Context, reason error) error {
 	ph.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
 	ph.result.ExtraSteps = true
-	tool := ph.stack.Tool.Program([]string{"CHECKPOINT_DISABLE=1"}) // without the stack's options, workspace and encryption
+	// Run the tool without the stack's options, workspace and encryption.
+	tool := ph.stack.Tool.Program([]string{"CHECKPOINT_DISABLE=1"})
 	session := tofu.NewSession(tofu.Config{
 		Tool:    tool,
 		Version: tofu.NewVersionCache(ph.Tool.Version),
@@ -216,7 +218,8 @@ func (ph *planPhase) recordUnit() error {
 		case err != nil || name == ".":
 		case entry.IsDir() && (entry.Name() == ".git" || entry.Name() == dataDir):
 			return fs.SkipDir
-		case !strings.HasSuffix(name, "-manifest"): // Terragrunt's lists of absolute paths
+		case !strings.HasSuffix(name, "-manifest"):
+			// Leave out Terragrunt's manifest files, which list absolute paths.
 			names = append(names, name)
 		}
 		return err

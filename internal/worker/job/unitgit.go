@@ -76,7 +76,8 @@ func (w *stackWorkspace) nameTree() error {
 // offerGit puts [gitScript] on the PATH.
 func (w *stackWorkspace) offerGit() error {
 	dir, search := w.privatePath("git-bin"), w.getenv("PATH")
-	// From 1.1.5, Terragrunt finds the root by this entry instead of asking Git, which ignores an empty .git directory.
+	// From 1.1.5, Terragrunt finds the repository's root by its .git entry instead of asking Git. An empty .git directory
+	// satisfies Terragrunt, and Git ignores it.
 	if err := errors.Join(os.MkdirAll(dir, 0o700), w.tree.MkdirAll(".git", 0o755)); err != nil {
 		return err
 	}

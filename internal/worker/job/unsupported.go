@@ -64,8 +64,8 @@ func (ph *planPhase) checkApplicable(ctx context.Context) error {
 	return nil
 }
 
-// inspectResources returns the actions on which resources run Git in the current repository,
-// and whether any resource writes a local file. Module keys get a leading dot.
+// inspectResources returns, for each resource, the actions (create or delete) during which its provisioners run Git in the
+// current repository. It also reports whether any resource writes a local file. Module keys in the result get a leading dot.
 func inspectResources(sources map[string]map[string][]byte) (gitUsers map[resourceKey][]string, writesFiles bool) {
 	gitUsers, ownRepository := map[resourceKey][]string{}, false
 	for module, files := range sources {

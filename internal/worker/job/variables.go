@@ -102,7 +102,7 @@ const stateSecretsMax = 32 << 10
 // addStateSecrets masks the values that a state marks as sensitive, because the tool prints copies of
 // them that have lost the mark.
 func (w *stackWorkspace) addStateSecrets(state []byte) {
-	contents, _ := statediff.Read(state) // the format may be unknown
+	contents, _ := statediff.Read(state) // ignore the error, because the state's format may be unknown
 	texts, size := contents.Secrets().Texts(), 0
 	slices.SortStableFunc(texts, func(a, b string) int { return len(a) - len(b) })
 	for i, text := range texts {

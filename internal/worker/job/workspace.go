@@ -128,9 +128,10 @@ func (w *stackWorkspace) installConfiguration() (err error) {
 		return err
 	}
 	w.dir = path.Clean(strings.Trim(w.Directory, "/"))
-	stale := []string{dataDir, erroredFile} // uploaded modules need not match their sources
+	// An uploaded data directory is discarded, because its modules need not match their sources.
+	stale := []string{dataDir, erroredFile}
 	if w.Repository == nil {
-		stale = append(stale, "terraform.tfstate", "terraform.tfstate.d") // init would migrate them
+		stale = append(stale, "terraform.tfstate", "terraform.tfstate.d") // init would migrate these local states
 	} else if err := w.openRepository(); err != nil {
 		return err
 	}
@@ -178,7 +179,8 @@ func (w *stackWorkspace) replaceBackend() error {
 	}
 	files, err := rootmodule.UseCloud(dir, w.Tool.Name, w.Organisation, w.Stack)
 	if err == nil && len(files) == 0 {
-		// With only a backend, the tool would plan to destroy everything.
+		// Refuse a directory without configuration files. With only the added backend, the tool would plan to destroy
+		// everything.
 		if !w.Request.Destroy {
 			return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", w.dir, w.Tool.Name)
 		}

@@ -33,7 +33,8 @@ func findCgroup(membershipFile, mount string) string {
 	// parent if systemd has delegated it.
 	parent := filepath.Dir(unified)
 	if _, err := unix.Getxattr(parent, "user.delegate", nil); err == nil && writeControl(parent, "cgroup.subtree_control", "+memory") == nil {
-		_ = writeControl(parent, "cgroup.subtree_control", "+cpu") // a unit may delegate only memory
+		// Ignore the error, because a systemd unit may delegate only the memory controller.
+		_ = writeControl(parent, "cgroup.subtree_control", "+cpu")
 		return parent
 	}
 	return ""

@@ -12,7 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Without a CPU cgroup, affinity caps a sandbox and its priority keeps it to a fair share.
+// Without a CPU cgroup, CPU affinity caps a sandbox's processor use, and a lower scheduling priority keeps the sandbox to a
+// fair share.
 
 // pinToCPUs restricts the calling thread and its children to count processors, unless the thread already has no more than
 // count. The processors are chosen at random, so that sandboxes spread over the machine.
@@ -39,7 +40,8 @@ func watchCPU(limit int) {
 	cores, previous, applied := min(limit, runtime.NumCPU()), 0, 0
 	for range time.Tick(time.Second) {
 		threads, busy := listThreads()
-		if nice := fairNice(min(busy, previous), cores); nice > applied { // one sample can be a burst
+		// Use the lower of the last two samples, because a single sample can be a burst.
+		if nice := fairNice(min(busy, previous), cores); nice > applied {
 			applied = nice
 			for _, thread := range threads {
 				_ = unix.Setpriority(unix.PRIO_PROCESS, thread, nice) // the thread may have exited, or be nicer already

@@ -21,7 +21,7 @@ import (
 // An ordinary user cannot set a disk quota, so the sandbox's init process measures the sandbox's files instead. It reads
 // the free space, which is cheap, more often as a limit nears, and walks the files only when needed.
 const (
-	fastestWrite = 4 << 30 // bytes per second
+	fastestWrite = 4 << 30 // the highest write rate that is assumed, in bytes per second
 	growthStep   = 4 << 20 // smaller changes of the free space cause no walk
 	entrySize    = 4096    // the least that a file counts for, which also limits inodes
 	depthMax     = 512
@@ -38,11 +38,11 @@ const (
 type diskWatch struct {
 	dir            *os.Root // the sandbox's directory on the host, without the mounts in it
 	limit, reserve int64
-	command        int // PID
+	command        int // the PID of the sandboxed command
 	breach         *atomic.Int32
 
 	strikes int
-	mark    int64 // the lowest usage since the last strike
+	mark    int64 // the lowest disk usage since the limit was first exceeded, or since strikes last grew
 }
 
 // openHostDirectory opens a directory as a mount of its own, from which no path leads out.
@@ -69,7 +69,7 @@ func (w *diskWatch) run() {
 	measuredFree, due := freeSpace(), time.Now().Add(time.Second)
 	for {
 		free := freeSpace()
-		taken := measuredFree - free // the space that any process of the host has used since
+		taken := measuredFree - free // the space that all processes of the host have used since the last measurement
 		if time.Now().After(due) || taken > growthStep && (free < w.reserve || used+taken > w.limit) {
 			start := time.Now()
 			usage := w.measureUsage()
@@ -81,7 +81,8 @@ func (w *diskWatch) run() {
 			switch {
 			case used > w.limit || usage.tooDeep:
 				w.stopGrowth(overLimit, usage)
-			case used-baseline > min(max(w.reserve/16, growthStep), toleratedMax): // a run that writes little is not the cause
+			case used-baseline > min(max(w.reserve/16, growthStep), toleratedMax):
+				// A sandbox that has written little is not stopped, because it is not the cause of the low free space.
 				w.stopGrowth(intoReserve, usage)
 			}
 		}
@@ -107,7 +108,7 @@ func (w *diskWatch) stopGrowth(cause diskBreach, usage diskUsage) {
 		case w.strikes > 1, w.strikes == 1 && pid != w.command && parentOf(pid) != w.command:
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		case pid != w.command:
-			_ = lowerLimit(pid, unix.RLIMIT_FSIZE, stoppedFileMax) // it may have exited
+			_ = lowerLimit(pid, unix.RLIMIT_FSIZE, stoppedFileMax) // the process may have exited
 		}
 	}
 	if free := freeSpace(); free < w.reserve {

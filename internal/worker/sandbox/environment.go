@@ -49,7 +49,7 @@ func (c *config) inheritCertificates() {
 // commandEnv returns the command's whole environment. Later entries win.
 func (c config) commandEnv() []string {
 	if c.Unconfined {
-		// Providers create Unix sockets in TMPDIR, so a path below c.Path would be too long.
+		// TMPDIR is /tmp, because providers create Unix sockets there, and a socket's path below c.Path would be too long.
 		return slices.Concat(inheritEnv(hostVariables...), []string{"HOME=" + filepath.Join(c.Path, "home"), "TMPDIR=/tmp"}, c.Env)
 	}
 	env := []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + homeDir, "TMPDIR=/tmp", "USER=assize"}

@@ -27,7 +27,7 @@ var systemPaths = []string{
 type bind struct {
 	source, target string
 	tree           int    // the detached mount
-	content        []byte // replaces tree for a file that the command could not read
+	content        []byte // a copy that is used instead of the mount, if the command could not read the host's file
 	dir, writable  bool
 }
 
@@ -180,7 +180,7 @@ func enterEmptyRoot(root string) error {
 	if err := unix.Mount("tmpfs", root, "tmpfs", unix.MS_NODEV, "mode=755"); err != nil {
 		return err
 	}
-	// The kernel allows a new /proc only while the host's is still mounted.
+	// The kernel allows mounting a new /proc only while the host's /proc is still mounted.
 	proc := filepath.Join(root, "proc")
 	if err := os.Mkdir(proc, 0o555); err != nil {
 		return err
@@ -285,7 +285,7 @@ func (b bind) hidePaths(hidden []string) error {
 		target := filepath.Join(b.target, rel)
 		info, err := os.Stat(target)
 		switch {
-		case errors.Is(err, fs.ErrNotExist): // inside another hidden path
+		case errors.Is(err, fs.ErrNotExist): // the target is inside another hidden path
 			continue
 		case err != nil:
 		case info.IsDir():

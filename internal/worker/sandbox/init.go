@@ -60,7 +60,8 @@ func runInit() error {
 		err = startConfined(cfg, cmd, &breach)
 	}
 	if isHostError(err) {
-		_ = json.NewEncoder(os.Stdout).Encode(result{ExitCode: exitSetup, HostError: true}) // a failure loses only the hint
+		// If this write fails, only the supervisor's setup hint is lost.
+		_ = json.NewEncoder(os.Stdout).Encode(result{ExitCode: exitSetup, HostError: true})
 	}
 	if err != nil {
 		return err

@@ -89,7 +89,7 @@ func redirectTCP(includeLoopback bool) error {
 		return err
 	}
 	to := redirectAddress.Addr().AsSlice()
-	exempt := to[:1] // 127.0.0.0/8
+	exempt := to[:1] // by default, all of 127.0.0.0/8 is exempt from redirection
 	if includeLoopback {
 		exempt = to
 	}

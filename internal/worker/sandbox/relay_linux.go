@@ -107,7 +107,7 @@ func forwardConnections(listener net.Listener, dial func(*net.TCPConn) (net.Conn
 	for {
 		client, err := listener.(*net.TCPListener).AcceptTCP()
 		if err != nil {
-			time.Sleep(50 * time.Millisecond) // out of descriptors
+			time.Sleep(50 * time.Millisecond) // this process has run out of file descriptors
 			continue
 		}
 		slots <- struct{}{}
@@ -126,7 +126,7 @@ func forwardConnections(listener net.Listener, dial func(*net.TCPConn) (net.Conn
 func joinConnections(client net.Conn, fromClient io.Reader, remote net.Conn) {
 	defer remote.Close()
 	pipe := func(dst net.Conn, src io.Reader) {
-		// The wrappers prevent splice, whose pipes count against a per-user kernel limit.
+		// The anonymous structs keep io.Copy from using splice, whose pipes count against a per-user kernel limit.
 		_, err := io.Copy(struct{ io.Writer }{dst}, struct{ io.Reader }{src})
 		if closer, ok := dst.(interface{ CloseWrite() error }); ok && err == nil {
 			_ = closer.CloseWrite()
@@ -164,7 +164,7 @@ func (r relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		remote, err = r.cfg.Allow.Tunnel(req.Context(), req.Host)
 	}
 	if err != nil {
-		// Go clients show the reason phrase and drop the body.
+		// The error goes into the status line, because Go clients show the reason phrase and drop the body.
 		fmt.Fprintf(client, "HTTP/1.1 %d %s\r\nContent-Length: 0\r\n\r\n", proxyStatus(err), strings.Join(strings.Fields(err.Error()), " "))
 		return
 	}

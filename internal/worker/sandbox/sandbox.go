@@ -83,7 +83,7 @@ type Status struct {
 	Reason      string `json:"reason,omitempty"` // explains a failure to the user
 	OutOfMemory bool   `json:"out_of_memory,omitempty"`
 	OutOfDisk   bool   `json:"out_of_disk,omitempty"`
-	PID         int    `json:"-"` // of the running supervisor; killing it ends the sandbox
+	PID         int    `json:"-"` // the running supervisor's PID; killing that process ends the sandbox
 }
 
 const (

@@ -97,14 +97,16 @@ func (s Source) Claims(h Holder) map[string]any {
 		}
 	}
 	prefix := "terraform_"
-	if h.Phase == Speculative { // the claims get other names, because a trust policy may check only the stack's ID
+	// A speculative run's claims get other names, because a trust policy may check only the stack's ID.
+	if h.Phase == Speculative {
 		prefix = "speculative_"
 	}
 	for name, value := range map[string]string{
 		"organization_id": h.IDs.Organisation, "organization_name": h.Names.Organisation,
 		"project_id": h.IDs.Project, "project_name": h.Names.Project,
 		"workspace_id": h.IDs.Stack, "workspace_name": h.Names.Stack, "full_workspace": h.Names.String(),
-		"run_phase": string(h.Phase), "run_id": strings.Replace(h.Run, "_", "-", 1), // as in TFC_RUN_ID
+		// The run's ID is written as in TFC_RUN_ID.
+		"run_phase": string(h.Phase), "run_id": strings.Replace(h.Run, "_", "-", 1),
 	} {
 		claims[prefix+name] = cmp.Or(value, "*")
 	}

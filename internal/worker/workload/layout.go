@@ -44,7 +44,8 @@ func Arrange(credentials []attempt.Credential, run, dir, relative string) Layout
 				l.Env[name] = ""
 			}
 		}
-		name := fmt.Sprint(c.Cloud, i) // aliases can differ only in case
+		// Name the files by index, because two aliases may differ only in letter case.
+		name := fmt.Sprint(c.Cloud, i)
 		value := inputValue(c.Cloud, path.Join(relative, name))
 		if c.Alias == "" {
 			inputs[c.Cloud]["default"] = value
@@ -106,7 +107,9 @@ func (l Layout) setDefault(c attempt.Credential, run, file string, aliases bool)
 	default:
 		env["ARM_USE_OIDC"], env["AZURE_CLIENT_ID"], env["AZURE_FEDERATED_TOKEN_FILE"] = "true", c.Identity, token
 		env["ARM_OIDC_TOKEN_FILE_PATH"] = token
-		if aliases { // the azurerm backend reads this variable too, and an alias's own file takes precedence
+		// With aliases, pass the client ID in a file. The azurerm backend reads ARM_CLIENT_ID_FILE_PATH too, and an alias's
+		// own file takes precedence over it.
+		if aliases {
 			env["ARM_CLIENT_ID_FILE_PATH"] = file
 		} else {
 			env["ARM_CLIENT_ID"] = c.Identity

@@ -13,7 +13,7 @@ import (
 type object = map[string]any
 
 func encodeJSON(o object) string {
-	text, _ := json.MarshalIndent(o, "", "  ") // holds only strings
+	text, _ := json.MarshalIndent(o, "", "  ") // the object holds only strings, so it always encodes
 	return string(text)
 }
 

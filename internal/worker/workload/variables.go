@@ -150,7 +150,7 @@ func (vars Variables) configureSource(s *Source) error {
 			return invalidError(name, "must be "+providerForm+", or each of the three parts must have its own variable")
 		}
 		switch kind, name := vars.lookupSetting(s, "PRINCIPAL_TYPE"); kind {
-		case "workload_pool": // impersonates no service account
+		case "workload_pool": // this principal type impersonates no service account
 			return nil
 		case "", "service_account":
 		default:

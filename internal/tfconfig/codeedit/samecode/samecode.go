@@ -67,7 +67,8 @@ func listItems(name string, source []byte) (items []string, valid bool) {
 	tokens = slices.DeleteFunc(tokens, isLayout)
 	var item strings.Builder
 	for i, token := range tokens {
-		if token.Type != hclsyntax.TokenComma || !closesList(tokens[i+1]) { // the last token is EOF
+		// Skip trailing commas. A comma always has a next token, because the last token is EOF.
+		if token.Type != hclsyntax.TokenComma || !closesList(tokens[i+1]) {
 			fmt.Fprintf(&item, "%d:%s", len(token.Bytes), token.Bytes)
 		}
 		if isEnd[token.Range.End.Byte] || token.Type == hclsyntax.TokenEOF {

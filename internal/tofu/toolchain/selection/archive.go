@@ -14,12 +14,13 @@ import (
 )
 
 const (
-	archiveBudget = 32 << 20 // bytes kept of the stack's own files, and again of all others
-	smallFile     = 512      // files up to this size are kept whatever their name, because a link may lead to them
+	// archiveBudget limits the bytes that are kept. It applies separately to the stack's own files and to all other files.
+	archiveBudget = 32 << 20
+	smallFile     = 512 // files up to this size are kept whatever their name, because a link may lead to them
 	linksMax      = 40
 )
 
-// ErrTooLarge is returned by [ReadArchive].
+// ErrTooLarge is returned by [ReadArchive] if the stack's own files exceed the size limit.
 var ErrTooLarge = fmt.Errorf("the configuration files in the stack's directory and above it exceed the limit of %d MiB", archiveBudget>>20)
 
 // An archive holds the files of a tar.gz that can affect the selection.

@@ -97,7 +97,7 @@ func Select(in Input) (Choice, error) {
 		switch candidate, err := r.candidateFor(tool, in); {
 		case err == nil:
 			c.Candidates = append(c.Candidates, candidate)
-		case problem.Code(err) == api.Conflict: // the other tool may fit
+		case problem.Code(err) == api.Conflict: // this tool's requirements conflict, but the other tool may fit
 			failure = cmp.Or(failure, err)
 		default:
 			return Choice{}, err

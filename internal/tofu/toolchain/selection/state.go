@@ -19,7 +19,7 @@ const (
 // both tools use the same numbers.
 type State struct {
 	Writer    string   // the tool, if the server has a record of it
-	Version   string   // terraform_version
+	Version   string   // the state file's terraform_version
 	Providers []string // source addresses
 	Encrypted bool
 }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	requirementMax   = 200 // characters
+	requirementMax   = 200 // the maximum length of a requirement, in characters
 	firstTofuRelease = "1.6.0"
 	patternPrefix    = "latest:"
 )

@@ -94,7 +94,7 @@ func parseToolVersions(text, tool string) (string, error) {
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
 		if fields := strings.Fields(line); len(fields) > 1 && (fields[0] == pluginName(tool) || fields[0] == tool) {
-			return asdfVersion(fields[1]), nil // further versions are fallbacks
+			return asdfVersion(fields[1]), nil // further versions on the line are only fallbacks
 		}
 	}
 	return "", nil

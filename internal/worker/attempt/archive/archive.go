@@ -91,7 +91,7 @@ func Unpack(r io.Reader, root *os.Root, keep func(name string) bool) error {
 
 type extraction struct {
 	root *os.Root
-	dirs map[string]bool // known to be real directories
+	dirs map[string]bool // the paths that are known to be real directories, not links
 }
 
 func (e extraction) addEntry(name string, h *tar.Header, content io.Reader) error {

@@ -26,7 +26,7 @@ import (
 
 const (
 	providerFilesMax = 10_000
-	window           = 4 << 20 // bounds the decoder's memory
+	window           = 4 << 20 // the zstd window size, which bounds the decoder's memory
 )
 
 // ProviderDigest converts a lock file's h1 checksum to hexadecimal. It returns "" for
@@ -121,7 +121,7 @@ func installProvider(dir string, read func(fileConsumer) error) error {
 			return err
 		}
 		_, err = io.Copy(f, content)
-		// The digest does not cover modes, so the uploader must not choose them.
+		// Set a fixed file mode. The digest does not cover modes, so the uploader must not choose them.
 		if err == nil {
 			err = f.Chmod(0o555)
 		}

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	operationTimeout = 10 * time.Minute // of one request, and of one Create or Delete
+	operationTimeout = 10 * time.Minute // the limit for one request, and for one Create or Delete
 	responseMax      = 4 << 20
 )
 
@@ -69,7 +69,8 @@ func (b *Backend) sendRequest(ctx context.Context, method, address, contentType 
 	}
 	res, err := b.http.Do(req)
 	if err != nil {
-		return problem.New(api.Unavailable, "cannot reach Daytona: %w", errors.Unwrap(err)) // without the URL
+		// Unwrap the error to leave the request's URL out of the message.
+		return problem.New(api.Unavailable, "cannot reach Daytona: %w", errors.Unwrap(err))
 	}
 	defer res.Body.Close()
 	decoder, status := json.NewDecoder(io.LimitReader(res.Body, responseMax)), res.StatusCode

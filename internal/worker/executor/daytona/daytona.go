@@ -92,7 +92,9 @@ func (b *Backend) Create(ctx context.Context, s executor.Sandbox, boot attempt.B
 			return err
 		}
 		if box.Target != b.options.Region {
-			other := *b // a later Delete would refuse to touch a sandbox in another region
+			// Delete the sandbox now, through a backend for its actual region. A later Delete would refuse to touch a
+			// sandbox in another region.
+			other := *b
 			other.options.Region = box.Target
 			return errors.Join(problem.New(api.Refused, "Daytona created the sandbox in region %.100q instead of %q", box.Target, b.options.Region).
 				WithHint("set --daytona-region to a region's ID, not its name"), other.Delete(ctx, s))

@@ -67,7 +67,7 @@ func (box sandbox) toolboxURL(path string) string {
 
 type command struct {
 	Command  string
-	ExitCode *int // nil while it runs
+	ExitCode *int // nil while the command runs
 }
 
 // readSession returns the runner's command if it has started, and whether its Daytona session exists. It also checks that
@@ -154,7 +154,7 @@ func (b *Backend) executeCommand(ctx context.Context, box sandbox, text string) 
 func (b *Backend) uploadFile(ctx context.Context, box sandbox, file string, content []byte) error {
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
-	part, _ := form.CreateFormFile("file", path.Base(file)) // writes to memory
+	part, _ := form.CreateFormFile("file", path.Base(file)) // writing to memory cannot fail
 	_, _ = part.Write(content)
 	_ = form.Close()
 	return b.sendRequest(ctx, "POST", box.toolboxURL("/files/upload?path="+url.QueryEscape(file)), form.FormDataContentType(), body.Bytes(), nil)

@@ -70,12 +70,13 @@ func mismatchError(s executor.Sandbox) error {
 
 // provisionSandbox creates the sandbox. Names are unique, so a repeated request cannot create a second one.
 func (b *Backend) provisionSandbox(ctx context.Context, s executor.Sandbox) (box sandbox, err error) {
-	// Daytona considers a sandbox idle even while a process runs in it, so auto-stop is set to follow the kill time. It
-	// only limits the cost of a sandbox whose server was lost.
+	// Daytona considers a sandbox idle even while a process runs in it, so auto-stop is set to a time after the kill time.
+	// Auto-stop only limits the cost of a sandbox whose server was lost.
 	in := object{"name": sandboxName(s), "labels": sandboxLabels(s), "target": b.options.Region, "snapshot": b.options.Snapshot, "public": false,
 		"autoStopInterval": max(0, int(time.Until(killTime(s)).Minutes())) + 5, "autoDeleteInterval": -1}
 	err = retryStep(ctx, func() error {
-		// An abandoned request could create the sandbox after Delete has found none.
+		// Do not cancel the request with ctx. An abandoned request could create the sandbox after Delete has found no
+		// sandbox.
 		uncanceled, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
 		defer cancel()
 		err := b.callAPI(uncanceled, "POST", b.options.URL+"/sandbox", in, &box)

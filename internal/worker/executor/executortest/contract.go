@@ -14,8 +14,8 @@ import (
 
 // A Target is a server with the executor under test.
 type Target struct {
-	Client    *client.Client // of an administrator of the organisation "default"
-	AgentPool string         // ID; "" tests the server's own executor
+	Client    *client.Client // authenticates as an administrator of the organisation "default"
+	AgentPool string         // the pool's ID; "" tests the server's own executor
 
 	// LoseCreate drops the response to the next request that creates a sandbox. The function it returns reports whether a
 	// response has been dropped.
@@ -46,7 +46,7 @@ func Contract(t *testing.T, x Target) {
 		t.Run("timeout", x.testTimeout)
 	}
 	t.Run("cleanup", func(t *testing.T) {
-		// No waiting: the server has reported each sandbox as deleted.
+		// There is no need to wait, because the server has already reported each sandbox as deleted.
 		if left := x.Leftovers(t); len(left) > 0 {
 			t.Errorf("not deleted: %v", left)
 		}

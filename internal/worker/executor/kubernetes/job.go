@@ -36,8 +36,8 @@ const (
 	templateMax     = 256 << 10
 	storageRequest  = 4 << 30
 
-	killDelay    = attempt.KillDelay // after the attempt's deadline
-	applyGrace   = 10 * time.Minute  // for an evicted apply to finish its operations and save the state
+	killDelay    = attempt.KillDelay // how long after the attempt's deadline the pod is killed
+	applyGrace   = 10 * time.Minute  // the time for an evicted apply to finish its operations and save the state
 	jobRetention = 7 * 24 * time.Hour
 )
 
@@ -97,7 +97,8 @@ func loadTemplate(o Options) (pod corev1.PodTemplateSpec, err error) {
 	runner.WorkingDir = "/work"
 	runner.TerminationMessagePolicy = cmp.Or(runner.TerminationMessagePolicy, corev1.TerminationMessageFallbackToLogsOnError)
 	spec.RestartPolicy = corev1.RestartPolicyNever
-	if spec.NodeSelector == nil && (spec.Affinity == nil || spec.Affinity.NodeAffinity == nil) { // an apply reuses its plan's binaries
+	// By default, pods run on one architecture, because an apply reuses its plan's binaries.
+	if spec.NodeSelector == nil && (spec.Affinity == nil || spec.Affinity.NodeAffinity == nil) {
 		spec.NodeSelector = map[string]string{corev1.LabelOSStable: "linux", corev1.LabelArchStable: runtime.GOARCH}
 	}
 	addVolumes(spec, runner)

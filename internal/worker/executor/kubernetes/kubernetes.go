@@ -77,7 +77,7 @@ func connectCluster(kubeconfig string) (*rest.RESTClient, error) {
 		return nil, err
 	}
 	scheme := runtime.NewScheme()
-	metav1.AddToGroupVersion(scheme, corev1.SchemeGroupVersion) // decodes errors
+	metav1.AddToGroupVersion(scheme, corev1.SchemeGroupVersion) // lets the client decode the API server's errors
 	config.GroupVersion, config.NegotiatedSerializer = &corev1.SchemeGroupVersion, serializer.NewCodecFactory(scheme).WithoutConversion()
 	config.UserAgent, config.WarningHandler = "assize", rest.NoWarnings{}
 	config.QPS = -1 // the API server throttles; the default of 5 would delay starts
@@ -106,7 +106,8 @@ func callAPI(ctx context.Context, r *rest.Request, in, out any) error {
 		r.SetHeader("Content-Type", "application/json").Body(body)
 	}
 	result := r.Timeout(requestTimeout).Do(ctx)
-	body, _ := result.Raw() // Error adds the server's message
+	// Ignore Raw's error, because result.Error also includes the server's message.
+	body, _ := result.Raw()
 	if err := result.Error(); err != nil || out == nil {
 		return err
 	}
@@ -140,7 +141,7 @@ func (b *Backend) Create(ctx context.Context, s executor.Sandbox, boot attempt.B
 	}
 	var job metav1.PartialObjectMetadata
 	err = retryRequest(ctx, "create the Job", func() error {
-		// A canceled request could create the Job after Delete has looked for it.
+		// Do not cancel the request with ctx. A canceled request could create the Job after Delete has looked for it.
 		err := callAPI(context.WithoutCancel(ctx), b.newRequest("POST", "jobs"), b.buildJob(s), &job)
 		if apierrors.IsAlreadyExists(err) {
 			return callAPI(ctx, b.newRequest("GET", "jobs").Name(objectName(s)), nil, &job)

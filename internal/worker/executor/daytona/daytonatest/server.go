@@ -129,7 +129,7 @@ func (s *Server) newHandler(operation string, do func(call) (int, any)) http.Han
 		apply := func() {
 			var out any
 			if e.Status, out = s.dispatchCall(call{Request: r}, do); out != nil {
-				text, _ := json.Marshal(out) // plain data
+				text, _ := json.Marshal(out) // plain data always encodes
 				e.Response = string(text)
 			}
 			s.traffic = append(s.traffic, e)
