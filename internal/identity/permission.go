@@ -78,10 +78,10 @@ var roles = []Role{Reader, StateReader, Planner, Applier, Maintainer, Owner}
 // Internal roles are outside the ladder. The server derives them; they cannot be granted.
 const (
 	RunPlanRole     Role = "run-plan"     // a run's token on its own stack, while planning
-	RunApplyRole    Role = "run-apply"    // the same, while applying
-	RunConsumerRole Role = "run-consumer" // on stacks that share their state with the run's stack
-	RunModulesRole  Role = "run-modules"  // on the run's organisation
-	MemberRole      Role = "member"       // of every member and team token on their organisation
+	RunApplyRole    Role = "run-apply"    // a run's token on its own stack, while applying
+	RunConsumerRole Role = "run-consumer" // a run's token on stacks that share their state with the run's stack
+	RunModulesRole  Role = "run-modules"  // a run's token on the run's organisation
+	MemberRole      Role = "member"       // every member and team token, on their own organisation
 )
 
 var internalRoles = map[Role][]Permission{
@@ -138,7 +138,8 @@ var basicPermissions = []Meaning{
 	{ModuleRead, Organisation, Reader, "download private registry modules"},
 }
 
-// finerPermissions separate what custom access can give singly. They do not decide the name of a role.
+// finerPermissions are the narrower permissions that custom access can grant one by one. [Within] ignores them when it
+// chooses the name of a role.
 var finerPermissions = []Meaning{
 	{StateEdit, Stack, Maintainer, "write state outside a run on a stack that runs remotely"},
 	{StackCreate, Project, Maintainer, "create stacks"},
@@ -193,8 +194,8 @@ func (r Role) atLeast(least Role) bool {
 	return i >= 0 && slices.Index(roles, r) >= i
 }
 
-// Within returns the highest role whose basic permissions at this level are all in set, or "" if
-// there is none. It names custom access.
+// Within returns the highest role whose basic permissions at this level are all in set, or "" if there is none. That
+// role serves as the name of a custom set of permissions.
 func Within(set []Permission, at Level) Role {
 	if at == Nowhere {
 		return ""

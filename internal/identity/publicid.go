@@ -18,7 +18,7 @@ var publicPrefixes = [...]struct{ stored, public string }{
 	{StackID, "ws-"}, {"vset_", "varset-"}, {"pset_", "polset-"}, {TeamID, "team-"}, {TokenID, "at-"},
 }
 
-// NewObjectID is [NewID], except that IDs of the kinds above have a public form.
+// NewObjectID is like [NewID], but if prefix is in publicPrefixes, it returns a padded ID that has a public form.
 func NewObjectID(prefix string, random [16]byte) string {
 	for _, p := range publicPrefixes {
 		if p.stored == prefix {
@@ -47,7 +47,7 @@ func PublicID(id string) string {
 	return ShortenID(id)
 }
 
-// ShortenID is [PublicID] for IDs without padding too. [StoredID] cannot reverse those.
+// ShortenID is like [PublicID], but also shortens an ID that has no padding. [StoredID] cannot restore such an ID.
 func ShortenID(id string) string {
 	for _, p := range publicPrefixes {
 		if IsID(p.stored, id) {

@@ -175,8 +175,8 @@ type Credential struct {
 	Description  string    `json:"description"`
 	Created      time.Time `json:"created"`
 	Expires      time.Time `json:"expires,omitzero"`     // zero: never
-	CreatedBy    string    `json:"created_by,omitempty"` // id of a user, or of the team or organisation whose token did it
-	Used         time.Time `json:"used,omitzero"`        // last, to the minute; zero: never
+	CreatedBy    string    `json:"created_by,omitempty"` // id of a user, or of the team or organisation whose token created this one
+	Used         time.Time `json:"used,omitzero"`        // time of the last use, to the minute; zero: never
 	Single       bool      `json:"single,omitempty"`     // the owner's one unnamed token; creating it again replaces it
 	Digest       string    `json:"-"`                    // of the token; never exposed
 }

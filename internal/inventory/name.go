@@ -14,7 +14,8 @@ import (
 
 // This file identifies the objects whose ID is a plain name, which many accounts or clusters can have.
 
-// accountAttributes make a resource identity unique. That of Kubernetes has none, and so names no cluster.
+// accountAttributes are the attributes that make a resource identity unique across accounts. A Kubernetes identity has
+// none of them, so it does not identify its cluster.
 var accountAttributes = []string{"account_id", "project", "subscription_id"}
 
 // findUID returns the UID of a Kubernetes object, or "".
@@ -63,7 +64,7 @@ type Name struct {
 	Key      string            `json:"key"`               // a digest of its type and ID
 	Address  string            `json:"address,omitempty"` // masked; only if it is destroyed
 	Imported bool              `json:"imported,omitempty"`
-	Marks    map[string]string `json:"marks,omitempty"` // digests of the values that tell namesakes apart
+	Marks    map[string]string `json:"marks,omitempty"` // digests of values that distinguish objects with the same name
 }
 
 // MayDestroy reports whether n is destroyed, other is imported, and nothing shows that they are two objects.

@@ -56,7 +56,7 @@ type Objects struct {
 	Kept      []string          `json:"kept,omitempty"`
 	Imported  []string          `json:"imported,omitempty"`
 	Forgotten []string          `json:"forgotten,omitempty"` // they leave the state and still exist
-	Destroyed map[string]string `json:"destroyed,omitempty"` // to masked addresses; includes replacements
+	Destroyed map[string]string `json:"destroyed,omitempty"` // masked addresses by object; includes replacements
 	Names     []Name            `json:"names,omitempty"`
 }
 

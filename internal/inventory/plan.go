@@ -20,11 +20,11 @@ const (
 
 // A Change is the effect of an apply or a state write on one resource.
 type Change struct {
-	Resource                // afterwards, or before a destroy
+	Resource                // the object after the change, or before it if it was destroyed or forgotten
 	Replaced       Resource // the earlier object of a replacement
 	MovedFrom      string
 	Action, Result string
-	Imported       bool // before an update or a replacement
+	Imported       bool // the object was imported in addition to Action, such as an update
 	Forgotten      bool // a replacement left the earlier object in place
 }
 
@@ -150,7 +150,7 @@ func (a Apply) Changes(p *plan.Plan, f Filter) []Change {
 	return changes
 }
 
-// StateOfPlan returns the state that p starts from or, with an apply, the one that it left.
+// StateOfPlan returns the state that p starts from or, if a is not nil, the state that the apply left.
 func StateOfPlan(p *plan.Plan, a *Apply) (State, error) {
 	var doc struct {
 		Prior shownState `json:"prior_state"`

@@ -74,8 +74,8 @@ func Keys(texts ...string) []int32 {
 	return slices.Compact(keys)
 }
 
-// A Query matches a [SearchText] that is LIKE all its Patterns. Such a text has all its Keys.
-// Both are empty for the query that matches everything.
+// A Query matches a [SearchText] if the text matches all of Patterns, as with SQL's LIKE. A matching text also has all
+// of Keys in the index. Both fields are empty for the query that matches everything.
 type Query struct {
 	Patterns []string
 	Keys     []int32
@@ -135,7 +135,8 @@ func ParsePeriod(since, until string, now time.Time) (from, to time.Time, err er
 	return from, to, err
 }
 
-// parseBound adds intoDay to a date.
+// parseBound parses one end of a period: a date, an RFC 3339 time, or an age before now. It adds intoDay only to a
+// date.
 func parseBound(name, text string, now time.Time, intoDay time.Duration) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil

@@ -14,7 +14,7 @@ const (
 	tagsMax  = 64   // of one resource
 )
 
-// No other attribute than these, tagPaths, id and arn is ever indexed.
+// nameAttributes can hold a resource's name. Only these attributes, those in tagPaths, id and arn are ever indexed.
 var nameAttributes = []string{"name", "bucket", "identifier", "cluster_identifier", "function_name", "domain_name", "display_name"}
 
 // A Resource is the identifying part of a managed resource instance.
@@ -26,7 +26,7 @@ type Resource struct {
 	Name    string            `json:"name,omitempty"`
 	Tags    map[string]string `json:"tags,omitempty"`
 
-	UniqueKey string `json:"-"` // for [Resource.Object], if the ID does not tell
+	UniqueKey string `json:"-"` // the key for [Resource.Object] if the ID does not identify the object
 }
 
 // An object is a resource instance with all its values.
@@ -40,7 +40,7 @@ type object struct {
 func (f Filter) describeResource(o object) Resource {
 	r := Resource{Address: f.MaskAddress(o.address), Type: sanitizeText(o.kind), UniqueKey: findUniqueKey(o.kind, o.attributes, nil)}
 	own := o.secrets.With(nil)
-	// An ARN repeats the ID or the name, so it goes with them even if they are a common word.
+	// An ARN repeats the ID or the name. If either holds a secret, even a common word, the ARN must be omitted too.
 	for _, name := range append([]string{"id"}, nameAttributes...) {
 		if text, _ := o.attributes[name].(string); f.copies.Holds(text) {
 			own.All(text)
@@ -49,7 +49,7 @@ func (f Filter) describeResource(o object) Resource {
 	ownSet := own.Index()
 	public := func(name string, v any) string {
 		text, _ := v.(string)
-		isOwn := ownSet.In(text) || own.IsPlain(text) // a marked map has its plain members too
+		isOwn := ownSet.In(text) || own.IsPlain(text) // even the plain members of a sensitive map are omitted
 		if len(text) > valueMax || isOwn || f.copies.Holds(text) || secret.LooksLikeCredential(name, text) {
 			return ""
 		}
@@ -95,9 +95,9 @@ var (
 	typeAliases = strings.NewReplacer("aws_alb", "aws_lb", "aws_default_", "aws_", "aws_s3_bucket_object", "aws_s3_object")
 )
 
-// Object returns a key that is equal for the resources that manage the same cloud object, or
-// "" if r does not tell: a role or a namespace of one name exists in many accounts. The type
-// counts, because a bucket and its policy have the same ID.
+// Object returns a key that is equal for all resources that manage the same cloud object. It returns "" if r does not
+// identify the object: many accounts can have a role or a namespace with the same name. The key includes the type,
+// because a bucket and its policy have the same ID.
 func (r Resource) Object() string {
 	kind := typeAliases.Replace(r.Type)
 	key := kind + "\n" + r.ID

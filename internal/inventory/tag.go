@@ -46,7 +46,8 @@ func readTags(attribute any) map[string]any {
 	return tags
 }
 
-// collectTags omits a tag unless public returns its key, and its value if it has one.
+// collectTags returns a resource's tags. public returns "" for text that must not be indexed, and a tag is omitted if
+// public rejects its key or its value.
 func collectTags(attributes map[string]any, public func(name string, v any) string) map[string]string {
 	var all map[string]string
 	for _, path := range tagPaths {

@@ -9,8 +9,8 @@ func (p *Plan) RedactAddress(address string) string {
 	return p.secrets.Address(address)
 }
 
-// ReviewAddress is [Plan.RedactAddress] for a reviewer, who must know which instance changes.
-// The tools allow no sensitive key, so one that equals a setting in a sensitive object is not a copy.
+// ReviewAddress is [Plan.RedactAddress] for a reviewer, who must know which instance changes. The tools allow no
+// sensitive instance key, so a key that equals a setting in a sensitive object is not a copy of it, and is shown.
 func (p *Plan) ReviewAddress(address string) string {
 	if !p.addresses[address] {
 		return p.Redact(address)

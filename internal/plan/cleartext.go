@@ -41,8 +41,8 @@ func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 	p.secrets = p.secrets.Keeping(names)
 }
 
-// ExceptClearText returns the values that were guessed to be secrets from their names, without
-// the common ones that stand in clear. It keeps those in a sensitive or secret-like variable.
+// ExceptClearText takes values that were guessed to be secrets from their names, and drops the common values that the
+// configuration has in clear text. It never drops a value that is in a sensitive or secret-like variable.
 func (p *Plan) ExceptClearText(named secret.Catalog) secret.Catalog {
 	values := slices.DeleteFunc(named.Texts(), redact.Ignores)
 	text := secret.CommonText(values)
@@ -88,7 +88,7 @@ func (p *Plan) Names() []string {
 
 var (
 	moduleName = lazy.Regexp(`module\.[^.]+`)
-	// The tool carries sensitivity through these references. A resource's attributes lose it.
+	// The tool tracks sensitivity through these references. It loses sensitivity through a resource's attributes.
 	trackedReference = lazy.Regexp(`^(var|local|each|count|path|terraform)\.`)
 )
 

@@ -11,8 +11,8 @@ type Configuration map[string]block
 // A block is the configuration of a resource.
 type block struct {
 	expressions []byte
-	public      map[string]bool // the module's variables that cannot hold a copy
-	publicKeys  bool            // no instance key of it or its modules can hold one
+	public      map[string]bool // the module's variables that cannot hold a copy of a secret
+	publicKeys  bool            // no instance key of the resource or its modules can hold a copy of a secret
 	provisions  bool
 }
 

@@ -68,7 +68,7 @@ func (c *Change) markedSecrets() secret.Set {
 // public expressions. Nested blocks may also have computed attributes, which it skips.
 func collectWritten(into map[any]bool, expression, value any, public map[string]bool) {
 	switch e := expression.(type) {
-	case []any: // blocks; those of a set are planned in another order
+	case []any: // nested blocks; the plan may list the blocks of a set in another order
 		if values, _ := value.([]any); len(values) == len(e) && isPublic(e, public) {
 			for i := range e {
 				collectWritten(into, e[i], values[i], public)

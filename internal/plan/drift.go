@@ -21,8 +21,8 @@ func (p *Plan) RefreshedChanges() []api.Drift {
 	return p.listDrifted(func(c *Change) *Change { return c })
 }
 
-// RecordedChanges returns the outside changes that a review shows. Those of a refresh-only plan are all that it does,
-// so they include the read-only attributes.
+// RecordedChanges returns the outside changes that a review shows. A refresh-only plan does nothing but record outside
+// changes, so for such a plan they include the read-only attributes.
 func (p *Plan) RecordedChanges() []api.Drift {
 	if p.Flags.RefreshOnly {
 		return p.RefreshedChanges()
@@ -30,7 +30,7 @@ func (p *Plan) RecordedChanges() []api.Drift {
 	return p.OutsideChanges()
 }
 
-// listDrifted lists the changed attributes that narrow leaves in each drifted resource.
+// listDrifted lists each drifted resource with its changed attributes. narrow removes the attributes to ignore.
 func (p *Plan) listDrifted(narrow func(*Change) *Change) (out []api.Drift) {
 	if len(p.Drifted) == 0 {
 		return nil
@@ -68,7 +68,7 @@ func (p *Plan) listDrifted(narrow func(*Change) *Change) (out []api.Drift) {
 
 // listRefreshed returns the managed resources of the refreshed state, with their values in Before.
 func (p *Plan) listRefreshed() (all []Change) {
-	prior, _, _ := decodeResources(p.Raw) // without them, attachments count as drift
+	prior, _, _ := decodeResources(p.Raw) // if decoding fails, attachments count as drift
 	for _, r := range prior {
 		if r.Mode == "managed" {
 			all = append(all, Change{Address: r.Address, Type: r.Type, Before: decodeObject(r.Values)})
@@ -239,7 +239,8 @@ func sideEffect(c *Change, name string, holders map[string][]*Change, compared b
 		return !slices.ContainsFunc(elements, func(element any) bool { return isEquivalent(old, element) })
 	}
 	if !compared && slices.ContainsFunc(previous, isGone) {
-		// The resource itself may configure what is gone, unless attachments explain all the rest.
+		// An element is gone, which the resource itself may configure. That is a side effect only if attached resources
+		// explain all the remaining elements.
 		return len(elements) > 0 && !slices.ContainsFunc(elements, func(element any) bool { return !mirrorsAttached(element, name, attached) })
 	}
 
@@ -284,7 +285,8 @@ func mirrorsAttached(element any, attribute string, attached []*Change) bool {
 	for _, other := range attached {
 		values, missing := scalarSet(other.Before), scalarSet(own)
 		has := func(value string, _ bool) bool { return values[value] }
-		// Flags alone prove nothing, unless the resource is for them: aws_s3_bucket_versioning.
+		// An element with only boolean flags has no values to match. It counts only if the attached resource's type
+		// contains the attribute's name, as aws_s3_bucket_versioning does.
 		maps.DeleteFunc(missing, has)
 		if len(missing) == 0 && (len(rest) > 0 || strings.Contains(other.Type, attribute)) {
 			maps.DeleteFunc(rest, has)

@@ -14,7 +14,7 @@ func NewGlob(pattern string) Glob { return Glob{pattern} }
 // pattern.
 func (g Glob) Match(text string) bool {
 	p, t := 0, 0
-	star, retry := -1, 0 // after the last *, and where in text it is tried to end
+	star, retry := -1, 0 // the pattern offset after the last *, and the text offset where that * is assumed to end
 	for t < len(text) {
 		r, size := utf8.DecodeRuneInString(text[t:])
 		switch want, width := utf8.DecodeRuneInString(g.pattern[p:]); {

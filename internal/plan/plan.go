@@ -34,7 +34,7 @@ type Plan struct {
 	Modules       []ModuleCall
 	Complete      *bool      // nil if the tool does not report it (OpenTofu, Terraform before 1.8)
 	Flags         Flags      // the caller fills it in
-	Cost          *api.Cost  // likewise, from a check; nil without an estimate
+	Cost          *api.Cost  // the caller fills it in from a check; nil without an estimate
 	Supplement    Supplement // the caller fills it in, as far as it is needed
 
 	untouched []Output          // state outputs that the plan does not mention
@@ -45,9 +45,9 @@ type Plan struct {
 	given      secret.Catalog
 	collected  secret.Collector
 	guessed    secret.Collector // not marked anywhere; only output masks them
-	allSecrets secret.Set       // of collected; a policy's input is sanitised with these
+	allSecrets secret.Set       // all collected secrets; they are removed from a policy's input
 	clear      map[string]bool  // the collected texts that also stand in clear in the configuration
-	secrets    secret.Set       // the others, which output masks
+	secrets    secret.Set       // the secrets that are not in clear, which output masks
 }
 
 // Flags are a plan's command-line flags, as far as the caller knows. OpenTofu's JSON does not show
@@ -59,10 +59,10 @@ type Flags struct {
 	Replace     []string
 	Exclude     []string
 	SkipRefresh bool
-	Options     []string // that do not change what is planned, such as -lock=false
+	Options     []string // options that do not change what is planned, such as -lock=false
 
-	MinimalRefresh bool // was requested
-	Unrefreshed    int  // objects that it did not read
+	MinimalRefresh bool // a minimal refresh was requested
+	Unrefreshed    int  // number of objects that the minimal refresh did not read
 
 	Moves []api.StateMove // between stacks
 

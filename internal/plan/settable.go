@@ -32,8 +32,8 @@ func (b TracedBlock) Ignores(attribute string) bool {
 // A Trace identifies the code that feeds one argument. It is zero for an argument that is not set.
 type Trace struct {
 	Digest     string   `json:"digest"`
-	Variables  []string `json:"variables,omitempty"`   // of the root module; the digest omits their values
-	ReadsFiles bool     `json:"reads_files,omitempty"` // the digest omits templates and scripts too
+	Variables  []string `json:"variables,omitempty"`   // the root variables that it uses; Digest omits their values
+	ReadsFiles bool     `json:"reads_files,omitempty"` // it reads templates or scripts, which Digest also omits
 }
 
 // WithSupplement returns a copy of p that has the given facts.
@@ -78,7 +78,8 @@ func (p *Plan) Settable(c *Change) *Change {
 	return c.Without(paths)
 }
 
-// WithoutReadOnly returns a copy of p that lacks the read-only attributes of its supplement, and the drift of only those.
+// WithoutReadOnly returns a copy of p without the attributes that its supplement lists as read-only. It also drops the
+// drifted resources in which only such attributes changed.
 func (p *Plan) WithoutReadOnly() *Plan {
 	narrow := func(changes []Change) (narrowed []Change) {
 		for _, c := range changes {

@@ -101,7 +101,7 @@ func StoredReads(state []byte) (reads []StateRead) {
 		}
 		for _, instance := range r.Instances {
 			if read, ok := (stateResource{Values: instance.Attributes}).stateRead(); ok {
-				config, _ := read.Config["value"].(map[string]any) // a state has the type beside it
+				config, _ := read.Config["value"].(map[string]any) // a state file stores config as a value and a type
 				reads = append(reads, StateRead{Backend: read.Backend, Workspace: read.Workspace, Config: config})
 			}
 		}
@@ -147,9 +147,9 @@ func decodeObject(raw []byte) (object map[string]any) {
 	return object
 }
 
-// upstreamSecrets collects the outputs of other states that look like credentials, and the
-// uncommon values of those that sensitive names. The tools drop an output's sensitivity when
-// terraform_remote_state reads it. sensitive may be nil.
+// upstreamSecrets collects secrets from the outputs of other states, because the tools drop an output's sensitivity
+// when terraform_remote_state reads it. It takes the outputs that look like credentials, and the uncommon values of the
+// outputs whose names the function sensitive returns. sensitive may be nil.
 func upstreamSecrets(raw []byte, sensitive func() []string) secret.Collector {
 	found := secret.Collector{}
 	reads, _ := StateReads(raw) // an invalid prior state has no outputs to read

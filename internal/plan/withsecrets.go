@@ -58,7 +58,7 @@ func (p *Plan) WithVariables(names []string, values secret.Collector) *Plan {
 	return &out
 }
 
-// Secrets returns those that [Plan.Redact] removes, and those of [Plan.WithSecrets].
+// Secrets returns the secrets that [Plan.Redact] removes, and the secrets that were passed to [Plan.WithSecrets].
 func (p *Plan) Secrets() secret.Catalog { return p.given.With(secret.Marked(p.secrets)) }
 
 // MayCreateSecrets reports whether the apply can produce sensitive values that the plan does not have yet, such as a generated password.

@@ -12,7 +12,7 @@ import (
 // and an engine compares the two (docs/reference/bundle.md#verification).
 type Bundle struct {
 	Digest    string // of the archive's bytes; "" until it is built
-	Evaluator string // that checked the policy when it was built; "" for a bundle that OPA built
+	Evaluator string // the evaluator that checked the policy at build time; "" for a bundle that OPA built
 	OPA       *OPA   // Rego only
 }
 

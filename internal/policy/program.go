@@ -37,7 +37,7 @@ type Document struct {
 	Stack           *api.InputSubject // for input.stack of conftest-style Rego; may be nil
 	HasModules      bool              // the plan has resources in modules
 	Notes           []string          `json:"-"` // the plan's blind spots for the policy
-	Copies          input.Copies      `json:"-"` // of a decision's input
+	Copies          input.Copies      `json:"-"` // a decision's input with the possible copies of secrets kept
 }
 
 // A Cancellable is an [Engine] whose work can be interrupted.

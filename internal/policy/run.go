@@ -14,13 +14,13 @@ import (
 // only decisions see the rest. It belongs to the run, so policy digests exclude it
 // (docs/reference/decision.md#run-details).
 type Run struct {
-	From   input.Provenance // a manual run without a repository's id gets one
+	From   input.Provenance // [Run.Of] fills in the repository ID of a manual run that has none
 	Stack  Stack
 	Bounds input.Bounds // zero for the contract's own
 	Now    time.Time    // the value of time.now_ns in conftest-style Rego; zero for the system clock
 }
 
-// A Stack says where a stack stands in its repository. The zero value means that this is not known.
+// A Stack identifies a stack within its repository. The zero value means that the stack is not known.
 type Stack struct {
 	Key, Instance, Environment string
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// A literalLister is an [Engine] that knows which texts of a policy its verdicts
-// quote. For other engines these are the policy's [StringLiterals].
+// A literalLister is an [Engine] that knows which texts of a policy its verdicts quote. For any other engine, the
+// policy's [StringLiterals] are assumed to be those texts.
 type literalLister interface {
 	Literals(Source) []string
 }

@@ -88,7 +88,8 @@ func typesByEntry(sample api.Finding, found []api.Finding, p *plan.Plan, excepti
 	return types
 }
 
-// A ruleSet holds the identities of rules by the position of an entry that matches them with their shared name.
+// A ruleSet maps the position of an exception entry to the identities of the rules that it matches by their shared
+// name.
 type ruleSet map[string][]string
 
 func (s ruleSet) add(at, ruleID string) {

@@ -17,8 +17,8 @@ var unknownExpansion = lazy.Regexp(`^Invalid (for_each|count|enabled|import id) 
 
 const sensitiveOutput = "Output refers to sensitive values"
 
-// Defers reports whether a failed preview has to wait for its upstreams. It does not if it has an
-// error that the real plan would have too (docs/concepts/preview.md#deferred-stacks).
+// Defers reports whether a failed preview has to wait for its upstreams. It returns false if the preview has an error
+// that the real plan would have too (docs/concepts/preview.md#deferred-stacks).
 func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
 	var hasUnknown, hasSensitive bool
 	for _, s := range p {
@@ -30,7 +30,8 @@ func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
 	for _, d := range diagnostics {
 		expands := unknownExpansion().MatchString(d.Summary)
 		usesUnknown := expands && strings.Contains(d.Detail, "until apply")
-		// A real read drops the mark, which a preview keeps so that the tool does not print the value.
+		// A real read of a state drops an output's sensitive mark. A preview keeps the mark, so that the tool does not
+		// print the value, and can therefore fail where the real plan would not.
 		usesSensitive := d.Summary == sensitiveOutput || expands && strings.Contains(d.Detail, "ensitive")
 		if !(hasUnknown && usesUnknown) && !(hasSensitive && usesSensitive) {
 			return false
@@ -76,7 +77,8 @@ func (o obstacle) String() string {
 	return text + " uses " + o.value
 }
 
-// DeferralReason names the arguments that failed in a preview that p defers, and the outputs that they may use.
+// DeferralReason explains why a preview is deferred. It names the arguments that failed, and the unknown or sensitive
+// outputs in p that they may use.
 func (p Pending) DeferralReason(errors []api.Diagnostic) string {
 	var causes []string
 	for _, o := range findObstacles(errors) {

@@ -56,7 +56,8 @@ func markChanges(before, after, hidden, kind any) string {
 		old, _ := before.(map[string]any)
 		unknown, _ := hidden.(map[string]any)
 		names := memberNames(members, unknown)
-		maybeSecret := func(name string) bool { // a new key that is more than a word
+		// A new key may be a secret, unless it is a plain lower-case word.
+		maybeSecret := func(name string) bool {
 			_, kept := old[name]
 			return !kept && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != ""
 		}
@@ -128,7 +129,7 @@ func formatExpression(value, hidden, kind any) string {
 		}
 		return wrapCall(constructor, "{"+strings.Join(items, ", ")+"}")
 	}
-	return unknown // no value of a plan
+	return unknown // no value in a plan has any other Go type
 }
 
 func elementAt(list []any, i int) any {
@@ -200,7 +201,7 @@ func sampleValue(kind any) (text string, found bool) {
 	}
 	found = true
 	switch members := parts[1].(type) {
-	case map[string]any: // of an object
+	case map[string]any: // the attribute types of an object
 		for _, name := range slices.Sorted(maps.Keys(members)) {
 			found = add(quoteLiteral(name)+" = ", members[name]) && found
 		}
@@ -325,7 +326,7 @@ func quoteLiteral(text string) string {
 			b.WriteRune('\\')
 			b.WriteRune(r)
 		case (r == '$' || r == '%') && strings.HasPrefix(next, "{"):
-			fmt.Fprintf(&b, `\u%04x`, r) // doubling it would be ambiguous next to another one
+			fmt.Fprintf(&b, `\u%04x`, r) // the usual escape, $${, would be ambiguous after another $
 		case unicode.IsPrint(r):
 			b.WriteRune(r)
 		case r > 0xffff:

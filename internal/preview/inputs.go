@@ -66,7 +66,8 @@ func (m *Mirroring) rewriteInputs(dir string) error {
 	var locals bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(m.Inputs)) {
 		text, ok := inputExpression(m.Inputs[name], declared[name])
-		if !ok { // its apply would make changes that the preview has not shown
+		// Defer the stack, because its apply would otherwise make changes that the preview has not shown.
+		if !ok {
 			return &unitrun.DeferError{Reason: "the input " + name + " may depend on an output that is known only after the apply, and a preview cannot tell which of its parts are known"}
 		}
 		fmt.Fprintf(&locals, "locals {\n  %s%s = %s\n}\n", inputPrefix, name, text)

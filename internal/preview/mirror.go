@@ -66,7 +66,8 @@ func Mirror(m Mirroring) (dir string, warnings []string, err error) {
 	for module := range additions {
 		b.openDirectory(module)
 	}
-	for _, link := range m.Reading.Links { // so that it leads to the mirror's module
+	// Recreate each link inside the mirror, so that it leads to the mirror's copy of the module.
+	for _, link := range m.Reading.Links {
 		b.openDirectory(path.Dir(link))
 	}
 	if err := b.refuseItself(); err != nil {
@@ -95,7 +96,7 @@ func mirrorError(err error) error {
 type mirror struct {
 	root, into string
 	memory     *Memory
-	opened     map[string]bool // those that become directories; all others are links
+	opened     map[string]bool // the paths that become real directories; all other paths are links
 }
 
 // openDirectory makes dir and its ancestors real directories in the mirror.

@@ -49,7 +49,7 @@ func (m *Mirroring) buildOverrides() (all map[string]addition, warnings []string
 	return all, warnings, nil
 }
 
-// overrideBlock overrides one data block, which reads those states.
+// overrideBlock returns the override for the data block r, which makes it return the outputs in read.
 func overrideBlock(r scan.Read, read map[string]Outputs) string {
 	attributes := "  outputs = " + readExpression(r, read, Outputs.toExpression) + "\n"
 	if r.Kind == "tfe_outputs" {
@@ -112,7 +112,7 @@ func (m *Mirroring) outputsFor(r scan.Read) (read map[string]Outputs, why string
 		return nil, "some of the stacks that it reads are not planned"
 	case r.Block != "data":
 		return nil, "it is not a data block"
-	case r.JSON && r.Each: // each element may have others
+	case r.JSON && r.Each: // each element may have different defaults
 		return nil, "it combines for_each with defaults in JSON syntax"
 	}
 	return read, ""

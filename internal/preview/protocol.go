@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// This file implements the part of plugin protocol 6 that a provider needs whose data
-// sources return their own configuration.
+// This file implements just enough of plugin protocol 6 for a provider whose data sources return their own
+// configuration.
 
 func handleCall(method string, stream grpc.ServerStream) error {
 	var request []byte

@@ -89,8 +89,8 @@ func (c Config) LostPolicy(from, to string) string {
 	return ""
 }
 
-// NoteLostPolicies adds a warning for each policy that stops checking a stack when its
-// directory moves, unless warnings has it.
+// NoteLostPolicies appends a warning for each policy or check that stops applying to a stack when its directory moves.
+// It does not repeat a warning that is already in warnings.
 func (c Config) NoteLostPolicies(warnings []string, from, to string) []string {
 	for _, p := range c.Settings.Policies {
 		remains := slices.ContainsFunc(c.Settings.Policies, func(other settings.Policy) bool { return other.Path == p.Path && other.Binds(to) })

@@ -25,7 +25,8 @@ type comparison struct {
 	warnings []string
 }
 
-// compareBase completes changes. It reads the base only if that can matter.
+// compareBase adds to changes whatever only the base's files can show, such as deleted stacks and changed settings. It
+// reads the base only if the changed paths make that necessary.
 func (r *Repository) compareBase(ctx context.Context, changes *stack.Changes) (warnings []string, err error) {
 	c := comparison{Repository: r, changes: changes}
 	if len(changes.Paths) == 0 || !c.mayHaveDeleted() && !c.configChanged() && !r.Graph.HasLooseReads() && !c.mayHaveAdmitted() {

@@ -51,7 +51,7 @@ func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (
 	if err != nil || len(missing.Paths) == 0 {
 		return f
 	}
-	// The branch may be older than the setting.
+	// The branch may predate apply.require_up_to_date, so read that setting from the base too.
 	if data, err := checkout.ReadAt(ctx, missing.Tip, ConfigName); err == nil {
 		if base, err := settings.ParseRoot(ConfigName, data); err == nil && base.Apply.RequireUpToDate.Value {
 			f.Required = true

@@ -154,9 +154,9 @@ type patternCheck struct {
 	tool    string
 	current string          // "" for the whole repository
 	known   map[string]bool // stack directories, which need not be read again
-	units   []string        // those of known that are Terragrunt units, whose directories may not exist
+	units   []string        // the directories in known that are Terragrunt units; they may not exist on disk
 
-	scanOnce func() (scan.Result, error) // optional; only where the directories alone cannot tell
+	scanOnce func() (scan.Result, error) // optional; called only if reading directories is not enough
 }
 
 func (c Config) patternCheck(file Config, current string, known []stack.Stack) patternCheck {

@@ -83,7 +83,7 @@ func (p patternCheck) lacksInstance(pattern string) bool {
 // default branch instead, and which others may influence them. c is the default branch's configuration.
 func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warnings []string) {
 	changed = slices.Sorted(slices.Values(changed))
-	checks := map[string][]string{} // by the rest of their warning
+	checks := map[string][]string{} // the names of checks, by the warning text that they share
 	for _, each := range c.Settings.Checks {
 		if !slices.ContainsFunc(stacks, each.Covers) {
 			continue

@@ -30,7 +30,9 @@ type Config struct {
 	Root     string // absolute
 	Settings *settings.Root
 	External External // inputs of plans that no settings file shows
-	Outer    []Config // those above it in the checkout, the outermost first: their policies bind as well; none has an Outer
+	// Outer holds the configurations above this one in the checkout, the outermost first. Their policies apply as well.
+	// Their own Outer is empty.
+	Outer []Config
 
 	local bool // the tool will run in this checkout, with this process's environment
 
@@ -69,8 +71,8 @@ func FindConfig(dir string) (cfg Config, ok bool, err error) {
 	return cfg, ok, nil
 }
 
-// checkLinkAlias rejects a link at alias that would select a different configuration: it may bypass
-// neither the one above the link nor the one above its target.
+// checkLinkAlias rejects a link at alias that would select a different configuration. The link must bypass neither the
+// assize.yaml above the link nor the assize.yaml above its target.
 func checkLinkAlias(alias, dir string) error {
 	found, err := readConfigs(alias)
 	for _, cfg := range found {

@@ -12,8 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
-// ReadFormerCode returns the source files that the work tree changes, as the base for ref has them; see [git.Checkout.Base].
-// On the default branch, where no commit differs from that base, they come from the commit applied, unless it is "".
+// ReadFormerCode returns the earlier content of the source files that the work tree changes, from the base for ref; see
+// [git.Checkout.Base]. If ref is "" and that base is HEAD itself, as on the default branch, it uses the commit named by
+// applied instead, unless applied is "".
 func (c Config) ReadFormerCode(ctx context.Context, ref, applied string) (codeedit.Former, error) {
 	event, eventErr := git.ReadEvent(os.Getenv)
 	checkout, err := git.Open(ctx, c.Root)

@@ -38,7 +38,8 @@ func (r *Repository) FormerDependencies(ctx context.Context, h *MoveHistory, sel
 	return former, nil
 }
 
-// compareDependencies also returns the stacks whose own inputs differ from those of the commit.
+// compareDependencies returns [stack.Graph.FormerDependencies] relative to commit, and the stacks whose own inputs have
+// changed since commit.
 func (r *Repository) compareDependencies(ctx context.Context, commit string) (former map[string][]string, edited []stack.Key, _ error) {
 	if commit == "" {
 		return nil, nil, nil

@@ -13,8 +13,9 @@ import (
 // formerVersionsMax limits the search for a readable assize.yaml.
 const formerVersionsMax = 200
 
-// RestoreSettings gives a server's work tree at commit the latest assize.yaml of its history
-// that can be read, or none, and returns those settings.
+// RestoreSettings ensures that a server's work tree at commit has a readable assize.yaml, and returns its settings. If
+// the file is missing or invalid, it writes the latest readable version from the history, or leaves no file if there is
+// none.
 func RestoreSettings(ctx context.Context, checkout *git.Checkout, commit string) (Config, error) {
 	root, err := os.OpenRoot(checkout.Dir())
 	if err != nil {

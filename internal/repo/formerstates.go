@@ -17,7 +17,7 @@ import (
 
 // This file finds the addresses that states had in other commits.
 
-// addressEditsMax is the number of a stack's last edits before which its former address is looked for.
+// addressEditsMax limits how many of a stack's latest edits are searched for its former state address.
 const addressEditsMax = 10
 
 // scanBackends returns the backends of a directory's stacks in a commit, or in the work tree if that is "".
@@ -47,8 +47,8 @@ func (m *Moves) scanBackends(ctx context.Context, commit, dir string) (map[stack
 	return once.(scanning)()
 }
 
-// findBackend returns a key's backend in a commit. If only one instance takes the state of a directory
-// that had none, it stands for that directory.
+// findBackend returns a key's backend in a commit. If the directory had no instances then, and this instance alone
+// takes over its state, the result is the directory's backend.
 func (m *Moves) findBackend(ctx context.Context, commit, key string) (_ statemove.Backend, found bool, _ error) {
 	k := parseKey(key)
 	backends, err := m.scanBackends(ctx, commit, k.Path)
@@ -142,7 +142,8 @@ func (m *Moves) findUser(b statemove.Backend) string {
 	return ""
 }
 
-// isLeft reports whether no stack uses or has abandoned a state. current is the present backend of its key.
+// isLeft reports whether the state in b is left behind: no stack uses it, and no stack declares it abandoned. current
+// is the present backend of the stack that had b.
 func (m *Moves) isLeft(b, current statemove.Backend) bool {
 	abandons := func(s stack.Stack) bool { return slices.Contains(s.Abandons, b.ID) }
 	return b.ID != "" && stack.StateIn(b) != stack.StateIn(current) && m.findUser(b) == "" && !slices.ContainsFunc(m.repository.Scan.Stacks, abandons)
@@ -161,7 +162,7 @@ func (m *Moves) Locate(ctx context.Context, side statemove.Side) iter.Seq2[state
 		}
 		taken := len(m.listTakersOf(side.Key)) > 0
 		if taken && m.mayStillBeStack(parseKey(side.Key).Path) {
-			yield(statemove.Backend{}, nil) // the runner refuses it
+			yield(statemove.Backend{}, nil) // the runner refuses an empty backend
 			return
 		}
 
@@ -213,7 +214,8 @@ func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, 
 	if s, _ := m.repository.Graph.Stack(k); s.State.ID == "" || !m.isLeft(backends[was], statemove.Backend{}) {
 		return "", statemove.Backend{}, nil
 	}
-	current, err := m.FindCurrentBackend(ctx, k.String()) // unlike the graph, it owes nothing to an earlier init
+	// Unlike the graph's state, this backend does not depend on an earlier init.
+	current, err := m.FindCurrentBackend(ctx, k.String())
 	if !m.isLeft(backends[was], current) {
 		return "", statemove.Backend{}, err
 	}

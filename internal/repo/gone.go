@@ -71,7 +71,8 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 	for _, name := range changed {
 		suspects = append(suspects, name, path.Dir(name))
 	}
-	suspects = slices.DeleteFunc(suspects, func(dir string) bool { // they may have a backend block, and are still here
+	// The modules that units use may have a backend block, but they still exist.
+	suspects = slices.DeleteFunc(suspects, func(dir string) bool {
 		_, usedByUnit := slices.BinarySearch(now.Units.Modules, dir)
 		return usedByUnit
 	})
@@ -92,8 +93,8 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 	return gone, warnings, nil
 }
 
-// explainFormerUnits warns of the units that are gone and may never have been applied: those that
-// a stack file now copies, which it takes out of gone, and those that were excluded.
+// explainFormerUnits warns about units that are gone and may never have been applied. These are the units that are now
+// templates of a stack file, and the removed units that were excluded. rest is gone without the templates.
 func explainFormerUnits(was, now scan.Result, gone []string, isHere func(string) bool) (rest, warnings []string) {
 	reasons := map[string]string{}
 	definedIn := map[string]string{}

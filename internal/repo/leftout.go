@@ -17,7 +17,7 @@ func (c Config) LeftOut(found scan.Result, dirs []string) (map[string]string, er
 	return withBackend, err
 }
 
-// leftOut also returns the reasons for those that have only a lock file.
+// leftOut is like [Config.LeftOut], but also returns the reasons for directories that have a lock file and no backend.
 func (c Config) leftOut(found scan.Result, dirs []string) (withBackend, locked map[string]string, err error) {
 	files, err := scan.Checkout(c.Root)
 	if err != nil {
@@ -33,7 +33,7 @@ func (c Config) leftOut(found scan.Result, dirs []string) (withBackend, locked m
 // LeftOut is the code of the warning that a directory, its subject, looks like a stack but is none.
 const LeftOut problem.NoticeCode = "left_out"
 
-// leftOutByScan returns the warnings of that kind that the scan has given.
+// leftOutByScan returns the scan's own warnings about directories that look like stacks but were left out.
 func (r *Repository) leftOutByScan() (warnings []problem.Notice) {
 	for _, w := range r.Scan.Notes {
 		if w.Cause == stack.LeftOut {

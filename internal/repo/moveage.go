@@ -12,8 +12,8 @@ import (
 
 // This file tells the entries that a change adds from older ones.
 
-// markSettled marks the entries that were applied or that the base has. They may since have gained
-// an instance, followed a renamed directory, or been copied with both their stacks.
+// markSettled marks the moved entries that were already applied, or that the base has. An entry still counts if it has
+// since gained an instance, followed a renamed directory, or been copied along with its source and destination stacks.
 func (m *Moves) markSettled(base fs.FS) {
 	var older []statemove.Entry
 	for _, applied := range m.history.Applied {
@@ -70,8 +70,8 @@ func (m *Moves) unsettleUnknownSources(ctx context.Context) error {
 	return nil
 }
 
-// markExisted marks the new entries whose source is spelt as at the base, or as before the commit
-// that added them: an environment's base can be older than the object.
+// markExisted marks the new moved entries whose source existed under that spelling, either at the base or before the
+// commit that added the entry. The second is needed because an environment's base can be older than the object.
 func (m *Moves) markExisted(ctx context.Context) error {
 	bySource := map[string][]*statemove.Entry{}
 	for i, e := range m.Entries {

@@ -15,7 +15,7 @@ import (
 // historyMax is the number of a branch's commits in which moved entries are looked for.
 const historyMax = 1000
 
-// movedKey is the setting of the entries.
+// movedKey is the settings key that lists the moved entries.
 const movedKey = "moved"
 
 // A MoveHistory has the moved entries that the work tree may lack, and the former addresses of states.
@@ -25,11 +25,11 @@ type MoveHistory struct {
 	checkout *git.Checkout // nil outside Git
 	tips     []string
 	base     func() string // the commit before the change under review, or ""
-	versions []git.Version // of the settings files with entries
-	current  []string      // those files of the work tree
+	versions []git.Version // versions of the settings files that have moved entries
+	current  []string      // the work tree's settings files that have moved entries
 }
 
-// An AppliedMove is a move that no branch may know of.
+// An AppliedMove is a move that was applied, and whose entry may no longer be on any branch.
 type AppliedMove struct {
 	Entry   statemove.Entry
 	Backend statemove.Backend // of the destination, if it was recorded
@@ -49,7 +49,8 @@ func (c Config) ReadMoveHistory(ctx context.Context, ref string) (*MoveHistory, 
 	return readMoveHistory(ctx, checkout, tips, sync.OnceValue(func() string { return c.findReviewBase(ctx, checkout, ref, event) }))
 }
 
-// ReadMoveHistory is for a server's work tree. The base is that of [Repository.Affected], or else the first tip.
+// ReadMoveHistory reads the move history of a server's work tree. Its base is the base that [Repository.Affected] used,
+// or else the first of tips.
 func (r *Repository) ReadMoveHistory(ctx context.Context, tips ...string) (*MoveHistory, error) {
 	tips = slices.Compact(slices.DeleteFunc(slices.Concat(r.Base.Commits, tips), func(commit string) bool { return commit == "" }))
 	return readMoveHistory(ctx, r.checkout, tips, func() string { return cmp.Or(tips...) })

@@ -22,7 +22,8 @@ type Moves struct {
 
 	repository *Repository
 	history    *MoveHistory
-	commits    map[string][]string               // by key: those in which a stack that entries name may have another state
+	// commits holds, for each stack key that an entry names, the commits in which that stack may have another state.
+	commits    map[string][]string
 	backends   sync.Map                          // the results of [Moves.scanBackends]
 	formerDirs func() (map[string]string, error) // as in [Repository], also if the command names its stacks
 }
@@ -71,7 +72,8 @@ func (r *Repository) parseMoves(name string, data []byte) (entries []statemove.E
 
 	dir := path.Dir(name)
 	keys := r.Graph.In(dir)
-	if len(keys) == 0 && r.Config.Settings.Stacks.FromVarFiles.Value != "" { // its files may have declared any
+	// The directory's var files may have declared any instance.
+	if len(keys) == 0 && r.Config.Settings.Stacks.FromVarFiles.Value != "" {
 		keys = r.Keys()
 	}
 	var instances []string

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// This file finds the entries that no stack declares, which move nothing but still protect their objects.
+// This file finds the moved entries that no current stack declares. They move nothing, but still protect their objects.
 
 // addRenamedTargets repeats the dropped entries with the addresses that moved blocks give their objects on other branches.
 func (m *Moves) addRenamedTargets(ctx context.Context) error {
@@ -66,7 +66,8 @@ func (m *Moves) listUnscanned() (entries []statemove.Entry) {
 			continue
 		}
 		for _, e := range r.readMoves(os.DirFS(r.Config.Root), name) {
-			e.Missing, e.Position = false, e.Position+", in a directory that assize stacks does not list" // its configuration counts
+			// The destination is not missing, because the directory's configuration still counts.
+			e.Missing, e.Position = false, e.Position+", in a directory that assize stacks does not list"
 			entries = append(entries, e)
 		}
 	}
@@ -113,7 +114,7 @@ func (m *Moves) noteCommit(key, commit string) {
 	}
 }
 
-// addSuccessors repeats the entries of a stack that is gone for those that may be its new name.
+// addSuccessors copies each entry that names a vanished stack, once for each stack that may be its new name.
 func (m *Moves) addSuccessors(ctx context.Context, base fs.FS) error {
 	var renamed []statemove.Entry
 	for _, e := range m.Entries {
@@ -142,7 +143,7 @@ func (m *Moves) listSuccessors(ctx context.Context, base fs.FS, former string) (
 		if user := m.findUser(backend); user != "" || err != nil {
 			return []string{user}, err
 		}
-		break // the newest decides
+		break // only the newest backend counts
 	}
 	if isNewDirectory(base, former) {
 		return nil, nil

@@ -43,7 +43,7 @@ func (c Config) DefinesPolicies(name string) bool {
 // ChangedPaths returns what the last call of [Repository.Affected] found, including ignored paths.
 func (r *Repository) ChangedPaths() []string { return r.paths }
 
-// MissingPaths returns the files that commit changes and the checkout does not.
+// MissingPaths returns the files in which commit has changes that the checkout lacks.
 func (r *Repository) MissingPaths(ctx context.Context, commit string) ([]string, error) {
 	missing, err := r.checkout.Missing(ctx, commit, git.Event{})
 	return missing.Paths, err

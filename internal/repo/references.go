@@ -24,7 +24,8 @@ func (r *Repository) CheckReferences(keys []stack.Key) error {
 		s, _ := r.Graph.Stack(k)
 		for _, in := range s.OutputInputs {
 			key, _ := r.Graph.Resolve(k, in.Stack)
-			if source, _ := r.Graph.Stack(key); source.Unit != "" || r.Config.Destroying { // only its state can tell
+			// For a unit or a destroy, only the source's state shows which outputs exist.
+			if source, _ := r.Graph.Stack(key); source.Unit != "" || r.Config.Destroying {
 				continue
 			}
 			if _, read := outputs[key.Path]; !read {

@@ -32,7 +32,7 @@ type Repository struct {
 	HasUnplanned bool
 	// LeftStates is set by [Repository.Affected]; see [stack.Graph.StatesLeftBehind].
 	LeftStates map[stack.Key]stack.State
-	// FormerDirs is set there too, for each renamed directory.
+	// FormerDirs is set by [Repository.Affected]. It maps each renamed directory to its former path.
 	FormerDirs map[string]string
 
 	// PatternErr is set by [Load] if a policy or exception misses the stacks below a folder.
@@ -42,11 +42,11 @@ type Repository struct {
 	gitErr   error         // explains a nil checkout
 	event    git.Event
 	early    *gitChanges // read during the scan, for the first call of [Repository.Affected]
-	changed  []string    // paths; nil before [Repository.Affected]
-	paths    []string    // likewise, including ignored ones
+	changed  []string    // changed paths; nil before [Repository.Affected]
+	paths    []string    // like changed, but including ignored paths
 
-	ownBases  map[stack.Key]string // commits; set by the last call of [Repository.AffectedSince]
-	appliedAt map[stack.Key]string // likewise, by all calls
+	ownBases  map[stack.Key]string // each stack's base commit, from the last call of [Repository.AffectedSince]
+	appliedAt map[stack.Key]string // like ownBases, but accumulated over all calls
 
 	// Set by [Repository.IncludeUnreadable].
 	unreadable map[string]*unreadableDirectory

@@ -78,7 +78,8 @@ func (c Config) checkSettingsName(dir string) error {
 		if err != nil {
 			continue
 		}
-		if proper, _ := os.Stat(filepath.Join(full, DirectoryConfigName)); !os.SameFile(info, proper) { // it may be a link to the other
+		// The misnamed file is harmless if it and the properly named file are the same, as through a link.
+		if proper, _ := os.Stat(filepath.Join(full, DirectoryConfigName)); !os.SameFile(info, proper) {
 			return problem.New(api.Invalid, "unsupported file name %s: its settings would be ignored", path.Join(dir, name)).
 				WithHint("rename it to %s, or remove it", DirectoryConfigName)
 		}

@@ -82,7 +82,8 @@ func sameFile(dir, other, name string) bool {
 	return string(a) == string(b)
 }
 
-// checkVisible refuses changed configuration that the scan skips without the consent of base.
+// checkVisible returns an error if a changed directory has configuration that the scan skips, because it is no longer a
+// stack or is under a nested assize.yaml. A directory in the stacks.exclude of base is allowed.
 func (r *Repository) checkVisible(base *Repository, paths []string) error {
 	for _, name := range paths {
 		dir := path.Dir(name)

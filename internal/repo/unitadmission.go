@@ -24,7 +24,8 @@ func (c *comparison) mayHaveAdmitted() bool {
 		slices.ContainsFunc(c.changes.Paths, terragrunt.IsFilterFile) || slices.ContainsFunc(c.changes.Paths, isUnitConfiguration))
 }
 
-// addAdmittedUnits makes the units affected that Terragrunt's files excluded at the base.
+// addAdmittedUnits marks a unit as affected if it is a stack now, but a filter file or another unit excluded it at the
+// base.
 func (c *comparison) addAdmittedUnits(base fs.FS) error {
 	excluded := func(name string) bool {
 		if !isUnitConfiguration(name) {

@@ -23,8 +23,8 @@ func (c Config) FormerSecretInputs(ctx context.Context, dir string) []string {
 	return c.findFormerSecrets(ctx, checkout, base.Commits, []string{dir})[dir]
 }
 
-// FormerSecretInputs returns, for each of the units, the inputs to which the base or a recent commit
-// gave a sensitive output that they no longer get. See also [scan.AnyInput].
+// FormerSecretInputs returns, for each unit in dirs, the inputs that received a sensitive output at the base or in a
+// recent commit, and no longer do. See also [scan.AnyInput].
 func (r *Repository) FormerSecretInputs(ctx context.Context, dirs []string) map[string][]string {
 	if len(dirs) == 0 {
 		return nil
@@ -47,7 +47,7 @@ func (c Config) findFormerSecrets(ctx context.Context, checkout *git.Checkout, b
 	}
 	for _, commit := range slices.DeleteFunc(sortedSet(bases), func(commit string) bool { return commit == head }) {
 		h.compareUnits(ctx, commit, units, true)
-		clear(h.edited) // a base is not newer than the other commits
+		clear(h.edited) // edits only settle older commits, and a base may be older than the commits compared next
 	}
 	h.compareUnits(ctx, head, units, true)
 	edits, _ := checkout.RecentEdits(ctx, editsMax)
@@ -55,7 +55,7 @@ func (c Config) findFormerSecrets(ctx context.Context, checkout *git.Checkout, b
 		paths := sortedSet(edit.Paths)
 		isEdited := func(name string) bool { _, found := slices.BinarySearch(paths, name); return found }
 		touched := slices.DeleteFunc(slices.Clone(units), func(u *terragrunt.Unit) bool {
-			mayLoseOutput := i == 0 && len(u.Refs()) > 0 // through an edit of the dependency
+			mayLoseOutput := i == 0 && len(u.Refs()) > 0 // an edit of a dependency can take an output away
 			return !mayLoseOutput && !slices.ContainsFunc(u.Files, isEdited)
 		})
 		h.compareUnits(ctx, edit.Parent, touched, i == 0)
@@ -68,10 +68,12 @@ type unitHistory struct {
 	checkout *git.Checkout
 	config   Config
 	inputs   map[string][]string // the result, by directory
-	edited   map[string][]string // inputs that have changed again since they lost a secret, so that was probably applied
+	// edited lists the inputs that changed again after they lost a secret, which suggests that the loss was applied.
+	edited map[string][]string
 }
 
-// compareUnits adds the secrets that units had at a commit. Only a recent one may mask a whole plan.
+// compareUnits adds the secrets that the units had at a commit and have since lost. It adds [scan.AnyInput], which
+// masks a whole plan, only if recent is true.
 func (h *unitHistory) compareUnits(ctx context.Context, commit string, units []*terragrunt.Unit, recent bool) {
 	if len(units) == 0 {
 		return

@@ -22,9 +22,9 @@ import (
 // from its text, and the estimate errs towards too many (docs/reference/pull-requests.md#broken-directories).
 type unreadableDirectory struct {
 	problems    []*problem.Error
-	paths       []string        // that it or its modules name
-	modules     []string        // those of paths that are a module's source
-	words       map[string]bool // of all their files
+	paths       []string        // the paths that the directory or its modules name
+	modules     []string        // the paths that are a module's source
+	words       map[string]bool // the words in the files of the directory and its modules
 	readsStates bool
 	unknown     bool // a file that it includes cannot be read
 }

@@ -25,7 +25,8 @@ func ListEdits(p *plan.Plan, ch *plan.Change) []AttributeEdit {
 	}
 	for _, step := range fieldSteps(whole.before, whole.after) {
 		e := whole.at(step)
-		inheritsLabels := ch.Action == plan.Update && plan.IsLabelAttribute(step.Key) // from the provider's settings
+		// An update can inherit tags from the provider's settings.
+		inheritsLabels := ch.Action == plan.Update && plan.IsLabelAttribute(step.Key)
 		switch {
 		case e.after.isUnknown() && l.isLeftToProvider(ch, step.Key) && !inheritsLabels:
 		case ch.Action != plan.Create:

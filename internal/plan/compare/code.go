@@ -78,7 +78,8 @@ func (c coverage) hasSameCode(ch *plan.Change, argument string) bool {
 	return trace.Digest == shownBlock.Arguments[argument].Digest && (!trace.ReadsFiles || c.inputs.SameFiles)
 }
 
-// hasOtherValue reports whether a variable differs from the shown plan. A preview lacks those that upstream outputs fill in.
+// hasOtherValue reports whether a variable's value differs from its value in the shown plan. A variable that the shown
+// plan lacks does not differ, because a preview omits the variables that upstream outputs fill in.
 func (c coverage) hasOtherValue(variable string) bool {
 	shown, wasKnown := c.first.Variables[variable]
 	mayDiffer := c.inputs.MayDiffer != nil && c.inputs.MayDiffer(variable)

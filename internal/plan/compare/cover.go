@@ -177,8 +177,8 @@ func rebaseFacts(shown, now *plan.Change) *plan.Change {
 	return &rebased
 }
 
-// isSameObject reports whether a change gives up the object that the reviewer agreed to lose.
-// It is true for a change that keeps its object.
+// isSameObject reports whether the object that the current change deletes or forgets is the object that the reviewer
+// saw. It is true for a change that keeps its object.
 func (c coverage) isSameObject(shown, now *plan.Change) bool {
 	if !now.Has("delete") && !now.Has("forget") || c.isSameHelper(shown, now) {
 		return true

@@ -39,9 +39,9 @@ func (e edits) sides() []side {
 	return []side{e.shown.before, e.shown.after, e.now.before, e.now.after}
 }
 
-// hasParts reports whether the values are all of type T or null, and may be compared part by part.
-// A secret may not, since the reviewer saw none of its parts. Nor may a value that both plans
-// create, in which a missing part is a different value.
+// hasParts reports whether the values are all of type T or null, and may be compared part by part. A secret must be
+// compared whole, since the reviewer saw none of its parts. So must a value that both plans create, because a missing
+// part makes it a different value.
 func hasParts[T any](e edits) bool {
 	for _, s := range e.sides() {
 		_, isType := s.value.(T)
@@ -87,7 +87,7 @@ func (c comparison) matches(shown, now side) bool {
 
 // matchesInAnyOrder reports whether each shown element matches a different current one.
 func (c comparison) matchesInAnyOrder(shown, now side, steps []plan.Step) bool {
-	matchedBy := map[int]int{} // the shown element of each current one
+	matchedBy := map[int]int{} // maps the index of a current element to that of the shown element it matches
 	var assign func(i int, tried map[int]bool) bool
 	assign = func(i int, tried map[int]bool) bool {
 		for j := range steps {

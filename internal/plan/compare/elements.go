@@ -87,8 +87,8 @@ func (e listEdit) adds(element side) bool { return e.after.has(element) && !e.be
 
 func (e listEdit) removes(element side) bool { return e.before.has(element) && !e.after.has(element) }
 
-// coversElements reports whether a list adds and removes the reviewed elements, as far as that is
-// still needed, and reorders nothing. The tools sort sets, so those pass the checks of order.
+// coversElements reports whether the current edit of a list makes the reviewed additions and removals that are still
+// needed, and reorders nothing. Sets always pass the checks of order, because the tools sort them.
 func (c coverage) coversElements(e edits) bool {
 	shown, now := newListEdit(e.shown, e.inDocument), newListEdit(e.now, e.inDocument)
 	if shown.before.repeats || shown.after.repeats || now.before.repeats || now.after.repeats {
@@ -104,7 +104,7 @@ func (c coverage) coversElements(e edits) bool {
 	}
 	for _, element := range shown.after.elements {
 		if shown.adds(element) && !now.after.has(element) {
-			return false // such as the Deny that came with an Allow
+			return false // a reviewed addition is missing, such as a Deny that came with an Allow
 		}
 	}
 	return now.after.hasOrderOf(now.before) && c.coversAdditions(shown, now)
@@ -119,7 +119,7 @@ func (c coverage) coversAdditions(shown, now listEdit) bool {
 		isAdded := !now.before.has(element)
 		switch {
 		case !found && !isAdded:
-			continue // a colleague's element
+			continue // an existing element that was added outside this change
 		case !found:
 			offset := slices.IndexFunc(shown.after.elements[next:], func(s side) bool { return c.matches(s, element) })
 			if offset < 0 {
@@ -129,7 +129,7 @@ func (c coverage) coversAdditions(shown, now listEdit) bool {
 		case position < next, isAdded && !shown.adds(element):
 			return false
 		case !c.matches(shown.after.elements[position], element):
-			return false // an empty string for null, or a withheld secret
+			return false // one side has "" where the other has null, or a secret is withheld
 		}
 		next = position + 1
 	}

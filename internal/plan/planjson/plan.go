@@ -177,7 +177,7 @@ type stateModule struct {
 	Children  []stateModule `json:"child_modules"`
 }
 
-// A concealed resource or action is scanned for secrets and not kept.
+// The type concealed stands for a resource or action that is scanned for secrets and then discarded.
 type concealed struct{}
 
 // A typed holds an output's type in the tools' notation and the text of its value, which is nil if

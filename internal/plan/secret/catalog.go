@@ -11,10 +11,10 @@ import (
 // A Catalog holds the secrets of one run. Every output gets its mask from one of the For methods
 // (docs/reference/plans.md#sensitive-values). It is immutable; the zero value is empty.
 type Catalog struct {
-	given   []string  // to the run, as variables or credentials
-	marked  []Set     // by a plan, a state or a declaration, which also mark ordinary values
-	classes Collector // of the values that the configuration may have in clear
-	names   []string  // that stay readable if they contain a given value
+	given   []string  // values given to the run as variables or credentials
+	marked  []Set     // values marked by a plan, a state or a declaration; some are ordinary values
+	classes Collector // the classes of the values that the configuration may have in clear
+	names   []string  // names that stay readable even if they contain a given value
 
 	Incomplete bool // a source could not be read, so free text must not be published
 }
@@ -28,7 +28,8 @@ func Marked(s Set) Catalog { return Catalog{marked: []Set{s}} }
 // Catalog returns the collected values as marked ones.
 func (c Collector) Catalog() Catalog { return Marked(c.Index()).Classified(c) }
 
-// Classified records which of the values [Catalog.ExceptLiterals] may drop.
+// Classified returns a copy of c that knows the classes of its values. The classes decide which values
+// [Catalog.ExceptLiterals] may drop.
 func (c Catalog) Classified(classes Collector) Catalog { return c.With(Catalog{classes: classes}) }
 
 // With returns the secrets of both catalogs.
@@ -46,7 +47,7 @@ func (c Catalog) Distinctive() Catalog {
 	return c
 }
 
-// Keeping leaves the given values alone inside the names, such as the address of a resource.
+// Keeping returns a copy of c that does not mask a given secret inside one of names, such as a resource's address.
 func (c Catalog) Keeping(names []string) Catalog { return c.With(Catalog{names: names}) }
 
 // Except returns the [Catalog.Texts] that are not public, as given values.
@@ -54,8 +55,8 @@ func (c Catalog) Except(public func(string) bool) Catalog {
 	return Given(redact.Except(c.Texts(), func(text string) bool { return c.isPlain(text) || public(text) })...)
 }
 
-// ExceptClear is [Catalog.Except] for the values that are [Catalog.Classified]. Nothing is known about
-// the others, so a copy in clear does not make them public.
+// ExceptClear drops the values for which inClear is true, but only if [Catalog.Classified] has recorded their class.
+// Nothing is known about an unclassified value, so a copy in clear text does not make it public.
 func (c Catalog) ExceptClear(inClear func(string) bool) Catalog {
 	return c.Except(func(text string) bool { return c.classes[text].resolve() != 0 && inClear(text) }).Keeping(c.names)
 }
@@ -78,7 +79,7 @@ func (c Catalog) Collect() Collector {
 	for _, value := range c.given {
 		collected.All(value)
 	}
-	for text := range collected { // the classes know the names of the values
+	for text := range collected { // c.classes was collected with the values' names, so it knows the plain members
 		if c.isPlain(text) {
 			collected[text] = c.classes[text]
 		}

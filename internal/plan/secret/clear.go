@@ -24,8 +24,7 @@ func (c Collector) ClearText() *ClearText {
 	return &ClearText{Found: map[string]bool{}, candidates: indexForms(candidates)}
 }
 
-// CommonText starts a search for those of the values that are common, such as a plain word.
-// It returns nil if there are none.
+// CommonText starts a search for the common texts among values, such as a plain word. It returns nil if there are none.
 func CommonText(values []string) *ClearText {
 	c := Collector{}
 	for _, v := range values {
@@ -40,8 +39,8 @@ func (t *ClearText) Mentions(v any) bool { return t.candidates.In(v) }
 // Literal notes a name or value that is written in the configuration and not sensitive there.
 func (t *ClearText) Literal(text string) { t.searchText(text, func(string) bool { return true }) }
 
-// Derived notes a text that probably comes from the configuration, but could be an unmarked
-// copy of a secret. Only common values are taken from it.
+// Derived notes a text that probably comes from the configuration, but could be an unmarked copy of a secret. Only the
+// common values in that text count as found in clear.
 func (t *ClearText) Derived(text string) { t.searchText(text, IsCommon) }
 
 func (t *ClearText) searchText(text string, accept func(string) bool) {

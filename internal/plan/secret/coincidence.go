@@ -15,8 +15,8 @@ type Origin uint8
 // The origins, from the most likely to hold a copy to the least.
 const (
 	FromState    Origin = iota // an old value, which may have lost its marks
-	FromResource               // whose computed attributes have lost their marks
-	FromVariable               // or from locals and functions, through which the tool tracks marks
+	FromResource               // a resource, whose computed attributes have lost their marks
+	FromVariable               // variables, locals and functions, through which the tool tracks marks
 	FromLiteral
 )
 
@@ -75,11 +75,12 @@ func (s Set) WithoutParts() Set {
 	return s
 }
 
-// isSyllable reports whether text[from:to] is a common value that continues in more of its kind:
-// lower-case letters, or digits.
+// isSyllable reports whether text[from:to] is a common value inside a longer word or number, that is, a run of
+// lower-case letters or of digits continues beyond it.
 func isSyllable(text string, from, to int) bool {
 	continues := func(inside, outside int) bool {
-		if outside < 0 || outside >= len(text) || outside > 0 && text[outside-1] == '\\' && outside < inside { // an escape, such as \n
+		// The letter of an escape, such as \n, does not continue a word.
+		if outside < 0 || outside >= len(text) || outside > 0 && text[outside-1] == '\\' && outside < inside {
 			return false
 		}
 		a, b := rune(text[inside]), rune(text[outside])

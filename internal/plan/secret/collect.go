@@ -17,11 +17,11 @@ import (
 // contents are secrets, except for the members that are plain (see member.go).
 type Collector map[string]evidence
 
-// evidence is what the places of one text say about it.
+// evidence records what the occurrences of one text imply about whether it is a secret.
 type evidence struct {
-	class   class     // the highest; 0 if no place makes it a secret
-	setting class     // of a mark on an attribute that is named like a setting
-	plain   plainness // as a member of a secret document
+	class   class     // the highest class; 0 if no occurrence makes the text a secret
+	setting class     // the class from a mark on an attribute that is named like a setting
+	plain   plainness // why the text is no secret, if it is a member of a secret document
 }
 
 func (e evidence) with(other evidence) evidence {
@@ -42,18 +42,18 @@ func (e evidence) resolve() class {
 type class uint8
 
 const (
-	fragment   class = iota + 1 // a line or JSON value of a longer secret, and not like a password: yes
-	scalar                      // marked by itself: only if it is a common value
-	member                      // in a sensitive object, and neither plain nor named like a password: yes
-	variable                    // all of a sensitive variable or output: never
-	credential                  // named like a password: never
+	fragment   class = iota + 1 // a line or JSON value of a longer secret, not like a password; may be shown
+	scalar                      // a value that is marked by itself; may be shown only if it is common
+	member                      // in a sensitive object, neither plain nor named like a password; may be shown
+	variable                    // a whole sensitive variable or output; never shown
+	credential                  // named like a password; never shown
 )
 
 // A position describes the location of a value.
 type position struct {
 	name     string // its nearest key, attribute or variable
-	label    string // of a member: its key, or the name beside it
-	class    class  // unless the name makes it a credential
+	label    string // for a member, its key, or the "name" in {name: ..., value: ...}
+	class    class  // the value's class, unless its name makes it a credential
 	grouped  bool   // below a name such as "passwords"
 	inStore  bool   // below a name such as "secrets", or one that is not known
 	inLogin  bool   // in an object that has a password of its own
@@ -82,7 +82,7 @@ func (p position) classify() class {
 	return p.class
 }
 
-// evidenceOf returns what the position says about its text.
+// evidenceOf returns the evidence that an occurrence of text at this position provides.
 func (p position) evidenceOf(text string) evidence {
 	if plain := p.plainnessOf(text); plain != notPlain {
 		return evidence{plain: plain}

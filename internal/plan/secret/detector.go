@@ -9,7 +9,7 @@ import (
 // A Detector recognises the values that hold a copy of a secret. The zero value knows none.
 type Detector struct {
 	all, distinctive, given Set
-	forms                   func() *redact.Set // of given
+	forms                   func() *redact.Set // the forms in which the given secrets can appear
 }
 
 // Holds reports whether text is a secret, or contains a distinctive or an encoded one. Common
@@ -22,7 +22,8 @@ func (d *Detector) Holds(text string) bool {
 // decodedMax bounds the text that a value expands to, in bytes.
 const decodedMax = 1 << 20
 
-// HoldsEncoded reports whether text has an encoded secret. That is no coincidence, so common ones count too.
+// HoldsEncoded reports whether text has an encoded secret. An encoded match is no coincidence, so common secrets count
+// too.
 func (d *Detector) HoldsEncoded(text string) bool {
 	if d.all.Empty() {
 		return false

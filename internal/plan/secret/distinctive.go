@@ -43,9 +43,9 @@ func isComponent(text string, from, to int) bool {
 	return joined(from-1, from-2) || joined(to, to+1) || isIndex
 }
 
-// Redactor returns a [Set.Redact] that leaves occurrences of the public texts intact.
-// One that is a secret and nothing else is ignored: it would uncover that secret
-// wherever it is quoted. It decodes nothing, so that a verdict with an encoded secret is still found and withheld.
+// Redactor returns a function like [Set.Redact] that leaves occurrences of the public texts intact. It ignores a public
+// text that is exactly a secret, because sparing that text would reveal the secret everywhere. The function decodes
+// nothing, so that a verdict with an encoded secret is still found and withheld.
 func (s *Set) Redactor(public []string) func(string) string {
 	public = slices.DeleteFunc(slices.Clone(public), func(text string) bool {
 		return !s.occursIn(text) || s.hasForm(text) || s.hasForm(strings.Trim(text, "\"' \t\n"))

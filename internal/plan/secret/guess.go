@@ -13,7 +13,7 @@ import (
 
 // This file recognises credentials that no mark identifies.
 
-// assignment matches a name like a password's, up to its value.
+// assignment matches a password-like name and the = or : after it, up to the start of the value.
 const assignment = `(?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private|license|licence|encryption|signing)[_-]?key(?:_base)?|key-data)["']?\s*[=:]\s*`
 
 var (
@@ -50,7 +50,7 @@ var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`(https://(?:hooks\.slack\.com/services|discord\.com/api/webhooks)/)[\w/-]+`),
 	lazy.Regexp(`()\bLS0tLS1CRUdJTiB(?:QUklWQVRF|SU0EgUFJJVkFUR|FQyBQUklWQVRF|PUEVOU1NIIFBSSVZBVEU)[A-Za-z0-9+/]*=*`), // a PEM key in base64
 	urlPassword,
-	lazy.Regexp(`(://[\w.-]*:)\d*[A-Za-z+][\w+=]*/[\w+/=]*(@)`), // with a slash that is not escaped
+	lazy.Regexp(`(://[\w.-]*:)\d*[A-Za-z+][\w+=]*/[\w+/=]*(@)`), // a URL's password with a slash that is not escaped
 }
 
 // isReference reports whether a value names a secret that is kept elsewhere.
@@ -188,14 +188,14 @@ func guessMarks(name string, v any, withURLs bool) any {
 	return false
 }
 
-// Guess takes the texts that [GuessMarks] marks, and URLs with a password.
+// Guess adds to c the texts in v that [GuessMarks] marks, and the URLs that have a password.
 func (c Collector) Guess(v any) {
 	found := Collector{}
 	found.Marked(v, guessMarks("", v, true))
 	c.addCredentials(found)
 }
 
-// Uncommon takes the texts of a value whose mark was lost, except for the common ones.
+// Uncommon adds to c the texts in v that are not common. It is for a value that has lost its sensitive mark.
 func (c Collector) Uncommon(v any) {
 	found := Collector{}
 	found.All(v)
@@ -203,7 +203,8 @@ func (c Collector) Uncommon(v any) {
 	c.addCredentials(found)
 }
 
-// addCredentials takes texts that no mark covers, so that a copy never counts as a coincidence.
+// addCredentials adds secrets that no mark covers. It classes all but fragments as credentials, so that a copy never
+// counts as a coincidence.
 func (c Collector) addCredentials(found Collector) {
 	for text, class := range found.secrets() {
 		if class != fragment {

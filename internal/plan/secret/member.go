@@ -53,7 +53,8 @@ func isLogin(keys []string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool { return passwordName().MatchString(snakeCase(key)) })
 }
 
-// labelOf returns the name that describes a member. That of the value in {name: ..., value: ...} is beside it.
+// labelOf returns the name that describes a member. That is its key, except for the value in {name: ..., value: ...},
+// which the name member describes.
 func labelOf(object map[string]any, key string) string {
 	if strings.EqualFold(key, "value") {
 		for _, sibling := range []string{"name", "Name"} {
@@ -129,7 +130,7 @@ var (
 	location = lazy.Regexp(`^((?:[a-z][a-z0-9+]*:){1,2}//)?([\w*.-]+)(?::\d{1,5})?(/[\w./-]*?(?::(?:latest|v?\d[\d.]{0,9}))?)?$`)
 	hostName = lazy.Regexp(`^(([\w*-]+\.)+(com|net|org|io|dev|cloud|aws|internal|local)|([a-z0-9*-]+\.){2,}[a-z]{2,12})\.?$`)
 	pathWord = lazy.Regexp(`^(` + lowerWord + `|` + camelWord + `|\d{12})$`)
-	// shortName has fewer words than a passphrase.
+	// shortName matches a name of two or three words, which is too short for a passphrase.
 	shortName = lazy.Regexp(`^[a-z]{1,16}([-_.]` + lowerWord + `){1,2}$`)
 
 	settingWord = lazy.Regexp(`^([a-z]{1,32}\d{0,8}|\d{1,32}|` + lowerWord + `|` + camelWord + `\d{0,4}|` + upperWord + `)$`)

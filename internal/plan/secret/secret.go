@@ -26,12 +26,12 @@ const headLen = 4
 type Set struct {
 	forms   map[string]class
 	except  map[string]bool  // forms that are not found; see [Set.Except]
-	lengths map[string][]int // of those that begin with these headLen bytes, longest first
-	short   bool             // some are shorter than headLen
+	lengths map[string][]int // the lengths of the forms, by their first headLen bytes; longest first
+	short   bool             // some forms are shorter than headLen
 	words   bool             // see [Set.WholeWords]
 	noParts bool             // see [Set.WithoutParts]
 	marker  string
-	names   []string // that contain a secret and stay readable; see [Set.Keeping]
+	names   []string // names that contain a secret and stay readable; see [Set.Keeping]
 }
 
 // Index builds the search index for the collected secrets.

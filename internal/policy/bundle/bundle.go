@@ -28,7 +28,7 @@ const (
 const (
 	manifestName = ".manifest"
 	dataName     = "data.json"     // the document that OPA loads under data
-	keptDir      = ".assize/data/" // the files of --data that it was made from, by number
+	keptDir      = ".assize/data/" // the original --data files behind data.json, named by number
 )
 
 // An entry is one file of a bundle.

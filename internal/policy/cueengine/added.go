@@ -62,7 +62,7 @@ func (w *walk) noteUnknownFields(value cue.Value, at location) {
 func (w *walk) reportMissing(value cue.Value, path []string) {
 	kind := value.IncompleteKind()
 	if _, isDefault := value.Default(); isDefault && kind != cue.ListKind {
-		return // of a list, CUE calls its closed form a default
+		return // lists are exempt, because CUE reports a list's closed form as its default
 	}
 	switch kind {
 	case cue.StructKind:

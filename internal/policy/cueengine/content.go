@@ -79,8 +79,8 @@ func (r *Rule) embeddingCanFail(x ast.Expr) bool {
 	return constrainsValue(x)
 }
 
-// needsField reports whether a field that takes any value still matters: a private
-// constraint looks at it, or the document may lack it, so that it must be there.
+// needsField reports whether a field that accepts any value still matters. It does if a private constraint refers to
+// it, or if the document may omit it, in which case the field requires its presence.
 func (r *Rule) needsField(f *ast.Field) bool {
 	name, _, err := ast.LabelName(f.Label)
 	if err != nil {

@@ -49,10 +49,10 @@ type part struct {
 	value cue.Value
 	from  int // the index of the first change in the whole list
 	count int
-	begin int // in the text of the part: where its changes begin,
-	end   int // and end
-	left  int // how many bytes of changes were left out before them,
-	after int // and after them
+	begin int // the offset in the part's text at which its changes begin
+	end   int // the offset at which its changes end
+	left  int // bytes of the changes that were left out before this part
+	after int // bytes of the changes that were left out after this part
 }
 
 // byteOrderMark is an ordinary character in a JSON string, but must be escaped in CUE.

@@ -31,7 +31,7 @@ const (
 // An outcome is the result of evaluating one file against the document.
 type outcome struct {
 	found      []violation // all violations in the current part
-	violations []violation // of the parts before; at most maxFindings of each have a message
+	violations []violation // from earlier parts; at most maxFindings per part have a message
 	total      int
 	noted      []string // fields that the policy adds to the document's schema
 	matched    map[int]bool

@@ -169,7 +169,7 @@ func (r *Rule) attributePath(x ast.Expr) []string {
 	case *ast.Ident:
 		if source, isExpr := r.sources[x.Node].(ast.Expr); isExpr && x.Node != nil {
 			path := r.attributePath(source)
-			if _, isVariable := x.Node.(*ast.Ident); isVariable && path != nil { // of a loop
+			if _, isVariable := x.Node.(*ast.Ident); isVariable && path != nil { // a loop variable
 				return append(slices.Clip(path), Any)
 			}
 			return path

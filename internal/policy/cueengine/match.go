@@ -73,7 +73,7 @@ func (d *document) matchKinds(guarded *ast.File, o *outcome, p part) {
 	}
 }
 
-// isMarked also counts a change with an error as examined.
+// isMarked reports whether the policy examined change i, that is, the change has the [Marker] or an error.
 func isMarked(result cue.Value, i int) bool {
 	change := result.LookupPath(cue.MakePath(cue.Str("changes"), cue.Index(i)))
 	return change.Err() != nil || change.LookupPath(cue.MakePath(cue.Def(Marker))).Exists()

@@ -50,7 +50,7 @@ func blankMembers(object []byte, names map[string]bool, at level) error {
 	return nil
 }
 
-// A level is a value of the document on the way to the attributes.
+// A level is a depth in the document: the root, the list of changes, one change, or its attributes.
 type level int
 
 const (
@@ -131,8 +131,8 @@ func constrainsByName(n ast.Node, at level) bool {
 	return false
 }
 
-// refersByName reports whether references to changes only loop over it, and those to
-// a change, its before or its after only select a named field or test for presence.
+// refersByName reports whether the file uses the list of changes only to loop over it, and uses a change, its before
+// and its after only to select a named field or to test for presence.
 func refersByName(file *ast.File) bool {
 	ok := true
 	allowed := map[ast.Node]bool{} // set by a parent, before the node is visited

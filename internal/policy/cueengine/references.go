@@ -25,8 +25,8 @@ func (r *Rule) LeadsOut(pos token.Pos) bool {
 	return outer == nil || r.leadsToDocument(inner.Value, outer, map[ast.Node]bool{})
 }
 
-// HandsOver reports whether a helper on the path that refers to the document fails in a template
-// that it fills in.
+// HandsOver reports whether a helper on path refers to the document while the error at pos lies outside that helper.
+// The helper has then passed document values to a template that fails.
 func (r *Rule) HandsOver(path []string, pos token.Pos) (hands bool) {
 	ast.Walk(r.file, func(n ast.Node) bool {
 		f, isField := n.(*ast.Field)

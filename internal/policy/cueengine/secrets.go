@@ -66,9 +66,9 @@ func (d *document) lookupPath(path []string) []plan.Found {
 	return nil
 }
 
-// redactText removes the plan's secrets, also from literals in CUE's own escapes.
-// Where the quotes do not pair up (an author's message may hold one), escapes
-// could hide a secret from it: then nothing after the path is shown.
+// redactText removes the plan's secrets from a message, also from literals that use CUE's escapes. If the quotes do not
+// pair up, as can happen in an author's message, escapes can hide a secret from that search. In that case only the path
+// at the start of the message is shown.
 func (d *document) redactText(message string) string {
 	text := quoted().ReplaceAllStringFunc(message, func(lit string) string {
 		value, err := literal.Unquote(lit)

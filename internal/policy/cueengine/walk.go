@@ -49,7 +49,7 @@ func (w *walk) walkValue(value cue.Value, at location, holds bool) {
 		holds, reported = err == nil, sortedErrors(err)
 	}
 	before := len(w.outcome.found)
-	var spoke map[string]bool // the fields and elements that did, by label
+	var spoke map[string]bool // the labels of the fields and elements in which a violation was found
 	if holds || isWalkable(value, at) {
 		spoke = w.walkChildren(value, at, holds)
 	}

@@ -34,13 +34,13 @@ type File struct {
 // An Entry is one exception.
 type Entry struct {
 	api.Exception
-	Rule    string // the finding's, exactly
+	Rule    string // must equal the finding's rule
 	Address plan.Glob
 	Policy  string   // path of the only policy it applies to; "" for any
 	Stacks  []string // globs of path or path:instance; nil is any
 	Files   []string // globs of the file in which a check has a result; nil is any
 
-	anyAddress bool      // it has Files instead
+	anyAddress bool      // the entry has Files instead of an address
 	until      time.Time // the first moment at which it has ended
 }
 

@@ -64,7 +64,7 @@ func (cs Canaries) Refuse(what string, text []byte) error {
 		f := formsOf(c.Value)
 		at := f.findInDocument(tree)
 		if at == "" && f.occursInText(string(text)) {
-			at = "its text" // such as an object that was itself the secret
+			at = "its text" // no single value matches, as when a whole object is the secret
 		}
 		if at != "" {
 			return problem.New(api.Refused, "%s contains the declared secret %s, in %s", what, c.Name, at).

@@ -110,8 +110,8 @@ func (c Contract) checkSubject(s *api.InputSubject) error {
 
 func isControl(r rune) bool { return r < ' ' || r == 0x7f }
 
-// checkPlan receives nil under the contract that has no such member. The caller has already checked
-// its presence.
+// checkPlan validates the document's plan member. p is nil if the contract has no such member; the caller has already
+// checked that it is present where required.
 func checkPlan(p *api.InputPlan) error {
 	switch {
 	case p == nil:

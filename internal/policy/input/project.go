@@ -171,7 +171,7 @@ func (r redactor) redactObject(v, m map[string]any, marks any) (any, any) {
 	values, found := make(map[string]any, len(v)), map[string]any{}
 	for k, e := range m {
 		if _, ok := v[k]; !ok {
-			found[k] = r.memberRedactor(k).redactMarks(e) // it is unknown yet, and will be sensitive
+			found[k] = r.memberRedactor(k).redactMarks(e) // the member is still unknown, but will be sensitive
 		}
 	}
 	for k, e := range v {

@@ -8,9 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/confine"
 )
 
-// early yields the child that was started with this process, then nil. Starting the
-// binary takes longer than checking a small plan, so both starts should overlap.
-// An unused child ends with its parent.
+// early yields the child that was started with this process, then nil. Starting the binary takes longer than checking a
+// small plan, so the child starts while its parent is still starting. An unused child ends with its parent.
 var early = startEarly(os.Args[1:])
 
 func startEarly(args []string) <-chan *confine.Process {

@@ -45,7 +45,7 @@ type step struct {
 type response struct {
 	Number   int             `json:"number,omitempty"` // of a session's plan
 	Verdict  *api.Verdict    `json:"verdict,omitempty"`
-	Findings []api.Finding   `json:"findings,omitempty"` // a verdict's JSON leaves them out
+	Findings []api.Finding   `json:"findings,omitempty"` // sent separately, because a verdict's JSON omits findings
 	Tests    []api.RegoTest  `json:"tests,omitempty"`
 	Lines    []api.FileLines `json:"lines,omitempty"`
 	Contract *api.Contract   `json:"contract,omitempty"`
@@ -53,7 +53,7 @@ type response struct {
 	Linkage  policy.Linkage  `json:"linkage,omitzero"`
 	Error    *failure        `json:"error,omitempty"`
 
-	Definitions []api.Definition `json:"definitions,omitempty"` // a verdict's JSON leaves them out
+	Definitions []api.Definition `json:"definitions,omitempty"` // sent separately, because a verdict's JSON omits definitions
 }
 
 // A failure is a problem.Error without its cause.

@@ -40,8 +40,8 @@ func selectContract(modules map[string]*ast.Module, opts policy.RegoOptions) (*i
 	return &c, checkContract(modules, present, c, opts)
 }
 
-// claimsContract reports whether a package is the contract's, or stands where its rule
-// should.
+// claimsContract reports whether namespace is the contract's package, or lies at or below the path of the contract's
+// rule.
 func claimsContract(namespace string, c input.Contract) bool {
 	at := c.Package() + "." + c.Rule()
 	return namespace == c.Package() || namespace == at || strings.HasPrefix(namespace, at+".")
@@ -72,7 +72,7 @@ func checkContract(modules map[string]*ast.Module, present []string, c input.Con
 	}
 	requested, err := chosenPackages(present, opts)
 	if err != nil {
-		return nil // namespaces that are named for other policies
+		return nil // the requested namespaces are meant for other policies
 	}
 	for _, ns := range requested {
 		if rules, err := rulesOf(modules, ns); err != nil || len(rules) > 0 {
@@ -83,7 +83,8 @@ func checkContract(modules map[string]*ast.Module, present []string, c input.Con
 	return nil
 }
 
-// example has no default, which would turn an undefined decision into a pass.
+// example is the hint that shows how to write a decision. It has no default value, because a default would turn an
+// undefined decision into a pass.
 const example = `write decision := {"findings": findings} and findings contains finding if { ... }, which gives an empty set when there is no violation`
 
 // buildDecisionQuery builds the query for the decision.

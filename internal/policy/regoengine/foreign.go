@@ -51,8 +51,8 @@ func isPlanOnly(rest []string) bool {
 // isCollection reports whether a rule is an empty set or object when no body holds.
 func isCollection(r *ast.Rule) bool { return r.Head.Key != nil || !r.Head.Ref()[1:].IsGround() }
 
-// bodyResult returns the effect of a finished body. Nothing else in a body for another
-// input matters. One that also reads the plan fits no input, and lacks the key.
+// bodyResult returns the effect of a finished rule body. If the body is for another kind of input, its other gaps do
+// not matter. If it also reads the plan, it fits no input, so the foreign key counts as missing.
 func (f *frame) bodyResult() effect {
 	switch {
 	case f.never == nil:

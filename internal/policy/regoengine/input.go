@@ -83,8 +83,8 @@ type reader struct {
 	// scalars interns short strings, since a large plan repeats a few hundred of them a million
 	// times. Terms are immutable.
 	scalars  map[string]*ast.Term
-	items    [][2]*ast.Term // of the objects that are being read, innermost last
-	elements []*ast.Term    // the same for lists
+	items    [][2]*ast.Term // members of the objects that are being read, innermost last
+	elements []*ast.Term    // elements of the lists that are being read, innermost last
 }
 
 func newReader(text []byte) *reader {
@@ -166,7 +166,7 @@ func (r *reader) readArray(seen *reach.Tree) (*ast.Term, error) {
 
 const (
 	maxShort  = 40      // maximum length in bytes of an interned string
-	maxShorts = 1 << 14 // texts to remember: names, types, zones, and not every address
+	maxShorts = 1 << 14 // maximum number of interned strings: enough for names and types, not for every address
 )
 
 func (r *reader) readScalar() (*ast.Term, error) {

@@ -31,7 +31,8 @@ func (Engine) Link(parts []policy.Source) (policy.Linkage, error) {
 		}
 		candidates, incomplete = append(candidates, i), incomplete || needsOtherRules(modules, part.Rego)
 		for name, m := range modules {
-			overlap = overlap || all[name] != nil // apart, the file's findings would count twice
+			// If two parts share a file and stayed separate, its findings would count twice.
+			overlap = overlap || all[name] != nil
 			all[name], owner[name] = m, i
 		}
 	}

@@ -51,7 +51,7 @@ type frame struct {
 type analysis struct {
 	policy   *compiledPolicy
 	layout   layout
-	replaced []docPath // by enclosing `with` modifiers
+	replaced []docPath // the paths that enclosing `with` modifiers replace
 	done     map[string]effect
 
 	gaps      []*gap
@@ -77,7 +77,7 @@ func (c *compiledPolicy) analyseGaps(l layout) *analysis {
 		a.blocker = cmp.Or(a.blocker, e.needs, visit(r.exceptionRef()).assumes)
 		sensitive = sensitive || e.sensitive
 	}
-	// Rules for other inputs are harmless only beside one that can see the plan.
+	// Rules for other kinds of input are harmless only if the policy also has a rule that can see the plan.
 	if i := slices.IndexFunc(a.gaps, func(g *gap) bool { return g.foreign }); i >= 0 && !sensitive {
 		a.blocker = cmp.Or(a.blocker, a.gaps[i])
 	}

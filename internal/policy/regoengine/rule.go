@@ -21,7 +21,7 @@ var (
 	warnForm  = lazy.Regexp(`^warn(_[a-zA-Z0-9]+)*$`)
 	denyForm  = lazy.Regexp(`^(deny|violation)(_[a-zA-Z0-9]+)*$`)
 	lookalike = lazy.Regexp(`(?i)^(deny|violation|warn)(_.*)?$`)
-	helper    = lazy.Regexp(`(?i)^(deny|violation|warn)`) // unless something uses it
+	helper    = lazy.Regexp(`(?i)^(deny|violation|warn)`) // a set with such a name is an error if nothing uses it
 )
 
 // A rule is all definitions of one name in one package. A policy may add to the same set in many places.
@@ -34,7 +34,7 @@ type rule struct {
 
 	definitions []definition
 
-	mayBeHelper bool // another rule uses it, so a value that is no list is a constant
+	mayBeHelper bool // another rule uses this one, so a value that is not a list counts as a constant
 }
 
 // exceptionRef returns the path of the exception rule in r's package.
@@ -194,8 +194,8 @@ func rulesOf(modules map[string]*ast.Module, ns string) ([]rule, error) {
 	return out, nil
 }
 
-// headName returns the first part of a rule's head, which for deny.x and, without contains, for
-// deny[x] is not the name that conftest looks at.
+// headName returns the first part of a rule's head. For deny.x, and for deny[x] without contains, conftest looks at a
+// different name.
 func headName(r *ast.Rule) string {
 	name, _ := r.Head.Ref()[0].Value.(ast.Var)
 	return string(name)

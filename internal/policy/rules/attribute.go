@@ -29,7 +29,9 @@ func evaluatedAttributes(p *plan.Plan, c *plan.Change) plan.Cursor {
 
 // findViolations evaluates every value at the rule's path to which its conditions apply.
 func (r *Rule) findViolations(p *plan.Plan, from plan.Cursor) (out []violation) {
-	scope := 0 // a value that is missing above it has no element that conditions could select
+	// scope is the greatest depth at which a condition applies. A value that is missing above that depth has no element
+	// that a condition could select, so it is not checked.
+	scope := 0
 	for _, clause := range r.When {
 		scope = max(scope, r.Scope(clause[0]))
 	}
@@ -83,7 +85,7 @@ func emptyList(at plan.Cursor, rest plan.Path) []violation {
 
 func holdsNothing(v any) bool {
 	switch v := v.(type) {
-	case string: // which may hold JSON, behind white space that planjson.Inner looks through
+	case string: // a string may hold JSON, with white space that planjson.Inner ignores
 		inner := strings.Map(func(r rune) rune {
 			if unicode.IsSpace(r) || r == '\ufeff' {
 				return -1
@@ -106,7 +108,8 @@ func (r *Rule) checkValue(p *plan.Plan, f plan.Found) string {
 	present := f.State == plan.Present
 	switch {
 	case f.State == plan.Unknown && f.Reason != "":
-		// The rule's unknown setting does not cover this (docs/reference/rules.md#paths-and-shapes).
+		// unknown: allow does not cover a value that is unknown for a special reason
+		// (docs/reference/rules.md#paths-and-shapes).
 		return fmt.Sprintf("%s is %s, so it cannot be checked", f.Path, f.Reason)
 	case f.State == plan.Unknown && r.AllowUnknown:
 		return ""

@@ -45,15 +45,15 @@ type Op string
 
 // Every operator of an attribute rule.
 const (
-	Exists     Op = "exists"      // null is not there
+	Exists     Op = "exists"      // a null value does not exist
 	Absent     Op = "absent"      // null is absent
-	Eq         Op = "eq"          // ignores missing values, like all that follow
+	Eq         Op = "eq"          // ignores missing values, as do the comparisons below
 	Ne         Op = "ne"          // the opposite of eq, for present values
 	In         Op = "in"          // equal to one of a list
 	NotIn      Op = "not_in"      // equal to none of a list
 	Matches    Op = "matches"     // anywhere in a string, unless anchored
 	NotMatches Op = "not_matches" // no match in a string; a non-string violates
-	Lt         Op = "lt"          // numbers only, and exactly, like the next three
+	Lt         Op = "lt"          // lt, lte, gt and gte accept only numbers, and compare them exactly
 	Lte        Op = "lte"
 	Gt         Op = "gt"
 	Gte        Op = "gte"

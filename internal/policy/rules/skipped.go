@@ -12,8 +12,8 @@ import (
 // maxSkippedShown limits the arguments that the note names.
 const maxSkippedShown = 10
 
-// recordSkipped records the arguments of c with which it passes r only because of
-// unknown: allow. Providers also leave arguments unknown that are not set at all.
+// recordSkipped records the unknown arguments of c that pass r only because the rule has unknown: allow. It ignores
+// arguments that the configuration does not set, which providers also leave unknown.
 func (j *evaluation) recordSkipped(r *Rule, c *plan.Change) {
 	unknown, _ := c.AfterUnknown.(map[string]any)
 	denying := *r

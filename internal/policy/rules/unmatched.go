@@ -17,7 +17,7 @@ func (r *Rule) unmatchedPaths(p *plan.Plan) (notes []string) {
 	if r.Op == "" {
 		return nil
 	}
-	// Conditions are looked for on the resources that declared selects.
+	// The paths of conditions are looked up only on the resources that the rule's "declared" conditions select.
 	selector := *r
 	selector.When = slices.DeleteFunc(slices.Clone(r.When), func(c Clause) bool { return c[0].Op != Declared })
 	anyType := len(selector.When) > 0 && len(r.Types) == 0
@@ -98,8 +98,8 @@ func (r *Rule) unmatchedStep(p *plan.Plan, path plan.Path, conditional bool) (de
 // maxSuggested limits the length of compared keys: edit distance is quadratic.
 const maxSuggested = 200
 
-// nearestKey returns the most similar key and its edit distance, or "" if none is
-// similar. A key that contains the wanted one, as storage_encrypted does, is.
+// nearestKey returns the key that is most similar to want and its edit distance, or "" if none is similar. A key that
+// contains want counts as similar, as storage_encrypted does for encrypted.
 func nearestKey(want string, keys map[string]bool) (nearest string, distance int) {
 	want = strings.ToLower(want)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {

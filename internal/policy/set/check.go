@@ -14,9 +14,9 @@ import (
 // CheckResults hold the results of one run's checks.
 type CheckResults struct {
 	ByName  map[string]checkspec.Result
-	Dir     string             // as in [check.Subject]
-	Changed check.ChangedFiles // likewise
-	Deleted bool               // likewise
+	Dir     string             // see [check.Subject.Dir]
+	Changed check.ChangedFiles // see [check.Subject.Changed]
+	Deleted bool               // see [check.Subject.Deleted]
 }
 
 // WithChecks returns a copy of s that evaluates its checks after its policies. A check

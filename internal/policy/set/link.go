@@ -66,7 +66,7 @@ func (s Set) noteSeparation(ctx context.Context) {
 			parts, paths = append(parts, p.Source), append(paths, strings.Split(p.Source.Path, ",")...)
 			keys[p.linkKey()] = true
 		}
-		// A library that is listed once for each group would seem to connect them.
+		// A library that is listed once for each group of settings would make the groups seem to use each other.
 		repeats := len(slices.Compact(slices.Sorted(slices.Values(paths)))) < len(paths)
 		if len(keys) < 2 || repeats {
 			continue

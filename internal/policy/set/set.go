@@ -21,7 +21,7 @@ import (
 // A Set holds the policies that apply to one stack.
 type Set struct {
 	Policies   []Policy
-	Checks     []Policy      // commands, which only [Set.WithChecks] makes count
+	Checks     []Policy      // commands; they get verdicts only after [Set.WithChecks]
 	Exceptions []except.File // every file that applies to at least one policy
 	StackPath  string        // relative to the directory where policy paths begin
 

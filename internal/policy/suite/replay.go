@@ -65,9 +65,9 @@ func sortedFindings(verdicts []api.Verdict) (all []api.Finding) {
 	return all
 }
 
-// compareFindings treats two findings as equal if they have the same level and object. Messages get
-// reworded, and a CUE rule is named after its file, which differs for the candidate, so there the
-// attribute distinguishes them.
+// compareFindings treats two findings as equal if they have the same level and object. It ignores messages, which get
+// reworded. A CUE rule is named after its file, which differs for the candidate, so CUE findings are told apart by
+// their attribute instead.
 func compareFindings(a, b api.Finding) int {
 	return cmp.Or(cmp.Compare(findingLine(a), findingLine(b)), cmp.Compare(findingSubject(a), findingSubject(b)))
 }

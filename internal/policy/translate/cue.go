@@ -109,8 +109,8 @@ func beyondCUE(r *rules.Rule) string {
 	return ""
 }
 
-// isBareNumber finds steps that lead into objects and lists, which is two
-// expressions in CUE and so no condition.
+// isBareNumber reports whether a step is a bare number, which can be an object's key or a list's index. CUE needs a
+// different expression for each, so one condition cannot test such a step.
 func isBareNumber(s plan.Step) bool {
 	_, ok := indexOf(s)
 	return ok && s.Kind == plan.Key
@@ -333,7 +333,8 @@ func knownConditions(r *rules.Rule, base string) []string {
 	for i := range r.Path {
 		out = append(out, base+pathSelectors(r.Path[:i+1])+`["$unknown"] == _|_`)
 	}
-	if slices.ContainsFunc(r.Operands(), isContainer) { // a list: any other shape violates, known or not
+	// Only a list must be wholly known: any other shape violates the rule, known or not.
+	if slices.ContainsFunc(r.Operands(), isContainer) {
 		value := base + pathSelectors(r.Path)
 		out = append(out, fmt.Sprintf("((%s & [...]) == _|_ || (%s & _known) != _|_)", value, value))
 	}

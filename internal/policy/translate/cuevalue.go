@@ -48,7 +48,7 @@ func existsStatements(base string, rest plan.Path, refuse string) []string {
 		return []string{fmt.Sprintf("if (%s & _set) == _|_ %s", base+pathSelectors(rest), refuse)}
 	}
 	base += pathSelectors(rest[:i])
-	element := fmt.Sprintf("e%d", len(rest)) // fewer in each loop within
+	element := fmt.Sprintf("e%d", len(rest)) // rest is shorter in each nested loop, so the names differ
 	some := "_some"
 	if onlyEach(rest[i:]) {
 		some = "_one"

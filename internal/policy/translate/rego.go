@@ -15,8 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// helpers is the fixed preamble of every generated file: the rules engine's checks in Rego. modules
-// is the part that reads the configuration, which Assize does not decode for policies that do not.
+// helpers is the fixed preamble of every generated file: the rules engine's checks in Rego. modules holds the checks
+// that read the plan's configuration. It is separate because Assize decodes the configuration only for policies that
+// read it.
 //
 //go:embed assize.rego
 var helpers string

@@ -15,9 +15,9 @@ import (
 // alignedMax limits the files whose versions are compared. Any further ones count as different.
 const alignedMax = 200
 
-// AlignCode returns a commit that differs from current only where the code of earlier does, as package samecode sees it.
-// If base is set, earlier is first merged into it; a conflict is no difference if current keeps both its sides.
-// The result is "" if Git cannot merge the commits.
+// AlignCode returns a commit that differs from current only where earlier has different code, as package samecode
+// defines it. If base is set, earlier is first merged into base, and a conflict is no difference if current keeps both
+// sides of it. The result is "" if Git cannot merge the commits.
 func (m *Mirror) AlignCode(ctx context.Context, base, earlier, current string) (string, error) {
 	a := alignment{mirror: m, ours: earlier, theirs: base, merge: mergedTree{tree: earlier + "^{tree}"}}
 	if base != "" {
@@ -79,7 +79,8 @@ func (a *alignment) hasSameCode(ctx context.Context, e blobEdit) bool {
 		return hasBefore && hasAfter && samecode.Equal(e.name, before, after)
 	}
 
-	ancestor, _ := a.mirror.readBlob(ctx, a.merge.fork+":"+e.name) // both sides may have added it
+	// There is no ancestor if both sides added the file.
+	ancestor, _ := a.mirror.readBlob(ctx, a.merge.fork+":"+e.name)
 	ours, hasOurs := a.mirror.readBlob(ctx, a.ours+":"+e.name)
 	theirs, hasTheirs := a.mirror.readBlob(ctx, a.theirs+":"+e.name)
 	return hasAfter && hasOurs && hasTheirs && samecode.Conflict{Ancestor: ancestor, Ours: ours, Theirs: theirs}.KeepsBoth(e.name, after)
@@ -101,8 +102,8 @@ func (a *alignment) findOtherSide(ctx context.Context, e blobEdit) string {
 // A blobEdit is a path that differs between two trees.
 type blobEdit struct {
 	name          string
-	mode          string // "" unless it is a regular file with the same mode in both
-	regular       bool   // the same, but the file may also be added or removed
+	mode          string // "" unless it is a regular file with the same mode in both trees
+	regular       bool   // mode is set, or a non-executable regular file was added or removed
 	before, after string // object IDs
 }
 

@@ -41,7 +41,8 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 	}
 	names := []string{"-z", "--name-only", "--relative", "--no-renames", "--no-ext-diff", "--ignore-submodules=none"}
 	seen := map[string]bool{}
-	for _, from := range []string{base.Commits[0], "HEAD"} { // a cherry-picked change differs only from the first
+	// A path must differ from both the merge base and HEAD, so that a cherry-picked change does not count as missing.
+	for _, from := range []string{base.Commits[0], "HEAD"} {
 		out, err := c.runGit(ctx, slices.Concat([]string{"diff"}, names, []string{from, m.Tip, "--"})...)
 		if err != nil {
 			return m, err
@@ -77,7 +78,7 @@ func (c *Checkout) targetBranch(ctx context.Context, event Event) (string, error
 	switch ref := "refs/remotes/origin/" + branch; {
 	case commit == "":
 		return c.defaultBranch(ctx, event)
-	case c.hasCommit(ctx, ref): // newer than the event
+	case c.hasCommit(ctx, ref): // the fetched branch may be newer than the event's commit
 		return ref, nil
 	}
 	return commit, nil

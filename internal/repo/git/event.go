@@ -36,7 +36,8 @@ func gitLabEvent(getenv func(string) string) (Event, error) {
 	if iid := getenv("CI_MERGE_REQUEST_IID"); iid != "" {
 		e.PullRequest, _ = strconv.Atoi(iid) // 0 is refused below
 		e.Branch, e.Base = getenv("CI_MERGE_REQUEST_TARGET_BRANCH_NAME"), getenv("CI_MERGE_REQUEST_DIFF_BASE_SHA")
-		e.Head = cmp.Or(getenv("CI_MERGE_REQUEST_SOURCE_BRANCH_SHA"), getenv("CI_COMMIT_SHA")) // the first is set for merged results
+		// GitLab sets CI_MERGE_REQUEST_SOURCE_BRANCH_SHA in merged results pipelines.
+		e.Head = cmp.Or(getenv("CI_MERGE_REQUEST_SOURCE_BRANCH_SHA"), getenv("CI_COMMIT_SHA"))
 		e.InTrain = getenv("CI_MERGE_REQUEST_EVENT_TYPE") == "merge_train"
 		if e.PullRequest <= 0 || !isCommit(e.Base) || !isCommit(e.Head) {
 			return Event{}, problem.New(api.Invalid, "the CI_MERGE_REQUEST variables name no merge request").

@@ -24,7 +24,8 @@ func (c *Checkout) WithHeader(url, header string) *Checkout {
 // A setting is an entry of Git's configuration.
 type setting struct{ key, value string }
 
-// withSettings adds to the configuration of the process's environment. Unlike an argument, that shows no secret in the list of processes.
+// withSettings returns a checkout that passes the settings to git in GIT_CONFIG_* variables, after any that this
+// process has. Unlike arguments, variables do not show a secret in the list of processes.
 func (c *Checkout) withSettings(settings []setting) *Checkout {
 	n, _ := strconv.Atoi(os.Getenv("GIT_CONFIG_COUNT")) // 0 if unset
 	entries := []string{fmt.Sprint("GIT_CONFIG_COUNT=", n+len(settings))}
@@ -174,7 +175,7 @@ func (c *Checkout) ReadRecord(ctx context.Context, ref string) (commit, message 
 	return commit, message, err
 }
 
-// AppendRecord adds a commit without files to a ref of origin. It fails if another has followed parent.
+// AppendRecord adds a commit without files to a ref of origin. It fails if another commit has been added after parent.
 func (c *Checkout) AppendRecord(ctx context.Context, ref, parent, message string) (string, error) {
 	tree, err := c.gitLine(ctx, "mktree")
 	if err != nil {

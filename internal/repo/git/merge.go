@@ -13,8 +13,9 @@ type Merge struct {
 	Conflicts []string // paths; there is then no commit
 }
 
-// Merge merges head into base. The result is head if that has base, and otherwise the same commit in every mirror.
-// Like a squash, it has base as its only parent, so that it has one common ancestor with the forge's own merge.
+// Merge merges head into base. If head already contains base, the result is head. Otherwise it is a new commit whose ID
+// is the same in every mirror. Like a squash, that commit has base as its only parent, so that it has a single common
+// ancestor with the forge's own merge.
 func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
 	merged, err := m.mergeTrees(ctx, base, head)
 	switch {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// A Mirror is a server's copy of a repository with untrusted commits. It ignores the
-// machine's Git configuration. Its user serialises changes.
+// A Mirror is a server's copy of a repository with untrusted commits. It ignores the machine's Git configuration. The
+// caller must not change it concurrently.
 type Mirror struct {
 	dir        string
 	bare       Checkout            // its work trees ignore the commits' attributes

@@ -171,7 +171,7 @@ func (t *Tree) findEntry(op, name string) (*entry, error) {
 func (t *Tree) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	_ = t.requests.Close() // the end of its questions ends it
+	_ = t.requests.Close() // git exits at the end of its input
 	return t.cmd.Wait()
 }
 

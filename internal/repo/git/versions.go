@@ -11,7 +11,7 @@ import (
 // A Version is a file as one commit has it.
 type Version struct {
 	Commit, Path, Content string
-	Parent                string // the first one, if the commit changed the file
+	Parent                string // the commit's first parent, if the commit changed the file
 }
 
 // ListTips returns the commits of the base ref, which may be "", and of the default branch, each as
@@ -117,7 +117,7 @@ func (c *Checkout) readVersions(ctx context.Context, versions []Version) error {
 	}
 	var names strings.Builder
 	for _, v := range versions {
-		fmt.Fprintf(&names, "%s:./%s\n", v.Commit, strings.ReplaceAll(v.Path, "\n", "")) // no stack has such a name
+		fmt.Fprintf(&names, "%s:./%s\n", v.Commit, strings.ReplaceAll(v.Path, "\n", "")) // no stack's path has a newline
 	}
 	rest, err := c.gitWithInput(ctx, strings.NewReader(names.String()), "cat-file", "--batch=%(objectsize)")
 	for i := range versions {

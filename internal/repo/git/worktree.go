@@ -46,8 +46,8 @@ func (c *Checkout) AddWorkTreeAt(ctx context.Context, dir, commit string) (remov
 	return remove, nil
 }
 
-// checkOut links dir to a repository. It takes each submodule from the one that the repository has checked out, if that
-// has the commit or can fetch it.
+// checkOut checks commit out in dir, as a linked work tree of lender. It takes each submodule from lender's own
+// checkout of that submodule, if that checkout has the required commit or can fetch it.
 func (w *workTree) checkOut(ctx context.Context, lender *Checkout, dir, commit string) error {
 	w.lenders = append(w.lenders, lender)
 	// A killed job may have left the directory registered, which needs --force.

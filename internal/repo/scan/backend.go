@@ -24,7 +24,7 @@ type location struct {
 	backend string              // as declared
 	kind    string              // s3, local, ...; cloud is remote
 	values  map[string]string   // by attribute; those of workspaces as workspaces.name
-	unknown map[string][]string // not completely known: the strings, with holes, that it may be
+	unknown map[string][]string // for each attribute that is not completely known, its possible values, with holes
 }
 
 // identifying lists the attributes that distinguish one state from another.
@@ -69,7 +69,7 @@ type locationFields struct {
 
 // identifyingFields extracts the attributes that identify a state.
 func identifyingFields(body hcl.Body) locationFields {
-	content, _, _ := body.PartialContent(identifyingSchema) // a wrong type is the tool's to report
+	content, _, _ := body.PartialContent(identifyingSchema) // the tool reports a wrong type
 	if content == nil {
 		return locationFields{}
 	}
@@ -294,7 +294,7 @@ func sanitizeURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" && u.User == nil {
 		base, query, ok := strings.Cut(text, "?")
-		if strings.Contains(query, "@") { // either side of it may be the secret
+		if strings.Contains(query, "@") { // the secret may be before or after the "?"
 			return shortDigest(text)
 		}
 		if at := strings.LastIndex(base, "@"); at >= 0 {

@@ -16,7 +16,8 @@ var commonLogins = []string{
 	"access_key", "access_token", "client_certificate", "credentials", "password", "secret_id", "secret_key", "security_token", "token", "username",
 }
 
-// backendLogins lists each backend's other such settings. A setting that is not listed is bound.
+// backendLogins lists, by backend, the login settings besides commonLogins. Any setting that is not listed is part of
+// the bound address.
 var backendLogins = map[string][]string{
 	"azurerm": {
 		"ado_pipeline_service_connection_id", "ado_service_connection_id", "client_certificate_password", "client_certificate_path",
@@ -38,7 +39,8 @@ var backendLogins = map[string][]string{
 	},
 }
 
-// boundVariables adds to [attributeVariables] those that do not tell two states apart, but must not change for a plan.
+// boundVariables lists environment variables in addition to [attributeVariables]. They do not distinguish two states,
+// but must not change for a plan.
 var boundVariables = map[string]map[string][]string{
 	"cloud": {"project": {"TF_CLOUD_PROJECT"}},
 	"http":  {"lock_address": {"TF_HTTP_LOCK_ADDRESS"}, "unlock_address": {"TF_HTTP_UNLOCK_ADDRESS"}},

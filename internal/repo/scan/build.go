@@ -95,7 +95,7 @@ type stackBuild struct {
 	packages   map[string][]stack.Call // imports of CUE packages, by directory
 	warnings   []stack.Warning
 	problems   []*problem.Error // errors that make the directory broken
-	elsewhere  []*problem.Error // of modules that only its tool reads so
+	elsewhere  []*problem.Error // errors in its modules, as the stack's own tool reads them
 	claimed    []claim          // the states in the repository that it reads
 	workspaces []Workspace      // of HCP Terraform, which it creates
 	vague      bool             // its state may be anywhere in the repository
@@ -187,7 +187,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		b.workspaces = append(b.workspaces, own.createdWorkspaces()...)
 	}
 	if given.incomplete && len(st.PartialReads) > 0 {
-		// The var file that is evidently missing may also override defaults.
+		// A required variable has no value, so a var file is evidently missing. That file may also override defaults.
 		strict := *given
 		strict.noDefaults = true
 		s.evaluateStack(d, tool, own.run.workspace, &strict).addFallbacks(st.PartialReads)
@@ -227,8 +227,8 @@ func (s *scanner) locateInstance(st *stack.Stack, own scope, overlays []func(loc
 	}
 }
 
-// readAs returns the directory as tool reads it. Only a directory with files of both
-// kinds is read twice. One that only a variable leads to may not have been read before.
+// readAs returns the directory as tool reads it. A directory is parsed again for another tool only if it has .tofu
+// files. A module that is reached only through a variable source may not have been parsed yet.
 func (s *scanner) readAs(dir, tool string) *directory {
 	d := s.read[reading{dir, s.Tool}]
 	if d != nil && (tool == s.Tool || !s.hasTofuFile(dir)) {

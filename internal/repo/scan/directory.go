@@ -26,7 +26,7 @@ type directory struct {
 	locked           bool           // a lock file is there
 	hasSpecification bool           // it has CUE files of package estate
 	spec             *specification // parsed from those; nil if absent or unreadable
-	resources        bool           // it declares some
+	resources        bool           // it declares at least one resource
 	calls            []*moduleCall
 	reads            []*read
 	workspaces       []workspaceBlock
@@ -38,7 +38,7 @@ type directory struct {
 	outputs          map[string]hcl.Expression
 	written          map[string]hcl.Expression // paths that resources write, by reference
 	sites            []site
-	reparse          func() *directory // set if only a fact of the directory is in memory
+	reparse          func() *directory // parses the files in full; set if the directory was restored from a fact
 
 	known   []stack.Call // calls with resolved sources; local keys are paths from the root
 	through []string     // paths of modules that are called through links

@@ -17,13 +17,13 @@ import (
 type External struct {
 	Variables []string // names
 	VarFiles  []string // relative to each stack, or absolute
-	Files     []string // likewise, for other options that name a file
+	Files     []string // files that other options name; relative to each stack, or absolute
 	Unknown   bool     // any variable may be set
 	Defaults  bool     // any variable that the repository leaves at its default may be set
 
 	// Env has, by stack key, the server's variables that can be part of a state's address.
 	Env map[string]map[string]string
-	// Inputs has, likewise, its input variables. They count only for that address.
+	// Inputs has, by stack key, the server's input variables. They are used only to evaluate a state's address.
 	Inputs map[string]map[string]Input
 
 	options []option // of the command line
@@ -87,7 +87,8 @@ func (x External) isEmpty() bool {
 	return !x.Unknown && !x.Defaults && len(x.Variables)+len(x.VarFiles) == 0
 }
 
-// withoutDefaults returns given, with the variables' defaults unknown if external inputs may replace them.
+// withoutDefaults returns a copy of the assignment in which the variables' defaults are unknown, if external inputs may
+// replace them.
 func (x External) withoutDefaults(given *assignment) *assignment {
 	open := *given
 	open.noDefaults = open.noDefaults || x.Defaults

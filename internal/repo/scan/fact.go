@@ -70,7 +70,7 @@ type factExpression struct {
 	File   string   `json:"f,omitempty"` // where Source is
 	Pos    *hcl.Pos `json:"@,omitempty"`
 	Object []member `json:"o,omitempty"`
-	IsMap  bool     `json:"m,omitempty"` // Object counts, even an empty one
+	IsMap  bool     `json:"m,omitempty"` // the expression is Object, even if Object is empty
 }
 
 type member struct {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// hostFS is the whole file system, with Windows drives as top-level directories. It has
-// no ReadLink, which leaves links to the operating system: the tool follows them all.
+// hostFS is the whole file system, with Windows drives as top-level directories. It has no ReadLink method, so the
+// operating system follows every link, as it does for the tool.
 type hostFS struct{}
 
 func (hostFS) Open(name string) (fs.File, error) { return os.Open(hostPath("/" + name)) }

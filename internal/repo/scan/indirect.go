@@ -40,8 +40,8 @@ func isDirectoryName(name []byte) bool {
 	})
 }
 
-// hasComputedPath reports whether source may set such an argument to anything but a
-// plain string, or names a relative directory.
+// hasComputedPath reports whether source may set an argument with a path-like name to anything but a plain string, or
+// sets a directory argument to a relative path.
 func hasComputedPath(source []byte) bool {
 	for _, separator := range []string{"=", `":`} {
 		for name, rest, found := bytes.Cut(source, []byte(separator)); found; name, rest, found = bytes.Cut(rest, []byte(separator)) {

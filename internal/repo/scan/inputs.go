@@ -32,8 +32,8 @@ type FileInput struct {
 	Guessed   bool   // the path is partly or wholly unknown; Path is its known directory
 	Relative  bool   // the configuration gives the path from the stack's directory
 	Mentioned bool   // a local command names the file, which exists; it may also write it
-	Script    bool   // such a file is a script or program
-	Use       Use    // of such a file
+	Script    bool   // the mentioned file is a script or program
+	Use       Use    // how the command uses the mentioned file
 	Position  string // file:line of the call, relative to the stack's directory
 }
 

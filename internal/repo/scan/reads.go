@@ -35,7 +35,7 @@ type Read struct {
 	// Each is true if the block has for_each.
 	Each bool
 
-	// Defaults is the source text of that argument, or "".
+	// Defaults is the source text of the block's defaults argument, or "".
 	Defaults string
 	// JSON is true if Defaults uses the tools' JSON syntax.
 	JSON bool

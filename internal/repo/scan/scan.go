@@ -30,8 +30,8 @@ type Rules struct {
 	Modules  []string // modules, and no stacks even with a backend
 
 	Terragrunt bool   // Terragrunt units are stacks
-	Prefix     string // of the root in its Git checkout, for their get_repo_root
-	Destroying bool   // their exclude blocks count for destroy, and not for plan and apply
+	Prefix     string // the root's path in its Git checkout, for Terragrunt's get_repo_root
+	Destroying bool   // evaluate the units' exclude blocks for destroy, instead of for plan and apply
 }
 
 // Options configure a scan.

@@ -31,13 +31,13 @@ const (
 	directorySite                 // its value is a directory that the provider reads
 	uploadSite                    // its value names files or directories that a provisioner copies
 	mentionSite                   // its value may name a path that a provider or remote module reads
-	passedSite                    // likewise, but it may also be passed on to a file function
-	assignedSite                  // only of a mention: the value that the repository gives to a variable
+	passedSite                    // like mentionSite, but the value may also be passed on to a file function
+	assignedSite                  // for mentions only: a value that the repository gives to a variable
 	outputSite                    // its value is a path that is written, or a state
 	commandSite                   // its value is a command that runs locally
 	urlSite                       // its value is a URL that the provider requests
 	symbolsSite                   // its value is the source of a symbol library
-	nearbySite                    // only of a mention: a word that may be a path in the stack's own directory
+	nearbySite                    // for mentions only: a word that may be a path in the stack's own directory
 )
 
 // pathArguments classifies the arguments that are known to hold paths.
@@ -59,7 +59,8 @@ var pathArguments = map[string]map[string]siteKind{
 	"data.terraform_remote_state":           {"config": outputSite, "path": outputSite, "for_each": outputSite},
 }
 
-// uploadedObject is needed because most arguments named source hold a network address.
+// uploadedObject describes resources whose source argument may be a local file. They are listed because most other
+// arguments named source hold a network address.
 var uploadedObject = map[string]siteKind{"source": mentionSite}
 
 var archiveArguments = map[string]siteKind{"source_file": fileSite, "source_dir": directorySite, "output_path": outputSite}
@@ -217,7 +218,7 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	if at.kind == callSite || at.kind == urlSite && s.run.files.root == "" {
 		return
 	}
-	// Nor does a provider's file, whose credentials may be renewed before the apply.
+	// A file that a provider block names does not bind a plan either: its credentials may be renewed before the apply.
 	if strings.HasPrefix(at.block, "provider.") && s.run.files.root == "" {
 		return
 	}

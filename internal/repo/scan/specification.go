@@ -22,9 +22,9 @@ const specWorkDir = ".assize/spec"
 // A specification is the scanned content of a specification's directory.
 type specification struct {
 	*specscan.Specification
-	calls  []stack.Call            // of packages, as of modules
-	uses   map[string][]stack.Call // by the directory of a package: those that it imports
-	files  []file                  // of its packages, and of its module
+	calls  []stack.Call            // its imports of packages, recorded like module calls
+	uses   map[string][]stack.Call // the imports of each package, by the package's directory
+	files  []file                  // the files of its packages and of its CUE module
 	passed []string                // links on the way to packages
 
 	fileReaders []string // files that call a file function

@@ -68,7 +68,8 @@ func (s *scanner) locateTarget(st *stack.Stack, declared location, t target, wor
 	certain := s.overlayEntries(p, entries) && !s.selectsLate(t)
 
 	var recorded stack.State
-	// The record is of the present backend, whose optional settings another commit must not get.
+	// The record of the last init describes the present backend, so its optional settings must not be applied to the
+	// backend of another commit.
 	ignoresRecord := s.backends != nil && p.stateOf(workspace, t.runDir) != (stack.State{})
 	if len(entries) == 0 && !reconfigures && !ignoresRecord {
 		recorded = s.completeFromRecord(p, t)
@@ -139,8 +140,8 @@ func (s *scanner) overlayEntries(p location, entries []string) (complete bool) {
 	return complete
 }
 
-// completeFromRecord adds the attributes of an earlier init, which one without -backend-config
-// keeps. It returns the state of that init, if there was one.
+// completeFromRecord fills in the unset attributes of p from the record of an earlier init, because an init without
+// -backend-config keeps them. It returns the state that the earlier init selected, if there was one.
 func (s *scanner) completeFromRecord(p location, t target) stack.State {
 	ownsDataDir := t.DataDir != "" && !filepath.IsAbs(t.DataDir) && t.runDir == t.settings.Path
 	if s.Machine == nil || !ownsDataDir {

@@ -229,7 +229,7 @@ func (t *tree) resolveLinks(name string) (real string, via []string, err error) 
 	return done, via, nil
 }
 
-// isLinkFree reports whether the walk has passed name and no link on the way.
+// isLinkFree reports whether the walk has shown that neither name nor any of its parents is a link.
 func (t *tree) isLinkFree(name string) bool {
 	if _, walked := t.dirs[name]; walked {
 		return true

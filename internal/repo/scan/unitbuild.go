@@ -152,7 +152,8 @@ func unitSource(address string) stack.Call {
 	return call
 }
 
-// addUnitDependencies adds an edge for each upstream that is known, or one of a known few.
+// addUnitDependencies adds an edge for each dependency whose directory is known, and for each candidate of a dependency
+// that has a few possible directories.
 func (s *scanner) addUnitDependencies(u *unit, st *stack.Stack, b *stackBuild) {
 	for _, d := range u.Dependencies {
 		if d.Enabled == terragrunt.No {
@@ -171,7 +172,7 @@ func (s *scanner) addUnitDependencies(u *unit, st *stack.Stack, b *stackBuild) {
 				st.DependsOn = append(st.DependsOn, u.chooseInstances(d, s.units[dir], b)...)
 			case isStack || dir == d.Dir && d.Enabled == terragrunt.Yes:
 				st.DependsOn = append(st.DependsOn, dir)
-			default: // creating or deleting it would matter
+			default: // not a stack now, but creating or deleting its configuration would affect this unit
 				st.Implied = append(st.Implied, path.Join(dir, terragrunt.ConfigName))
 			}
 		}

@@ -14,7 +14,8 @@ func (s *scanner) locateCall(dir string, call *stack.Call) (from string, found b
 	if s.loader == nil {
 		return dir, true
 	}
-	if rest, ok := strings.CutPrefix(call.Key, s.loader.Root()+"/"); ok { // of get_repo_root and its relatives
+	// An absolute source in the repository comes from get_repo_root or a similar function.
+	if rest, ok := strings.CutPrefix(call.Key, s.loader.Root()+"/"); ok {
 		call.Key = path.Clean("./" + rest)
 		call.Source = relativeSource(dir, call.Key)
 		return ".", true

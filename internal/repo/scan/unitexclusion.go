@@ -14,7 +14,7 @@ import (
 
 // A GuardedUnit is a unit whose configuration may keep it out of terragrunt run --all.
 type GuardedUnit struct {
-	Env map[string]map[string]string // that its settings give it, by instance
+	Env map[string]map[string]string // the environment variables that its settings give it, by instance
 }
 
 func (u *unit) isGuarded() bool {

@@ -47,9 +47,9 @@ func usedOutputs(u *terragrunt.Unit, refs []terragrunt.Ref) (all []usedOutput) {
 	return all
 }
 
-// CompareInputs returns the inputs of a unit that got an output which may be sensitive, and no longer
-// do. They include [AnyInput] if the current module need not show where that output went. edited are
-// the inputs that had another constant value.
+// CompareInputs returns the inputs of a unit that received a possibly sensitive output in t, and no longer receive it.
+// The result includes [AnyInput] if the current module may not show where that output went. edited lists the inputs
+// that had a constant value in t and have a different value now.
 func (t *FormerTree) CompareInputs(now *terragrunt.Unit) (inputs, edited []string) {
 	was, _ := t.loader.Load(now.Dir, nil)
 	if was == nil {
@@ -68,7 +68,7 @@ func (t *FormerTree) CompareInputs(now *terragrunt.Unit) (inputs, edited []strin
 			inputs = append(inputs, AnyInput)
 		}
 	}
-	// An output that is used elsewhere now is lost here all the same.
+	// An output that one of these blocks no longer uses counts as lost, even if the unit now uses it elsewhere.
 	for _, block := range []string{"generate", "extra_arguments", "hooks"} {
 		if _, _, likely := t.findLost(usedOutputs(was, was.Blocks[block]), usedOutputs(now, now.Blocks[block])); likely {
 			inputs = append(inputs, AnyInput)
@@ -170,7 +170,7 @@ func (t *FormerTree) hasSameModule(was *terragrunt.Unit) bool {
 func readModule(files fs.FS, dir string) map[string]string {
 	texts := map[string]string{}
 	entries, _ := fs.ReadDir(files, dir)
-	for _, name := range tfconfig.Files(tfconfig.FileNames(entries), "tofu") { // which reads both tools' files
+	for _, name := range tfconfig.Files(tfconfig.FileNames(entries), "tofu") { // OpenTofu reads both .tf and .tofu files
 		if data, err := ReadFile(files, path.Join(dir, name)); err == nil {
 			texts[name] = string(data)
 		}

@@ -56,7 +56,7 @@ func (s *scanner) loadUnit(dir string) *unit {
 
 func (u *unit) instances() []*unit { return append([]*unit{u}, u.others...) }
 
-// withInstanceVariables adds those that Assize sets for an instance.
+// withInstanceVariables adds to env the environment variables that Assize sets for an instance.
 func withInstanceVariables(e settings.Effective, env map[string]string) map[string]string {
 	if e.Instance != "" {
 		env["ASSIZE_INSTANCE"] = e.Instance
@@ -67,8 +67,8 @@ func withInstanceVariables(e settings.Effective, env map[string]string) map[stri
 	return env
 }
 
-// chooseInstances returns the keys of the upstream's instances that u depends on. Terragrunt evaluates an
-// upstream in the reader's environment, so that must lead to the state of the instance with the reader's name.
+// chooseInstances returns the keys of the upstream's instances that u depends on. Terragrunt evaluates an upstream in
+// the environment of u, so that environment must select the state of the upstream's instance with the same name.
 func (u *unit) chooseInstances(d terragrunt.Dependency, upstream *unit, b *stackBuild) (keys []string) {
 	all, own := upstream.instances(), u.settings.Instance
 	i := slices.IndexFunc(all, func(other *unit) bool { return other.settings.Instance == own })

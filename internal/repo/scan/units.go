@@ -40,8 +40,8 @@ type LeftOutUnit struct {
 	Excluded  bool     // by its own configuration
 	Position  string   // of its exclude block, if that is the reason
 	By        string   // the filter file or the other unit's configuration that excludes it, if any
-	Files     []string // that the configuration of such a unit reads, sorted
-	Upstreams []string // the directories that such a unit depends on
+	Files     []string // if Excluded, the files that its configuration reads, sorted
+	Upstreams []string // if Excluded, the directories that it depends on
 }
 
 // A unit is a directory with a Terragrunt configuration.
@@ -69,14 +69,16 @@ func (u *unit) overlayDir() string {
 
 // A unitScan is the part of a scanner that is about Terragrunt. It is empty unless units are enabled.
 type unitScan struct {
-	loader     *terragrunt.Loader
-	unitFiles  *unitFiles
-	units      map[string]*unit
-	sourced    map[string]bool     // root modules and templates, which are not stacks themselves
-	generates  map[string][]string // units by the directory of their stack file
-	byPattern  map[string][]string // root modules that match a partly known source
-	copiedTo   map[string]string   // the source that the files of a unit are copied over, by their directory; "" unless it is local
-	nearby     sync.Map            // paths that a script of run_cmd may read, by script and directory
+	loader    *terragrunt.Loader
+	unitFiles *unitFiles
+	units     map[string]*unit
+	sourced   map[string]bool     // root modules and templates, which are not stacks themselves
+	generates map[string][]string // units by the directory of their stack file
+	byPattern map[string][]string // root modules that match a partly known source
+	// copiedTo maps the directory of a unit's files to the source module over which Terragrunt copies them. The value
+	// is "" unless that source is local.
+	copiedTo   map[string]string
+	nearby     sync.Map // paths that a script of run_cmd may read, by script and directory
 	stackFault map[string][]*problem.Error
 	summary    Units
 }

@@ -71,7 +71,8 @@ func (s *scanner) unitTargets(u *unit) (all []target) {
 		return selectsWorkspace().MatchString(strings.Join(c.Words, " "))
 	})
 	t.getenv = func(name string) string {
-		if v, set := u.Evaluated.Env[name]; set && !strings.HasPrefix(name, argsVariable) { // those are in BackendArgs
+		// TF_CLI_ARGS variables are skipped, because their options are already in BackendArgs.
+		if v, set := u.Evaluated.Env[name]; set && !strings.HasPrefix(name, argsVariable) {
 			return strings.Join(partial.Strings(v), partial.Hole)
 		}
 		return facts.Getenv(name)

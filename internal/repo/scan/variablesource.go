@@ -28,7 +28,8 @@ func (s *scanner) resolveVariableSource(caller scope, call *moduleCall) *resolve
 	return resolved
 }
 
-// visitVariableSources visits each call with such a source. resolved is nil if the scan cannot follow it.
+// visitVariableSources visits each module call whose source uses variables. resolved is nil if the scan cannot follow
+// the source.
 func (s *scanner) visitVariableSources(root scope, visit func(call *moduleCall, resolved *resolvedCall)) {
 	root.walkModules(hasVariableSource, func(caller scope) {
 		for _, call := range caller.d.calls {
@@ -39,7 +40,8 @@ func (s *scanner) visitVariableSources(root scope, visit func(call *moduleCall, 
 	})
 }
 
-// followVariableSources adds those calls to a stack, and returns modules with the local ones that they lead to.
+// followVariableSources adds to a stack the module calls whose sources use variables. It returns modules, extended by
+// the local modules that those calls lead to.
 func (s *scanner) followVariableSources(evaluate func() scope, modules []*directory, st *stack.Stack, b *stackBuild) []*directory {
 	s.visitVariableSources(evaluate(), func(_ *moduleCall, resolved *resolvedCall) {
 		if resolved != nil && !slices.Contains(st.Calls, resolved.Call) {

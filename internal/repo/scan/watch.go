@@ -167,8 +167,9 @@ func (w watcher) isIndirectRead(m mention) bool {
 	return !stack.IsStateFile(m.name) && (!isPassed || !w.explainsPath(m))
 }
 
-// explainsPath reports whether a path in a local or variable has a known use: it leads
-// to configuration, or to a file that is read, or is an alternative to such a file that is not assigned.
+// explainsPath reports whether a path in a local or variable has a known use. It has one if it leads to configuration
+// or to a file that is read. It also has one if it is an alternative to such a file, in the same directory and with the
+// same extension, unless the repository assigns it to a variable.
 func (w watcher) explainsPath(m mention) bool {
 	name := m.name
 	for input := range w.seen {

@@ -14,7 +14,7 @@ import (
 
 // recordWritten records an output as a glob, in which an unknown part stands for part of one name.
 func (a *fileAccess) recordWritten(name string) {
-	const unknown = "\x03" // unlike a hole, it lets the path be cleaned
+	const unknown = "\x03" // replaces partial.Hole, because inTree rejects a path with holes
 	if name == "" || strings.HasPrefix(name, partial.Hole) {
 		return
 	}

@@ -38,7 +38,7 @@ func (a *analysis) evalExpr(e *ast.Expr, s *scope) {
 	}
 	switch terms := e.Terms.(type) {
 	case *ast.Term:
-		a.evalTerm(terms, s) // false is a scalar, so there is nothing more to see
+		a.evalTerm(terms, s) // the term is only tested for false, and scalars are always visible
 	case []*ast.Term:
 		a.callExpr(terms, s)
 	case *ast.Every:

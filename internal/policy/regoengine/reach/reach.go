@@ -30,9 +30,8 @@ const Origin = "assize.origin"
 // input. The largest policies in the test data take 900 steps.
 const maxSteps = 20_000
 
-// Of returns the parts of the input that query can see when evaluated with the modules that c has
-// compiled. No two elements of the list at the path unique are equal, in that list or in part: see
-// [Tree.Apart].
+// Of returns the parts of the input that query can see when evaluated with the modules that c has compiled. unique is
+// the path of a list in the input whose elements must all differ, even after pruning; see [Tree.Apart].
 func Of(c *ast.Compiler, query ast.Body, unique ...string) *Tree {
 	body, err := c.QueryCompiler().Compile(query.Copy())
 	if err != nil {
@@ -57,7 +56,7 @@ type analysis struct {
 	lost     bool                     // a construct was not understood
 	steps    int                      // number of expressions visited and trees built
 	rules    map[*ast.TreeNode]*value // possible values of rules; nil while being computed
-	calls    map[string]*value        // the same for functions, by rule and arguments
+	calls    map[string]*value        // possible results of functions, by rule and arguments
 }
 
 // A scope holds the variables of a rule, a call or a nested body. A variable without a value is

@@ -17,7 +17,7 @@ type Tree struct {
 	Apart bool
 
 	named map[string]*Tree
-	each  *Tree // of every member and element; the trees in named include it
+	each  *Tree // applies to every member and element; the trees in named already include it
 }
 
 // Member returns the tree of the named member, if the value is an object.
@@ -76,8 +76,8 @@ type node struct {
 	whole, apart bool
 	named        map[string]*node
 	each         *node
-	listed       bool     // one of the elements that are unique
-	unique       []string // the way from here to the list of those, if it is not nil
+	listed       bool     // the node stands for an element of the list whose elements are unique
+	unique       []string // the path from this node to that list; nil if the list is not at or below the node
 }
 
 func (n *node) memberNode(name string) *node {

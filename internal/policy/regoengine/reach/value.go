@@ -24,8 +24,8 @@ type value struct {
 type composite struct {
 	set      bool
 	list     bool             // a literal, so members is complete
-	shown    bool             // already visited by show
-	compared bool             // the same for compare
+	shown    bool             // already visited by markWhole
+	compared bool             // already visited by markCompared
 	members  map[string]value // by the index or name, as it is written
 	rest     value            // any other member or element
 }

@@ -101,7 +101,7 @@ func (s Scope) applyKnown(name string, args []cty.Value) cty.Value {
 		return s.chargeValue(indexCollection(args[0], args[1], args[2]))
 	case !s.chargeValue(cty.TupleVal(args)).IsKnown():
 		return unknown
-	case name == "merge": // not distributed: many optional maps would be too many combinations
+	case name == "merge": // not evaluated for each choice, because many optional maps would give too many combinations
 		return buildObject(allElements(args))
 	case name == "concat" && !allExact(args):
 		return buildTuple(allElements(args))

@@ -55,7 +55,7 @@ func templateMayReadFiles(text string) bool {
 			continue
 		}
 		body, _, _ := strings.Cut(rest, "}")
-		if strings.ContainsAny(body, `"{<#/`) { // the brace may not be its end
+		if strings.ContainsAny(body, `"{<#/`) { // the first "}" may not end the interpolation
 			return MayReadFiles([]byte(rest))
 		}
 		if MayReadFiles([]byte(body)) {
