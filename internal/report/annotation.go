@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// InRepository reports whether a diagnostic has a position that a forge can show, unlike
-// one in a downloaded module or a generated file.
+// InRepository reports whether a diagnostic has a position that a forge can show. A forge cannot show a position in a
+// downloaded module or a generated file.
 func InRepository(d api.Diagnostic) bool {
 	return d.File != "" && d.Line > 0 &&
 		!slices.ContainsFunc(strings.Split(d.File, "/"), func(name string) bool { return name == ".terraform" || name == ".assize" })

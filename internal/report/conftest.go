@@ -110,7 +110,7 @@ func addConftestVerdict(v api.Verdict, at func(namespace string) *conftestResult
 	}
 }
 
-// ruleNamespaces returns the package of each Rego rule, and the one they share, if any.
+// ruleNamespaces returns the package of each Rego rule, and the package that all the rules share, or else noNamespace.
 func ruleNamespaces(v api.Verdict) (byRule map[string]string, common string) {
 	if v.Engine != api.Rego || v.Contract != nil {
 		return nil, noNamespace
@@ -239,7 +239,7 @@ func conftestAzure(w io.Writer, c api.Check, _ Options) error {
 		line := page.Disarm(fmt.Appendf(nil, "file=%s --> %s", row.file, row.message))
 		switch {
 		case row.azure != "":
-			// The agent decodes %0A in a command into a line break.
+			// Escape %, because the Azure Pipelines agent decodes %0A in a command into a line break.
 			text = fmt.Appendf(text, "##vso[task.logissue type=%s] %s\n", row.azure, bytes.ReplaceAll(line, []byte("%"), []byte("%AZP25")))
 		case row.label != "":
 			text = fmt.Appendf(text, "%s %s\n", row.name, line)

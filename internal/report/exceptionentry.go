@@ -48,7 +48,8 @@ var stackGlobEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[",
 
 // formatEntry returns the narrowest entry that covers a finding. stackKey is "" if the plan has no known stack.
 func formatEntry(f api.Finding, stackKey string) string {
-	address := strings.ReplaceAll(f.Address, "*", "?") // its glob has no escape, and * would cover other instances
+	// An exception's address is a glob that cannot escape *, and a literal * would cover other instances too.
+	address := strings.ReplaceAll(f.Address, "*", "?")
 	stacks := ""
 	if stackKey != "" {
 		stacks = fmt.Sprintf(" stacks: [%q],", stackGlobEscaper.Replace(stackKey))

@@ -108,7 +108,8 @@ func StoreFindings(s *v1.RolloutStack, lines []FindingLine) {
 // StoredFindings returns the lines that [StoreFindings] has stored, with invisible characters escaped.
 func StoredFindings(s *v1.RolloutStack) (lines []FindingLine) {
 	for i, text := range s.Findings {
-		// JSON and the database replace invalid UTF-8 and NUL with the longer U+FFFD, which shifts the parts.
+		// JSON and the database replace invalid UTF-8 and NUL with the longer U+FFFD, after which the stored layout no
+		// longer fits the text.
 		isShifted := strings.ContainsRune(text, unicode.ReplacementChar)
 		if len(s.FindingLayout) == len(s.Findings) && !isShifted {
 			lines = append(lines, restoreFinding(text, s.FindingLayout[i]))

@@ -31,7 +31,7 @@ func GitHub(w io.Writer, c api.Check, _ Options) error {
 			b.WriteString(page.Annotation("notice", "actions", p.Path+": "+text))
 		}
 	}
-	// One annotation per verdict, since GitHub shows so few.
+	// Put all of a verdict's notes into one annotation, because GitHub shows only a few annotations.
 	for _, v := range c.Policies {
 		if len(v.Notes) > 0 {
 			b.WriteString(page.Annotation("notice", v.Path, "plan "+planPath(c, v.Plan)+"\n"+noteLines(v)))

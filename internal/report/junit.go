@@ -62,7 +62,7 @@ func JUnit(w io.Writer, c api.Check, _ Options) error {
 		doc.Suites = append(doc.Suites, s.junitSuites(weight)...)
 	}
 	doc.countCases()
-	// CI passes a report without failures, so there must be one.
+	// A CI system treats a report without failures as a pass, so add a failure if the result did not pass.
 	if c.Outcome != api.Passed && doc.Failures+doc.Errors == 0 {
 		problem := &junitProblem{Message: summaryLine(c), Type: "deny"}
 		doc.Suites = append(doc.Suites, &junitSuite{Name: "assize", Cases: []junitCase{{Name: "outcome", Class: "assize", Failure: problem}}})
@@ -105,8 +105,8 @@ func (s section) junitSuites(weight weight) []*junitSuite {
 	}
 	for _, v := range s.verdicts {
 		to := suite(v.Path)
-		// A decision is one rule whose findings have their own IDs, so it has no passing case next
-		// to them.
+		// A policy with a contract returns one decision, which counts as a single rule although its findings have their
+		// own IDs. If it has findings, do not add a passing case for that rule.
 		if v.Contract != nil && isConclusive(v.Outcome) && len(to.Cases) > 0 {
 			continue
 		}

@@ -64,8 +64,8 @@ func Markdown(w io.Writer, c api.Check, o Options) error {
 	return err
 }
 
-// outcomeMark returns the symbol that shows an outcome at a glance. Evaluation errors have their own,
-// since they need a different person than violations do.
+// outcomeMark returns the symbol that shows an outcome at a glance. An evaluation error has its own symbol, because it
+// is fixed by a different person than a violation is.
 func outcomeMark(o api.Outcome) string {
 	switch o {
 	case api.Passed:
@@ -122,7 +122,8 @@ func (f failure) codeSpans() string {
 	return strings.Join(parts, " on ") + ": "
 }
 
-// findingEntries returns a list for each plan: of rules with many findings, and of objects with their other findings.
+// findingEntries returns the list items for the findings of each plan. A rule with many findings gets one group, and
+// the other findings are listed under their objects.
 func findingEntries(c api.Check) []*entry {
 	var out []*entry
 	for _, s := range groupByPlan(c) {
@@ -152,7 +153,7 @@ func findingEntries(c api.Check) []*entry {
 	return out
 }
 
-// ruleEntries returns the findings of a group below their rule. Many are folded.
+// ruleEntries returns the list items for a group's findings, nested below their rule. A long list is folded.
 func ruleEntries(plan *header, g RuleGroup) (out []*entry) {
 	first := g.Findings[0]
 	shared := g.sharedPositions()

@@ -25,10 +25,10 @@ func Prose(text string) string {
 	inCommand, inList := false, false
 	for i, word := range strings.Split(strings.TrimSpace(shortenText(page.Visible(text), spanMax+100)), " ") {
 		inCommand = inCommand || word == "assize"
-		inList = inList || strings.HasPrefix(word, "[{") // a setting to copy
+		inList = inList || strings.HasPrefix(word, "[{") // keep a list such as [{...}] in one span, so that it can be copied into the settings
 		if inCommand || inList || !isPlainWord(word) || i == 0 && listMarker().MatchString(word) {
 			code = append(code, word)
-			if !inCommand && !inList && strings.HasSuffix(word, ",") { // the next name has a span of its own
+			if !inCommand && !inList && strings.HasSuffix(word, ",") { // in a list of names, each name gets its own span
 				endSpan()
 			}
 		} else {

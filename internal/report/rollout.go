@@ -80,7 +80,8 @@ func (c *comment) writeSection(heading string, room int, items []string) {
 	}
 }
 
-// refusalItems trusts the hints, which the pull request gate writes without user text.
+// refusalItems returns a Markdown list item for each refusal. It does not escape the hints, because the pull request
+// gate puts no user text in them.
 func refusalItems(refusals []api.Refusal) (items []string) {
 	for _, r := range refusals {
 		item := "- **" + r.What + ":** " + Prose(r.Message)
@@ -112,7 +113,8 @@ func GateRefusals(refusals []api.Refusal) string {
 	return strings.TrimSpace(c.String())
 }
 
-// ReviewNeeds lists in Markdown what clean plans still need before their apply. The needs are no faults, so they get no entries of the manual.
+// ReviewNeeds lists in Markdown what clean plans still need before their apply. These needs are not errors, so the list
+// does not refer to the manual as [GateRefusals] does.
 func ReviewNeeds(needs []api.Refusal) string {
 	var c comment
 	c.writeSection("", 5000, refusalItems(needs))
@@ -147,7 +149,7 @@ func RolloutHeading(r v1.Rollout) string {
 	counted := headlineCounts(r) != ""
 	if !brief {
 		lines := RolloutTotals(r)
-		if counted { // the headline has the counts of the last line
+		if counted { // drop the last line of totals, because the headline already shows its counts
 			lines = lines[:len(lines)-1]
 		}
 		for _, line := range lines {

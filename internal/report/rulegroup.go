@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// groupMin is the fewest findings of a rule that are shorter as a group than on their own.
+// groupMin is the number of findings from which a rule's findings are grouped. Fewer findings take less space on their
+// own.
 const groupMin = 3
 
 // A RuleGroup is one entry of a report for people: a finding on its own, or the findings of one
@@ -60,7 +61,8 @@ func otherPositions(f api.Finding, shared []string) []string {
 	return slices.DeleteFunc(slices.Clone(f.Positions), func(at string) bool { return slices.Contains(shared, at) })
 }
 
-// GroupByRule keeps the order of findings, except that a group takes the place of its first one.
+// GroupByRule groups the findings of each rule. It keeps the order of the findings, and puts each group at the position
+// of its first finding.
 func GroupByRule(findings []api.Finding) (groups []RuleGroup) {
 	type key struct {
 		plan, policy, rule, exception string
@@ -85,7 +87,7 @@ func GroupByRule(findings []api.Finding) (groups []RuleGroup) {
 // A LineGroup is a [RuleGroup] of [FindingLines], which is the form in which rollouts store findings.
 type LineGroup struct {
 	Members []int    // indexes of the lines
-	Rows    []string // a line on its own; or a heading, and a row for each member
+	Rows    []string // the text of a single finding, or else a heading followed by a row for each member
 }
 
 // GroupLines is [GroupByRule] for [FindingLines]. A line that is not a finding stays on its own.
@@ -149,8 +151,9 @@ func gather[T any, K comparable](items []T, keyOf func(T) K) (groups [][]T) {
 	return groups
 }
 
-// identifyRule tells apart the Rego rules that share a conventional name, by the start of their message.
-// Only findings that earlier releases stored lack the digest of their definition.
+// identifyRule returns the key by which a rule's findings are grouped. Rego rules that are all named deny, violation or
+// warn are told apart by the start of their message. Only findings that earlier releases stored need this, because
+// their rule name lacks the digest of the rule's definition.
 func identifyRule(rule, address, message string) string {
 	if !slices.Contains([]string{"deny", "violation", "warn"}, rule) {
 		return rule

@@ -204,9 +204,8 @@ func actionWords(f api.Finding) string {
 	return strings.TrimPrefix(page.Visible(words+", deposed "+f.Deposed), ", ")
 }
 
-// listFailures lists the evaluation errors (docs/reference/report.md#every-format). It derives from
-// outcomes, not from error texts: an outcome that is neither passed nor failed is one, even without
-// a message.
+// listFailures lists the evaluation errors (docs/reference/report.md#every-format). It relies on outcomes, not on error
+// texts: an outcome that is neither passed nor failed is an evaluation error, even without a message.
 func listFailures(c api.Check) []failure {
 	var out []failure
 	for _, s := range groupByPlan(c) {
@@ -353,10 +352,10 @@ func describeResult(v api.Verdict) string {
 	}
 }
 
-// A weight determines which findings block. That also depends on whether the policy is advisory and
-// whether warnings fail the check.
+// A weight determines which findings block an apply. Besides a finding's level, that depends on whether its policy is
+// advisory and whether warnings fail the check.
 type weight struct {
-	advisory map[[2]string]bool // plan and policy, where every verdict is advisory
+	advisory map[[2]string]bool // by plan and policy, whether every verdict of the policy is advisory
 	warnings bool               // warnings fail this check
 }
 

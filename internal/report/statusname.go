@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 )
 
-// These statuses are only displayed. Each stands for some of the stacks that have another status in JSON.
+// These statuses are only for display. Each is a special case of another status, which JSON output shows instead.
 const (
 	StackDestroyed api.StackStatus = "destroyed" // applied by a destroy
 	StackGated     api.StackStatus = "gated"     // refused by the gate, and not by a policy
@@ -22,7 +22,7 @@ func StatusName(s api.StackStatus) string {
 	case api.StackConditional:
 		return "previewed"
 	case api.StackRefused:
-		return "denied" // like its run
+		return "denied" // the same word as for a run that a policy has denied
 	case StackGated:
 		return "refused"
 	}

@@ -45,9 +45,9 @@ func (p writer) writeBody(c api.Check) {
 	p.writeUnexplained(c)
 }
 
-// Violation writes why `assize plan` and `assize apply` stop at a policy, in the violation format.
-// It writes denies that no exception covers: a warning is not why they stop. It has no colours,
-// since it goes to the error stream.
+// Violation explains, in the violation format, why a policy stops `assize plan` or `assize apply`. It writes only the
+// denies that no exception covers, because warnings do not stop those commands. It uses no colours, since it writes to
+// the error stream.
 func Violation(w io.Writer, v api.Verdict, findings []api.Finding) error {
 	p := newWriter(Options{})
 	p.Line(0, "Error: the plan violates the "+v.Engine.Noun()+" "+policyLabel(v)+":")
@@ -265,7 +265,7 @@ func (p writer) writeHint(hint string) {
 	}
 }
 
-// outcomeColor uses two colours for three outcomes: an evaluation error blocks like a denial.
+// outcomeColor returns green for a pass and otherwise red, because an evaluation error blocks like a denial.
 func outcomeColor(o api.Outcome) page.Color {
 	if o == api.Passed {
 		return page.Green

@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// NextStep decides how to apply a stack of a checkout, given the record and the warrant of
-// its saved plan, which is nil if there is none. replan means that apply.from_plan is false
+// NextStep decides how to apply a stack of a checkout. r is the rollout's record, and saved is the warrant of the
+// stack's saved plan, or nil if it has no saved plan. replan means that apply.from_plan is false
 // (docs/reference/rollouts.md#applying).
 func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, replan bool) (Step, error) {
 	last := Find(r, k)
@@ -68,7 +68,8 @@ func CheckSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 	return nil
 }
 
-// CheckReplacement refuses a separate plan that does not do the unfinished work of a rollout's own.
+// CheckReplacement refuses a plan that was saved outside the rollout if it cannot replace the rollout's unapplied plan
+// of the stack, because it is for another workspace or is partial.
 func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 	switch {
 	case last.Status == "" || !Unfinished(last) || saved.Run == last.Run:
@@ -97,8 +98,8 @@ func allFinished(r *api.Rollout, keys []string) bool {
 	return !slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return slices.Contains(keys, s.Stack) && Unfinished(s) })
 }
 
-// CheckPredecessors refuses a stack if one that must go first did not succeed, in this
-// command or an earlier one (docs/reference/rollouts.md#applying).
+// CheckPredecessors refuses a stack if a stack that must go before it has not succeeded, whether in this command or in
+// an earlier command (docs/reference/rollouts.md#applying).
 func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	predecessors := g.Dependencies(k)
 	format := "it depends on %s, which is %s"
@@ -116,7 +117,8 @@ func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	return nil
 }
 
-// CheckOrder refuses an apply of part of a rollout that would overtake a stack which only after puts first.
+// CheckOrder refuses an apply of some of a rollout's stacks if an unfinished stack must go before them only because of
+// an "after" setting, and not because of a dependency.
 func CheckOrder(g stack.Graph, r *api.Rollout, keys ...stack.Key) error {
 	left := map[string]bool{}
 	for _, s := range r.Stacks {
@@ -168,8 +170,8 @@ func checkDirection(r *api.Rollout, w api.Warrant) error {
 	return nil
 }
 
-// upstreamVersion returns the version of the latest apply among a stack's dependencies,
-// or 0 if none was applied. In a destroy they all go later.
+// upstreamVersion returns the version of the latest apply among a stack's dependencies, or 0 if none was applied. It is
+// always 0 in a destroy, in which the dependencies go after the stack.
 func upstreamVersion(g stack.Graph, r *api.Rollout, k stack.Key) (version int) {
 	if r.Kind == api.RolloutDestroy {
 		return 0
@@ -224,7 +226,7 @@ const CorrectDenial = "correct the configuration or the policy, then run "
 
 // WasDenied reports whether a policy kept a recorded stack's plan from being saved.
 func WasDenied(last api.StackResult) bool {
-	deniedEarlier := last.Cause != "" && last.Denied > 0 // a refused apply has replaced the exit code
+	deniedEarlier := last.Cause != "" && last.Denied > 0 // a refused apply has since overwritten the denial's exit code
 	denied := last.Exit == exitPolicy || deniedEarlier
 	return denied && last.Warrant == "" && last.Via == ""
 }

@@ -19,21 +19,21 @@ type StackFacts struct {
 	Named   bool        // the request names the stack by its key, and not by a pattern or by default
 	Changes api.Summary // the changes of the stack's plan
 
-	StateSharers []string // the other stacks that have its state
+	StateSharers []string // the other stacks that use the same state
 	SharesWith   []string // the setting shares_with
 	LostState    string   // see [StateChange.LostState]
 
-	// Objects have the same key in every stack.
+	// The following fields name each cloud object by a key that is the same in every stack.
 	Destroys  map[string]string // the objects that its plan destroys or replaces, with their addresses
 	Keeps     []string          // the objects that its plan imports or keeps; without a plan, those of its state
 	MayImport []Import          // the import blocks of a stack that belongs to the rollout and has no plan
 	Names     []inventory.Name  // the objects with only a plain name that its plan in the rollout imports or destroys
 
-	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
+	// FailedPreview lists the upstream stacks against whose planned outputs this stack has no acceptable preview.
 	FailedPreview []string
 
-	// MayMoveTo lists the stacks that seem to create objects again that it destroys.
-	// It is empty if a pull request's review has shown that.
+	// MayMoveTo lists the stacks that seem to recreate objects which this stack destroys. It is empty if a pull
+	// request's review has already shown the suspected move.
 	MayMoveTo []string
 
 	AwaitedReaders []string // see [CutoverFacts.AwaitedReaders]
@@ -42,7 +42,7 @@ type StackFacts struct {
 	DestroysAll      bool
 	IgnoreDependents bool
 	Empty            bool // its state is known to hold nothing
-	Unready          bool // its plan is outdated; in a destroy, also if the gate would refuse it or there is none
+	Unready          bool // its plan is outdated; in a destroy, also set if its plan is missing or the gate would refuse the plan
 
 	UnreadableSettings []string // the repository's invalid settings files
 
@@ -52,12 +52,12 @@ type StackFacts struct {
 // An Import is an import block that no plan has resolved.
 type Import struct {
 	Type   string `json:"type"`
-	Object string `json:"object,omitempty"` // "" if its ID does not identify one; any object of the type then counts
+	Object string `json:"object,omitempty"` // the object's key; "" if the import's ID identifies no single object, so that any object of the type counts
 }
 
 // Check returns the reasons against starting or continuing an apply, by stack
-// (docs/reference/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before
-// the first change. A stack that others mention and stacks omits counts as in use and unchanged.
+// (docs/reference/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before the first
+// change. If the facts mention a stack that has no entry in stacks, that stack counts as in use and unchanged.
 func Check(stacks []StackFacts) []Violation {
 	c := checker{stacks: stacks, byKey: make(map[string]int, len(stacks))}
 	for i := range stacks {
@@ -179,7 +179,7 @@ func (c checker) checkObjects() (violations []Violation) {
 	return violations
 }
 
-// addNameImporters adds the stacks that import an object with the type and ID of one that s destroys.
+// addNameImporters adds to v the stacks that import an object with the same type and ID as an object that s destroys.
 func (c checker) addNameImporters(s StackFacts, v *Violation) {
 	for _, destroyed := range s.Names {
 		for i := range c.stacks {
@@ -192,7 +192,8 @@ func (c checker) addNameImporters(s StackFacts, v *Violation) {
 	}
 }
 
-// mustSpare reports whether another stack's objects count for [SharedObject]. A shared state is the better explanation.
+// mustSpare reports whether destroying an object of the other stack is a [SharedObject] violation for s. It is not if
+// shares_with allows the sharing, or if the stacks share a state, which is reported as a violation of its own.
 func (s StackFacts) mustSpare(other string) bool {
 	return other != s.Key && !s.sharesWith(other) && !slices.Contains(s.StateSharers, other)
 }
@@ -224,8 +225,9 @@ func (c checker) checkSuspectedMoves() (violations []Violation) {
 	return violations
 }
 
-// checkDependents follows only direct dependencies: a dependent is either refused here, destroyed
-// and checked in turn, or empty and of no use to its own dependents.
+// checkDependents refuses to destroy a stack that still has dependents. Checking the direct dependents is enough: each
+// of them either causes a refusal, is destroyed and so checked in turn, or is empty and so of no use to its own
+// dependents.
 func (c checker) checkDependents() (violations []Violation) {
 	remaining := map[string][]string{}
 	for _, s := range c.stacks {

@@ -12,11 +12,11 @@ import (
 // CutoverFacts describe the dependencies that a change removes. Such a dependency must not lose anything
 // while its former reader still uses it (docs/reference/rollouts.md#removed-dependencies).
 type CutoverFacts struct {
-	FormerDependencies map[string][]string // by reader
+	FormerDependencies map[string][]string // the removed dependencies, by the key of the stack that used to read them
 
-	HasLeft      func(reader string) bool  // its part of the change is applied
-	HasLosses    func(key string) bool     // its pending plan destroys an object or removes an output
-	Predecessors func(key string) []string // the stacks that go directly before it in any case
+	HasLeft      func(reader string) bool  // the reader's part of the change has been applied
+	HasLosses    func(key string) bool     // the stack's pending plan destroys an object or removes an output
+	Predecessors func(key string) []string // the stacks that go directly before the stack for other reasons
 }
 
 // AwaitedReaders maps each stack with losses to the former readers that must be applied before it, sorted.

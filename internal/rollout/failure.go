@@ -22,7 +22,8 @@ type Failure struct {
 // deferring would let the apply break the reader. Then only failed lookups count.
 func (f Failure) Deferrable() bool {
 	return !slices.ContainsFunc(f.Errors, func(d api.Diagnostic) bool {
-		// A preview has every output's name, and drivers defer an unknown count before they ask here.
+		// An apply cannot correct these errors in a preview: a preview knows every output's name, and drivers have
+		// already deferred the stack if a count is unknown.
 		certain := f.Previewed && slices.Contains([]string{"Unsupported attribute", "Invalid count argument", "Invalid for_each argument"}, d.Summary)
 		unrelated := isStaticError(d) || diagnostic.IsLockConflict(d) || diagnostic.MissingPlugin(d) != ""
 		brokenByOutput := f.Altered && !isLookupError(d)
@@ -65,8 +66,8 @@ func isStaticError(d api.Diagnostic) bool {
 	}, d.Summary)
 }
 
-// isStaticUnitError recognises Terragrunt's errors about a source, or an expression that reads
-// nothing from the cloud. The runner defers those that an unknown output can cause.
+// isStaticUnitError recognises Terragrunt's errors about a source, or about an expression that reads nothing from the
+// cloud. If an unknown output can cause such an error, the runner defers the stack itself.
 func isStaticUnitError(cause, detail string) bool {
 	mentions := func(text string) bool { return strings.Contains(cause+detail, text) }
 	if slices.ContainsFunc([]string{"resolving dependency ", `function "run_cmd"`, `function "sops_`, `function "get_aws_`}, mentions) {

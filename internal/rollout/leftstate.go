@@ -13,7 +13,7 @@ type StateChange struct {
 	Was        stack.State `json:"was,omitzero"`
 	Abandons   []string    `json:"abandons,omitempty"`    // the setting abandon_states
 	CreatesAll bool        `json:"creates_all,omitempty"` // see [CreatesAll]
-	Emptied    bool        `json:"emptied,omitempty"`     // Was has no objects, or the plan moves them
+	Emptied    bool        `json:"emptied,omitempty"`     // the former state has no objects, or the plan moves them
 }
 
 // CreatesAll reports whether a plan creates resources in an empty state.
@@ -22,7 +22,8 @@ func CreatesAll(p *plan.Plan) bool {
 	return !exists && p.Summary().Create > 0
 }
 
-// LostState returns the ID of the state that a stack with the state now would leave behind unasked, or "".
+// LostState returns the ID of the stack's former state if switching to the state now would leave its objects behind,
+// and abandon_states does not allow that. Otherwise it returns "".
 func (c StateChange) LostState(now stack.State) string {
 	accountedFor := c.Emptied || slices.Contains(c.Abandons, c.Was.ID)
 	if !c.CreatesAll || !now.Leaves(c.Was) || accountedFor {

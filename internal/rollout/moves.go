@@ -13,7 +13,8 @@ import (
 type MoveFacts struct {
 	Moves    []api.StateMove // the moves of the stack's latest plan
 	Policies []string        // the stack's mandatory policies; nil if it was applied and they are no longer known
-	// Joins is true if the apply includes the stack and it has not failed, or if it has done its part.
+	// Joins is true if the apply includes the stack and the stack has not failed, or if the stack has already applied
+	// its part of the move.
 	Joins bool
 }
 
@@ -57,7 +58,8 @@ func (c checker) checkMoves() (violations []Violation) {
 	return violations
 }
 
-// checkSettings keeps a mistake in an entry's file from turning a move into a destroy.
+// checkSettings refuses a plan that deletes objects while a settings file is invalid. That file may hold a moved entry,
+// so the mistake could turn a move into a destroy.
 func (c checker) checkSettings() (violations []Violation) {
 	for _, s := range c.stacks {
 		if s.Applies && s.Changes.Destroy > s.Changes.Replace && len(s.UnreadableSettings) > 0 {

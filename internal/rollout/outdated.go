@@ -6,8 +6,8 @@ import (
 )
 
 // MarkOutdated reopens the finished dependents of a stack whose changes were just applied
-// (docs/reference/rollouts.md#resuming). reopened says that the stack had finished before; otherwise
-// the plans without changes were made with its changes in view.
+// (docs/reference/rollouts.md#resuming). reopened means that the stack had already finished once. Only then are the
+// dependents without changes reopened too; otherwise their plans already took the stack's changes into account.
 func MarkOutdated(g stack.Graph, r *api.Rollout, k stack.Key, reopened bool) {
 	if r.Kind == api.RolloutDestroy {
 		return

@@ -12,11 +12,11 @@ import (
 // A PipelineRecord says what CI has applied of a branch (docs/reference/ci.md#the-record).
 type PipelineRecord struct {
 	Started string                   `json:"started"` // the newest commit whose apply has started
-	Rollout string                   `json:"rollout"` // of the last apply
+	Rollout string                   `json:"rollout"` // the ID of the last apply's rollout
 	Stacks  map[string]StackProgress `json:"stacks,omitzero"`
-	Retired []string                 `json:"retired,omitempty"` // the last stacks that have left Stacks, which a pipeline's patterns may still name
+	Retired []string                 `json:"retired,omitempty"` // the keys most recently removed from Stacks, which a pipeline's patterns may still name
 
-	// Earlier releases wrote these instead of Stacks.
+	// Earlier releases wrote the following fields instead of Stacks.
 	Applied string   `json:"applied"`           // the last commit that was fully applied
 	Ended   bool     `json:"ended"`             // the last apply is complete
 	Touched []string `json:"touched,omitempty"` // the stacks of the applies since Applied
@@ -31,7 +31,7 @@ type StackProgress struct {
 	Unsaved []string `json:"unsaved,omitempty"` // IDs of the states that an apply could not write
 
 	// The entry of a deleted stack stays until its state is empty (docs/reference/ci.md#deleted-stacks).
-	Existed   string `json:"existed,omitempty"`   // if the newest started commit lacks the stack: the one that had started before
+	Existed   string `json:"existed,omitempty"`   // set once a started commit lacks the stack: the last started commit before that deletion
 	Destroyed bool   `json:"destroyed,omitempty"` // a manual run has emptied the deleted stack's state
 }
 
@@ -94,11 +94,11 @@ type PipelineFacts struct {
 	Record    PipelineRecord
 	Commit    string
 	OnBranch  bool                      // Commit is in the branch's history
-	Positions map[string]CommitPosition // of the record's commits
+	Positions map[string]CommitPosition // the position of each commit that the record names
 }
 
-// PipelineWork is the task that a plan job passes to its apply job. Each of the lists Branch,
-// Selected, Planned, Ready and Changing is a part of the one before, except that a destroy selects deleted stacks.
+// PipelineWork is the task that a plan job passes to its apply job. In the sequence Branch, Selected, Planned, Ready
+// and Changing, each list is a subset of the previous list, except that a destroy selects deleted stacks.
 type PipelineWork struct {
 	Branch   []string `json:"branch"`   // all stacks of the branch
 	Selected []string `json:"selected"` // the stacks that the job is responsible for
@@ -143,8 +143,8 @@ func (f PipelineFacts) CheckOrder(selected []string) error {
 	return nil
 }
 
-// CheckApply decides about the plans of a rollout, which were made when the record was seen.
-// done means that an earlier attempt of the job has applied them all.
+// CheckApply returns an error if the job must not apply the plans of the rollout id. seen is the record as it was when
+// the plans were made. done means that an earlier attempt of the job has applied all the plans.
 func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []string) (done bool, _ error) {
 	attempted := slices.ContainsFunc(selected, func(key string) bool { return f.Record.Of(key).Rollout == id })
 	pending := slices.ContainsFunc(selected, func(key string) bool { return f.Record.Of(key).Pending })
@@ -164,7 +164,7 @@ func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []str
 	for _, key := range selected {
 		was := seen.Of(key)
 		now := f.Record.Of(key)
-		settledHere := now.Applied == f.Commit && !now.Pending // as by an earlier attempt that had nothing to change
+		settledHere := now.Applied == f.Commit && !now.Pending // for example, by an earlier attempt that had nothing to change
 		pendingChanged := was.Pending != now.Pending && !settledHere
 		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || pendingChanged {
 			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).
@@ -184,7 +184,8 @@ func (f PipelineFacts) ListMissing(branch []string) []string {
 	})
 }
 
-// Start returns the record to store before the first change of a rollout, which was planned when the record was seen.
+// Start returns the record to store before the first change of the rollout id. seen is the record as it was when the
+// rollout was planned.
 func (f PipelineFacts) Start(id string, seen PipelineRecord, w PipelineWork) PipelineRecord {
 	r := f.Record.Edit(slices.Concat(f.Record.Keys(), w.Branch), func(*StackProgress) {})
 	r.Rollout = id
@@ -217,13 +218,14 @@ func (r PipelineRecord) noteRetired(released []string) PipelineRecord {
 	return r
 }
 
-// noteBranch returns the record once a newer commit with these stacks has started.
+// noteBranch returns the record as it is once the apply of a newer commit has started. branch lists the stacks of that
+// commit.
 func (r PipelineRecord) noteBranch(commit string, branch []string) PipelineRecord {
 	missing := slices.DeleteFunc(r.Keys(), func(key string) bool { return slices.Contains(branch, key) })
 	next := r.Edit(missing, func(p *StackProgress) { p.Existed = cmp.Or(p.Existed, r.Started) })
 	next.Started = commit
 	return next.Edit(branch, func(p *StackProgress) {
-		if p.Existed != "" { // it is back, perhaps with the same files and an empty state
+		if p.Existed != "" { // the deleted stack is back, perhaps with the same files and an empty state
 			p.Existed, p.Destroyed, p.Pending = "", false, true
 		}
 	})

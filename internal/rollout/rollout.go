@@ -17,15 +17,15 @@ type FailureMode int
 
 // The failure modes.
 const (
-	ContinueIndependent FailureMode = iota // in a checkout, where an operator watches
-	StopAll                                // in a pull request
+	ContinueIndependent FailureMode = iota // used in a checkout, where an operator watches
+	StopAll                                // used for a pull request
 )
 
 // A Schedule is the order of a rollout's stacks.
 type Schedule struct {
 	Waves [][]stack.Key
-	// Blocks returns the stacks that must not start if the given one does not succeed.
-	// Unless a failure stops all stacks, they must include the indirect ones.
+	// Blocks returns the stacks that must not start if the given stack does not succeed. Unless a failure stops all
+	// stacks, the result must include the stacks that are blocked indirectly.
 	Blocks func(stack.Key) []stack.Key
 	// Cyclic holds the errors of the stacks that a dependency cycle leaves without an order.
 	Cyclic map[stack.Key]error

@@ -5,10 +5,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// CheckToolOverride refuses an override by tofu or terraform that no person may have typed,
-// if it would waive a policy created through /api/v2. On HCP Terraform those results are a
-// task stage, at which the tools always prompt. Here they are a policy check, which
-// -auto-approve overrides silently.
+// CheckToolOverride refuses an override that tofu or terraform may have sent without prompting, if it would waive a
+// policy created through /api/v2. HCP Terraform reports such policies as a task stage, at which the tools always
+// prompt. Assize reports them as a policy check, which -auto-approve overrides silently.
 func (r *Remote) CheckToolOverride() error {
 	if auto := r.Request.AutoApply; auto != nil && !*auto {
 		return nil

@@ -32,13 +32,13 @@ type Creation struct {
 	ID       string
 	Request  Request
 	By       Actor
-	MayApply bool // By has run:apply on the stack
+	MayApply bool // the actor By has the permission run:apply on the stack
 	Settings Settings
 	Subject  api.InputSubject
 	Rollout  *Membership
 
 	Archive  string // digest of the configuration
-	Uploader string // ID; "" if it comes from a repository or an accepted run
+	Uploader string // the ID of the archive's uploader; "" if the archive comes from a repository or an accepted run
 }
 
 // Create returns a queued run, or an error if the stack does not accept the request.

@@ -3,8 +3,8 @@ package run
 // A DriftCheck is a plan's drift result (docs/reference/rollouts.md#drift).
 type DriftCheck struct {
 	Outside     int  // objects that changed outside the configuration
-	HasChanges  bool // by the tool's exit code, unless the plan only reads
-	RefreshOnly bool // then HasChanges includes the differences that any refresh produces
+	HasChanges  bool // the tool's exit code reports changes, and the plan does more than read
+	RefreshOnly bool // the plan is refresh-only, so HasChanges includes the differences that any refresh produces
 }
 
 // Drifted reports whether the infrastructure differs from its configuration. The SQL view

@@ -12,13 +12,13 @@ import (
 
 const driftFindingsMax = 500 // per check
 
-// A DriftKind groups the same drift across resources and stacks. Without a type it stands
-// for drift that the check does not list.
+// A DriftKind groups the same drift across resources and stacks. If Type is empty, it stands for the drift that the
+// check does not list.
 type DriftKind struct {
 	Cause     api.DriftCause `json:"cause"`
 	Type      string         `json:"type"`      // of the resource, or "output"
 	Attribute string         `json:"attribute"` // "" for the whole resource
-	Action    string         `json:"action"`    // done outside, or planned
+	Action    string         `json:"action"`    // the action that was taken outside the configuration, or that is planned
 }
 
 // A DriftFinding is one attribute or resource that differs. It holds no value.
@@ -34,7 +34,7 @@ func ListDriftFindings(p *plan.Plan, scrub func(string) string) (findings []Drif
 		types[p.RedactAddress(c.Address)] = c.Type
 	}
 	all := p.Drift()
-	if p.Flags.RefreshOnly { // it does not look at the configuration
+	if p.Flags.RefreshOnly { // a refresh-only plan does not compare the state with the configuration
 		all = p.OutsideChanges()
 	}
 	for _, d := range all {

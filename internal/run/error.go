@@ -12,7 +12,7 @@ import (
 
 // A PolicyError reports that policies block a plan or cannot be used.
 type PolicyError struct {
-	Err      error            // nil if the verdicts explain it
+	Err      error            // nil if the verdicts explain the error
 	Refusals []problem.Notice // the gate's reasons, at an apply
 }
 
@@ -73,7 +73,8 @@ func Refuse(refusals []problem.Notice) error {
 	return &RefusedError{Refusals: refusals, err: err.WithAction(actions...)}
 }
 
-// RefuseWithAdvice is [Refuse] for one reason that a new plan alone would not end. advice names no command.
+// RefuseWithAdvice is [Refuse] for a single refusal that a new plan alone would not resolve. advice must not name a
+// command.
 func RefuseWithAdvice(refusal problem.Notice, advice string) error {
 	err := Refuse([]problem.Notice{refusal})
 	if worded, ok := errors.AsType[*problem.Error](err); ok {
@@ -93,7 +94,7 @@ func (e *RefusedError) WithAdvice(advice string) error {
 	return err
 }
 
-// RefuseAs returns a [RefusedError] that err words.
+// RefuseAs returns a [RefusedError] that has the given refusals, and takes its message from err.
 func RefuseAs(err error, refusals []problem.Notice) error {
 	return &RefusedError{Refusals: refusals, err: err}
 }

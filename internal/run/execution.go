@@ -34,8 +34,8 @@ func (r *Remote) BeginPlan(by Actor, before Snapshot) {
 	r.enterStage(StagePlanning, by)
 }
 
-// RecordFlags replaces the request's options with those that the plan was made with,
-// which the stack's settings and TF_CLI_ARGS can extend. stack must admit them too.
+// RecordFlags replaces the request's options with the options that the plan was really made with, because the stack's
+// settings and TF_CLI_ARGS can add options. If they add -destroy, the stack's settings must allow a destroy.
 func (r *Remote) RecordFlags(f plan.Flags, stack Settings) error {
 	q := r.Request
 	if f.Destroy && !q.Destroy {
@@ -103,7 +103,7 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 		r.Composition, standing = &c, c.Outcome
 	}
 	if r.OfRepositoryStack() && !r.Request.PlanOnly && !r.HasChanges && r.ChecksNeedOverride() {
-		r.UpdatesState = true // a check denies the code, and only a plan that is applied can be overridden
+		r.UpdatesState = true // a check denies the code, and only a run that goes on to an apply can be overridden
 	}
 	if r.Request.PlanOnly || !r.HasChanges && !r.UpdatesState && !r.Request.AllowEmptyApply {
 		r.Status, r.Warrant.Verdicts = Conditional, verdicts
@@ -137,8 +137,8 @@ func (r *Remote) recordPlanSummary(p *plan.Plan) {
 	})
 }
 
-// EndAttempt handles every outcome of an apply, and every outcome but success before
-// it. A lost attempt is retried unless the apply had been granted.
+// EndAttempt handles the end of an attempt: any outcome of an apply, and any outcome but success of an earlier phase. A
+// lost attempt is retried unless the apply had been granted.
 func (r *Remote) EndAttempt(by Actor, outcome Outcome, reason problem.Notice) {
 	messageLength := len(cleanReason(reason.Message))
 	r.endAttempt(by, outcome, problem.SplitAt(cleanReason(reason.Line()), messageLength))

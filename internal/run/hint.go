@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An optionsError ends the use of a plan whose options only the command line gave.
+// An optionsError rejects a plan that was made with command-line options. It carries those options, because a new plan
+// must repeat them.
 type optionsError struct {
 	error
 	options []string

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 )
 
-// MayBeKept reports whether the run's plan can stand in for that of a new run.
+// MayBeKept reports whether the run's plan can be reused instead of starting a new run with the request q and the
+// membership m.
 func (r *Remote) MayBeKept(q Request, m Membership) bool {
 	own := r.Rollout
 	sameUpstreams := len(own.Upstream) == len(m.Upstream) && !slices.ContainsFunc(m.Upstream, func(u Upstream) bool { return !slices.Contains(own.Upstream, u) })

@@ -13,38 +13,41 @@ import (
 // A Membership ties a run to a rollout, which alone can release its apply.
 type Membership struct {
 	ID          string `json:"id"`
-	Key         string `json:"key"`  // of the stack in its repository
+	Key         string `json:"key"`  // the stack's key in its repository
 	Mode        string `json:"mode"` // selects the plan's env values: plan, apply or drift
 	Executor    string `json:"executor"`
 	Environment string `json:"environment"`
 	Wave        int    `json:"wave"`
 	PullRequest int    `json:"pull_request,omitempty"`
 	Branch      string `json:"branch,omitempty"`
-	MergedWith  string `json:"merged_with,omitempty"` // the base's commit, if the files are those of its merge with the run's
-	StateFile   string `json:"state_file,omitempty"`  // with the local backend
+	MergedWith  string `json:"merged_with,omitempty"` // the base branch's commit, if the run plans its own commit merged with that commit
+	StateFile   string `json:"state_file,omitempty"`  // the path of the state file, if the stack uses the local backend
 
 	// Linked means that the stack runs with its own settings, as if the commit had been uploaded.
 	Linked bool `json:"linked,omitempty"`
 
-	// Starters asked for the plan on the server. [Create] makes them the run's authors, and the last one its creator.
+	// Starters are the users who asked for the plan on the server. [Create] makes them the run's authors, and makes the
+	// last of them the run's creator.
 	Starters []Actor `json:"-"`
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
-	// Moved are the entries of moved settings that name the stack, and PastMoves those that unmerged pull requests have applied.
+	// Moved are the entries of the moved settings that name the stack. PastMoves are the moved entries that unmerged
+	// pull requests have applied.
 	Moved         []statemove.Entry   `json:"moved,omitempty"`
 	PastMoves     []statemove.Entry   `json:"past_moves,omitempty"`
 	Locations     statemove.Locations `json:"locations,omitzero"`
-	LeavesNothing bool                `json:"leaves_nothing,omitempty"` // its plan found Locations.Left empty
-	// CheckSecrets names the secrets of the repository's checks, also of those that the run lacks.
+	LeavesNothing bool                `json:"leaves_nothing,omitempty"` // the run's plan found the state Locations.Left empty
+	// CheckSecrets names the secrets of all the repository's checks, including the checks that this run does not have.
 	CheckSecrets []string `json:"check_secrets,omitempty"`
-	// SensitiveReads names the outputs that those stacks declare sensitive.
+	// SensitiveReads names the outputs that the Upstream stacks declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
-	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
+	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
 	FormerInputs []string `json:"former_inputs,omitempty"`
 
-	// The stack's marks before the grant, which are restored if the apply changes nothing.
-	FirstApply bool `json:"first_apply,omitempty"` // of the holder of its lock
+	// The following two fields record the stack's applied and drifted flags from before the apply was granted. The
+	// flags are restored if the apply changes nothing.
+	FirstApply bool `json:"first_apply,omitempty"` // the holder of the stack's lock had not applied the stack before
 	WasDrifted bool `json:"was_drifted,omitempty"`
 
 	RecordsDrift bool `json:"records_drift,omitempty"` // outside changes are reason enough for an apply
@@ -53,17 +56,18 @@ type Membership struct {
 	Deferred     bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown
 	OwnBackend   bool `json:"own_backend,omitempty"` // the server does not hold the state
 
-	// Set when the apply is released.
+	// The following fields are set when the apply is released.
 	Reviewers []string `json:"reviewers,omitempty"` // who had approved the pull request or the rollout
 	Merged    int      `json:"merged,omitempty"`    // the pull request whose merge the default branch applies
 
 	ApprovalRule *RuleApproval `json:"approval_rule,omitempty"` // set when the apply is released, if a rule has approved it
 
-	// For an open pull request: its record on the stack once the apply is granted, and until then.
+	// These fields are set only for an open pull request. Unmerged is the record of its applies that the stack gets
+	// when this apply is granted, and UnmergedBefore is the record that the stack has until then.
 	Unmerged       *UnmergedApply `json:"unmerged,omitempty"`
 	UnmergedBefore *UnmergedApply `json:"unmerged_before,omitempty"`
 
-	UnusedOutputs []string `json:"unused_outputs,omitempty"` // for [CompareStateReads]
+	UnusedOutputs []string `json:"unused_outputs,omitempty"` // the upstream outputs that the plan read but does not refer to; see [CompareStateReads]
 }
 
 // A RuleApproval names the approval rule that has approved a run.
@@ -74,9 +78,9 @@ type RuleApproval struct {
 
 // An UnmergedApply is what a pull request has applied to a stack before its merge.
 type UnmergedApply struct {
-	Commit    string   `json:"commit"`             // the last one
+	Commit    string   `json:"commit"`             // the last commit that was applied
 	Addresses []string `json:"addresses,omitzero"` // nil if they are unknown or too many
-	Added     bool     `json:"added,omitempty"`    // the stack was the pull request's own at each of them
+	Added     bool     `json:"added,omitempty"`    // at each of the applies, the base branch did not have the stack
 
 	Moves []api.StateMove `json:"moves,omitempty"`
 }
@@ -86,7 +90,7 @@ type Upstream struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Key  string `json:"key,omitempty"`
-	Path string `json:"path,omitempty"` // of its state file, with the local backend
+	Path string `json:"path,omitempty"` // the path of its state file, if it uses the local backend
 }
 
 // OfRepositoryStack reports whether the run takes its settings from its repository.

@@ -52,7 +52,7 @@ func addressKind(text string) string {
 // IsAddress reports whether text is the address of a module, a resource or one of their instances.
 func IsAddress(text string) bool { return addressKind(text) != "" }
 
-// WithoutIndexes returns the address of the resource that has an instance.
+// WithoutIndexes removes the instance keys from an address, so that it names the resource instead of an instance.
 func WithoutIndexes(address string) string { return addressIndex().ReplaceAllString(address, "") }
 
 // unusedAddress suggests where to move an instance so that a removed block can name it.
@@ -128,8 +128,8 @@ func (q Request) ExtraSteps() api.Operation {
 	return api.Operation{Imports: q.Imports, Remove: q.Remove, ForceUnlock: q.ForceUnlock}
 }
 
-// CheckExtraSteps refuses the plan of a runner that did not report the request's extra
-// steps as done. One of an earlier release would destroy what it was asked to remove.
+// CheckExtraSteps refuses the plan of a runner that did not report the request's extra steps as done. A runner of an
+// earlier release would destroy the objects that it was asked to remove from the state.
 func (q Request) CheckExtraSteps(done bool) error {
 	if done || len(q.ExtraSteps().Parts()) == 0 {
 		return nil

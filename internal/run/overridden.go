@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 )
 
-// OverriddenPolicies returns the policies whose soft failures are waived at a time, or were when the apply was granted.
+// OverriddenPolicies returns the policies whose soft failures are waived at the given time. Once the apply is granted,
+// it uses the time of the grant instead.
 func (r *Remote) OverriddenPolicies(now Conditions, at time.Time) (policies []string) {
 	if len(r.Overrides) == 0 {
 		return nil
@@ -18,13 +19,13 @@ func (r *Remote) OverriddenPolicies(now Conditions, at time.Time) (policies []st
 	return policies
 }
 
-// InheritOverrides takes over those of an earlier run, whose plan has the same changes and was never applied.
+// InheritOverrides takes over the overrides of an earlier run, whose plan has the same changes and was never applied.
 func (r *Remote) InheritOverrides(by Actor, now Conditions, earlier *Remote, verdicts []api.Verdict) {
 	if r.Stage != StageNeedsOverride || len(r.Overrides) > 0 || earlier.Stage != StageDiscarded && !earlier.Stage.Reviewable() {
 		return
 	}
 	carried, err := gate.CarryOverrides(earlier.Overrides, earlier.Warrant, r.Warrant, verdicts, by.At)
-	if err != nil || len(carried.Overrides) == 0 { // the run still asks for one
+	if err != nil || len(carried.Overrides) == 0 { // the run still needs an override
 		return
 	}
 

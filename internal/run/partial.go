@@ -49,7 +49,7 @@ func (r *Remote) PartialOperation() *PartialOperation {
 	}
 	for _, address := range r.Request.Replace {
 		switch {
-		// A plain plan finishes half a replacement.
+		// A half-finished replacement counts as done, because a plan without -replace finishes it.
 		case a.Complete, done(address), steps[address] == diagnostic.StepCreated, steps[address] == diagnostic.StepDestroyed:
 			p.Replaced = append(p.Replaced, address)
 		case !slices.Contains(a.NotStarted.Addresses, address):

@@ -30,14 +30,14 @@ type Policy struct {
 	Attachment string     `json:"attachment,omitempty"`
 	Version    string     `json:"version"` // ID of the set's version, or of a single /api/v2 policy
 	Number     int        `json:"number,omitempty"`
-	Digest     string     `json:"digest"`          // of the artifact; "" if nothing was uploaded
+	Digest     string     `json:"digest"`          // the digest of the policy's artifact; "" if nothing was uploaded
 	Path       string     `json:"path,omitempty"`  // within the set; "" for a whole /api/v2 version
 	Query      string     `json:"query,omitempty"` // of a single OPA policy
 
 	CheckStage string `json:"check_stage,omitempty"` // set if it is a check
 }
 
-// The results of [Remote.PolicyStatus] that a composition cannot have.
+// The results that [Remote.PolicyStatus] can return in addition to the outcomes of an [api.Composition].
 const (
 	PolicyNone       api.Standing = "none"
 	PolicyPending    api.Standing = "pending"

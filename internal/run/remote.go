@@ -19,8 +19,8 @@ type Stage string
 
 // The stages.
 const (
-	StageQueued        Stage = "queued"      // for the stack's lock
-	StagePlanQueued    Stage = "plan_queued" // for a sandbox
+	StageQueued        Stage = "queued"      // waiting for the stack's lock
+	StagePlanQueued    Stage = "plan_queued" // waiting for a sandbox
 	StagePlanning      Stage = "planning"
 	StageChecking      Stage = "checking"
 	StageNeedsOverride Stage = "needs_override"
@@ -57,31 +57,31 @@ func (s Stage) Reviewable() bool { return s.In(StageNeedsOverride, StageNeedsApp
 // A File names one of a run's artifacts.
 type File string
 
-// The files, by the step that stores them.
+// The files of a run, in the order of the steps that store them.
 const (
-	FileConfiguration File = "configuration" // creation
+	FileConfiguration File = "configuration" // stored when the run is created, like the next three files
 	FileBase          File = "base"          // optional: the files of a pull request's base branch, for checks
 	FileFormerCode    File = "former-code"   // optional: the [codeedit.Former] of a pull request, as JSON
 	FileInputs        File = "inputs"
-	FileDependencies  File = "dependencies" // plan
+	FileDependencies  File = "dependencies" // stored by the plan phase, like the next three files
 	FilePlan          File = "plan"
 	FileObserved      File = "observed"   // optional: what the plan's runner passes on to the apply's
 	FilePrepared      File = "prepared"   // optional: the pre-plan hook's changes to files, for checks
-	FilePlanJSON      File = "plan-json"  // policy
+	FilePlanJSON      File = "plan-json"  // stored by the policy phase, like the next three files
 	FileSchemas       File = "schemas"    // only with Request.SavePlan, GenerateConfig or Renderer
 	FileSupplement    File = "supplement" // optional: a [plan.Supplement] as JSON
 	FileResults       File = "results"
-	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
-	FileBackup        File = "state-backup"    // likewise: a state of another backend, before a move
+	FileEmergency     File = "emergency-state" // stored by the apply phase; goes to the stack's quarantine
+	FileBackup        File = "state-backup"    // another backend's state before a move; also goes to the quarantine
 )
 
 // A HostUse is the provider host's outcome in a plan. It is "" if the host was off.
 type HostUse string
 
-// The uses.
+// The outcomes of using the provider host.
 const (
 	HostEnabled  HostUse = "enabled"
-	HostBypassed HostUse = "bypassed" // the plan succeeded only without it
+	HostBypassed HostUse = "bypassed" // the plan succeeded only without the provider host
 )
 
 // A Snapshot identifies a state version. It is zero for a stack without state.
@@ -117,7 +117,7 @@ type Remote struct {
 	Request Request `json:"request"`
 	Events  []Event `json:"events"`
 
-	// Fixed at creation.
+	// The following fields are set when the run is created.
 	Creator         identity.Principal `json:"creator"`
 	CreatorMayApply bool               `json:"creator_may_apply"`
 	Authors         []string           `json:"authors"`
@@ -125,10 +125,10 @@ type Remote struct {
 	Provenance      api.Provenance     `json:"provenance"`
 	Policies        []Policy           `json:"policies"`
 	Rollout         *Membership        `json:"rollout,omitempty"`
-	CodeDiffs       []codeedit.Diff    `json:"code_diffs,omitempty"` // behind the plan's unknown documents
+	CodeDiffs       []codeedit.Diff    `json:"code_diffs,omitempty"` // the source code edits behind documents that are unknown in the plan
 	AgentPool       string             `json:"agent_pool,omitempty"` // ID
 
-	Tool api.Tool `json:"tool"` // the selection until Digest pins it
+	Tool api.Tool `json:"tool"` // the requested tool and version, until Tool.Digest pins the exact binary
 	// ToolVersionIsDefault lets a version file override Tool.Version.
 	ToolVersionIsDefault bool              `json:"tool_version_is_default,omitempty"`
 	ToolChoice           *selection.Choice `json:"tool_choice,omitempty"` // made when the first attempt starts
@@ -146,7 +146,7 @@ type Remote struct {
 	Before         Snapshot         `json:"before"`
 	After          Snapshot         `json:"after"`
 	HasChanges     bool             `json:"has_changes"`
-	UpdatesState   bool             `json:"updates_state,omitempty"` // without HasChanges, it is still applied: to update the state's metadata, or after a check's override
+	UpdatesState   bool             `json:"updates_state,omitempty"` // applied even without HasChanges, to update state metadata or after a check's override
 	Drifted        int              `json:"drifted"`                 // objects changed outside the configuration
 	MustWriteState bool             `json:"must_write_state"`
 	Composition    *api.Composition `json:"composition"` // nil until evaluated, and without policies
@@ -155,7 +155,7 @@ type Remote struct {
 
 	Overrides []api.Override  `json:"overrides"`
 	Approvals []gate.Approval `json:"approvals"`
-	Granted   *gate.Review    `json:"granted"` // as it was when the apply was granted
+	Granted   *gate.Review    `json:"granted"` // the review as it was when the apply was granted; nil until then
 
 	Report diagnostic.Report `json:"report,omitzero"`
 	Shared SharedObjects     `json:"shared,omitzero"`

@@ -27,8 +27,8 @@ func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) 
 	return nil
 }
 
-// CompareWithShown returns what a plan changes beyond one that was reviewed, and an error
-// if it needs a review of its own (docs/reference/comparison.md).
+// CompareWithShown returns the changes of the current plan that the reviewed plan does not cover. It also returns an
+// error if the current plan needs a review of its own (docs/reference/comparison.md).
 func CompareWithShown(reviewed, current *plan.Plan, inputs compare.Inputs) (compare.Result, error) {
 	d := compare.Uncovered(reviewed, current, inputs)
 	if d.Equal && statemove.Exceeds(current.Flags.Moves, reviewed.Flags.Moves) {
@@ -45,7 +45,7 @@ func CompareWithShown(reviewed, current *plan.Plan, inputs compare.Inputs) (comp
 // HasSameChanges reports whether each of two plans covers the other, so that an override of the earlier one holds for the later one.
 func HasSameChanges(earlier, later *plan.Plan) bool {
 	earlier = earlier.WithSupplement(plan.Supplement{ReadOnly: later.Supplement.ReadOnly, Blocks: earlier.Supplement.Blocks})
-	inputs := compare.Inputs{SameConfiguration: true, SameFiles: true} // an override is of findings, whatever the code
+	inputs := compare.Inputs{SameConfiguration: true, SameFiles: true} // an override waives findings, so differences in the code do not matter
 	return compare.Uncovered(earlier, later, inputs).Equal && compare.Uncovered(later, earlier, inputs).Equal
 }
 

@@ -44,11 +44,13 @@ func isUndeclaredWarning(d api.Diagnostic) bool {
 	return d.Severity == api.SeverityWarning && (d.Summary == "Value for undeclared variable" || d.Summary == "Values for undeclared variables")
 }
 
-// onlyStoredAreUndeclared reports whether all such warnings that name a file name one of the runner's.
-// Variable sets reach stacks that use only a part of them, and a reviewer cannot change that.
+// onlyStoredAreUndeclared reports whether there are warnings about undeclared variables, and all of them concern the
+// variable files that the runner writes. Such warnings are expected, because a stack may use only a part of a variable
+// set, and a reviewer cannot change that.
 func onlyStoredAreUndeclared(all []api.Diagnostic) (only bool) {
 	for _, d := range all {
-		if !isUndeclaredWarning(d) || strings.HasPrefix(d.Summary, "Values") { // the plural only counts the others
+		// The warning whose summary is in the plural names no file; it only counts further variables.
+		if !isUndeclaredWarning(d) || strings.HasPrefix(d.Summary, "Values") {
 			continue
 		}
 		if !strings.Contains(d.Detail, "/stack.tfvars.json") && !strings.Contains(d.Detail, "/run.tfvars.json") {

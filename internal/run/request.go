@@ -24,7 +24,7 @@ const (
 	FromTrigger Source = "trigger"
 	FromDrift   Source = "drift"
 	FromRollout Source = "rollout"
-	FromPush    Source = "push" // to the repository of a linked stack
+	FromPush    Source = "push" // a push to the repository of a linked stack
 )
 
 // A Request holds the options of a remote run.
@@ -55,7 +55,7 @@ type Request struct {
 	Imports     []api.Import `json:"imports,omitempty"`
 	Remove      []string     `json:"remove,omitempty"`
 	ForceUnlock string       `json:"force_unlock,omitempty"`
-	// MinimalRefresh is the setting of a repository's default branch.
+	// MinimalRefresh is copied from the settings on the repository's default branch.
 	MinimalRefresh bool `json:"minimal_refresh,omitempty"`
 
 	// These are set by [Remote.RecordFlags].
@@ -65,9 +65,9 @@ type Request struct {
 	Moves       []api.StateMove `json:"moves,omitempty"`
 
 	AutoApply   *bool  `json:"auto_apply,omitempty"`   // nil uses the stack's setting
-	ToolVersion string `json:"tool_version,omitempty"` // replaces the stack's in a PlanOnly run
+	ToolVersion string `json:"tool_version,omitempty"` // replaces the stack's tool version in a PlanOnly run
 	CLI         string `json:"cli,omitempty"`          // tofu or terraform, if one of them started the run
-	Renderer    string `json:"renderer,omitempty"`     // that CLI's version, if it asks to display the plan itself
+	Renderer    string `json:"renderer,omitempty"`     // the version of the CLI that started the run, if it asks to display the plan itself
 }
 
 const (

@@ -18,7 +18,7 @@ type Conditions struct {
 	Rule      gate.ApprovalRule
 	Approvers map[string][]string // as in [gate.Review]
 
-	DestroyForbidden bool // by the stack's settings
+	DestroyForbidden bool // the stack's settings forbid a destroy
 }
 
 // Review returns the run's approvals with the rule that applies to them.
@@ -29,7 +29,7 @@ func (r *Remote) Review(now Conditions) gate.Review {
 	return gate.Review{Rule: now.Rule, Authors: r.Authors, Approvals: r.Approvals, Approvers: now.Approvers, Held: r.Rollout != nil && !r.Rollout.Released}
 }
 
-// Facts returns the gate's input. Once the apply is granted, it is that of the grant.
+// Facts returns the gate's input. Once the apply is granted, it returns the facts as they were at the grant.
 func (r *Remote) Facts(now Conditions, at time.Time) gate.Facts {
 	if r.Granted != nil {
 		now.State, at = r.Before, r.Time(string(StageApplying))

@@ -21,11 +21,11 @@ const (
 // Settings are the stored settings of a stack that remote runs use. The keys are those
 // of the Terraform Cloud API, except for "tool", "terraform-release" and those about migration.
 type Settings struct {
-	ExecutionMode       string `json:"execution-mode,omitempty"` // "" inherits
+	ExecutionMode       string `json:"execution-mode,omitempty"` // "" means that the mode is inherited
 	AgentPool           string `json:"agent-pool-id,omitempty"`
 	Tool                string `json:"tool,omitempty"` // tofu, terraform, or "" for either
 	TerraformVersion    string `json:"terraform-version"`
-	TerraformRelease    bool   `json:"terraform-release,omitempty"` // the version was set as a Terraform release, through that API
+	TerraformRelease    bool   `json:"terraform-release,omitempty"` // the version was set as a Terraform release, through the Terraform Cloud API
 	VersionFromInit     bool   `json:"version-from-init,omitempty"` // the version is that of the CLI that created the stack
 	WorkingDirectory    string `json:"working-directory"`
 	SSHKey              string `json:"ssh-key-id,omitempty"`
@@ -38,7 +38,7 @@ type Settings struct {
 	SpeculativeEnabled  bool   `json:"speculative-enabled"`
 	QueueAllRuns        bool   `json:"queue-all-runs"`
 	MigratedFrom        string `json:"migrated-from,omitempty"`     // the workspace that assize migrate copied
-	MigrationPending    bool   `json:"migration-pending,omitempty"` // that copy is incomplete, so runs are refused
+	MigrationPending    bool   `json:"migration-pending,omitempty"` // assize migrate has not finished copying the workspace, so runs are refused
 }
 
 // DefaultSettings returns the settings of a new stack.

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// sharedMax is the number of objects, and of stacks for each, that a run stores.
+// sharedMax limits the shared objects that a run stores, and the stacks that it stores for each object.
 const sharedMax = 20
 
 // SharedObjects are the cloud objects that a plan imports or destroys although another stack
@@ -19,7 +19,7 @@ type SharedObjects struct {
 	Listed []SharedObject `json:"listed,omitempty"`
 	Count  int            `json:"count"`
 
-	Destroys bool `json:"destroys,omitempty"` // any of them, so that the run is not applied automatically
+	Destroys bool `json:"destroys,omitempty"` // the plan destroys one of the objects, so the run is not applied automatically
 }
 
 // A SharedObject is one of the [SharedObjects].
@@ -59,7 +59,8 @@ func (SharedObjects) Advice() string {
 	return "Keep each object in one stack. A removed block releases an object without destroying it."
 }
 
-// Warnings returns no diagnostic, or one. It names only the stacks in names, which is keyed by ID.
+// Warnings returns one warning that lists the shared objects, or nil if there are none. names maps stack IDs to names;
+// a stack that it lacks is only counted.
 func (s SharedObjects) Warnings(names map[string]string) []api.Diagnostic {
 	if s.Count == 0 {
 		return nil
@@ -87,13 +88,13 @@ func (s SharedObjects) Warnings(names map[string]string) []api.Diagnostic {
 // publicWarnings names no stack, because anyone who can read the repository sees them.
 func (s SharedObjects) publicWarnings(summaryOnly bool) []api.Diagnostic {
 	warnings := s.Warnings(nil)
-	if summaryOnly && len(warnings) > 0 { // instance keys are values
+	if summaryOnly && len(warnings) > 0 { // omit the addresses, because their instance keys are values
 		warnings[0].Detail = "The run lists them."
 	}
 	return warnings
 }
 
-// Diagnostics returns the run's errors and warnings, and last that of [SharedObjects.Warnings].
+// Diagnostics returns the run's errors and warnings, followed by the warning from [SharedObjects.Warnings].
 func (r *Remote) Diagnostics(names map[string]string) []api.Diagnostic {
 	return slices.Concat(r.Report.Diagnostics, r.Shared.Warnings(names))
 }

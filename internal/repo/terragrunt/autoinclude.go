@@ -11,16 +11,16 @@ import (
 // AutoincludeName is the file that Terragrunt generates from an autoinclude block.
 const AutoincludeName = "terragrunt.autoinclude.hcl"
 
-// An autoinclude is configuration that a stack file merges over that of a unit. Apart from
-// dependency, its variables are those of the stack file.
+// An autoinclude is configuration that a stack file merges over a unit's configuration. Its expressions use the stack
+// file's variables, except for the variable dependency.
 type autoinclude struct {
 	file      *file
-	path      string // of the stack file
+	path      string // the path of the stack file
 	at        hcl.Range
 	variables map[string]cty.Value
 }
 
-// readAutoinclude returns that of a unit block, or nil.
+// readAutoinclude returns the autoinclude block inside a unit block, or nil if there is none.
 func (c *config) readAutoinclude(b block) *autoinclude {
 	body := findMember(b.expr, "autoinclude")
 	if body == nil {
@@ -42,7 +42,7 @@ func (m *mount) resolve(variable string) cty.Value {
 	return unknown
 }
 
-// addAutoinclude gives the config of a generated unit its strongest layer.
+// addAutoinclude adds a generated unit's autoinclude block, if any, as the layer that overrides the rest of its config.
 func (c *config) addAutoinclude() {
 	m := c.view.mountAt(c.unit.Dir)
 	if m == nil || m.auto == nil {
@@ -53,7 +53,8 @@ func (c *config) addAutoinclude() {
 	c.auto.evaluateAll()
 }
 
-// componentPaths returns the variable unit or stack of a stack file.
+// componentPaths returns the value of a stack file's variable "unit" or "stack", which holds the path of each block of
+// that kind.
 func (c *config) componentPaths(kind string) cty.Value {
 	if v, done := c.components[kind]; done {
 		return v
@@ -62,7 +63,7 @@ func (c *config) componentPaths(kind string) cty.Value {
 		c.components = map[string]cty.Value{}
 	}
 
-	c.components[kind] = unknown // a path may refer to it
+	c.components[kind] = unknown // ends the recursion if a block's path refers to this variable
 	c.components[kind] = nestBlocks(c.listBlocks(kind), func(b block) cty.Value {
 		dir, _, known := c.locateBlock(b)
 		if !known {

@@ -8,14 +8,14 @@ import (
 	"github.com/hashicorp/hcl/v2"
 )
 
-// candidatesMax bounds the files that are read in place of one whose path is partly unknown.
+// candidatesMax limits how many candidate files are read when a configuration's path is partly unknown.
 const candidatesMax = 32
 
 // An Unread is a configuration that a unit may use and that the evaluation has not read.
 type Unread struct {
-	Position string // of the include or the call
+	Position string // the position of the include block or the function call
 	Path     string // absolute; "" if it is not known
-	Glob     string // otherwise, the files that it may be; "" if they are outside the root
+	Glob     string // if Path is not known, a glob for the possible files; "" if they are outside the root
 }
 
 // candidateConfigs returns the configurations that a path with holes may name. The unit has an
@@ -33,7 +33,7 @@ func (c *config) candidateConfigs(text string, at hcl.Range) []string {
 	}
 	if strings.HasSuffix(strings.TrimSuffix(unread.Glob, ".json"), ".hcl") {
 		names := memoize(&c.globs, unread.Glob, func() []string {
-			found, _ := configFiles{c}.Glob(c.root, unread.Glob) // a failure leaves them unread
+			found, _ := configFiles{c}.Glob(c.root, unread.Glob) // if the glob fails, the files are recorded as unread
 			return slices.DeleteFunc(found, IsGenerated)
 		})
 		if len(names) > 0 && len(names) <= candidatesMax && !slices.ContainsFunc(names, c.isNoCandidate) {

@@ -22,9 +22,9 @@ var (
 type evaluation struct {
 	*Loader
 	unit     *Unit
-	top      *config // the unit's own; nil if it cannot be read
+	top      *config // the unit's own config; nil if it cannot be read
 	env      map[string]string
-	view     *expansion // the generated directories that it can see; may be nil
+	view     *expansion // the generated directories that the evaluation can see; may be nil
 	budget   partial.Budget
 	problems []*problem.Error
 	outputs  map[string]cty.Value // see [PreviewInputs]
@@ -32,7 +32,7 @@ type evaluation struct {
 	configs    map[string]*config // results of read_terragrunt_config, by path
 	notFound   string             // the last name that find_in_parent_folders did not find
 	tracing    bool               // expressions are evaluated again for their references, and record nothing
-	mayVary    bool               // as in [file], for any of its files
+	mayVary    bool               // one of the evaluation's files may call one of the volatileFunctions
 	traceDepth int
 	guessing   bool // a guessed config is being evaluated
 }
@@ -51,14 +51,14 @@ type config struct {
 	guessed  bool      // it is read only as one of the files that an unknown path may name
 
 	blocks     map[string][]block   // by kind; see [config.listBlocks]
-	components map[string]cty.Value // of a stack file: the variables unit and stack
-	auto       *config              // the autoinclude block that overrides it, or nil
-	origin     *mount               // of an autoinclude block
+	components map[string]cty.Value // in a stack file, the values of the variables "unit" and "stack"
+	auto       *config              // the autoinclude block that overrides this config, or nil
+	origin     *mount               // in an autoinclude block, the unit block that contains it
 
 	locals, sections map[string]cty.Value
 	whole            cty.Value
-	reads            map[hcl.Pos][]*config // by the position of read_terragrunt_config
-	flows            map[string]*flow      // of sections and locals; "" is the whole config
+	reads            map[hcl.Pos][]*config // the configs that each read_terragrunt_config call has read, by the call's position
+	flows            map[string]*flow      // the cached flows of sections and locals; the key "" is the whole config
 }
 
 // An include is one file that an include block may name.
@@ -98,7 +98,7 @@ func (e *evaluation) openConfig(name string, values cty.Value) *config {
 }
 
 func (c *config) dir() string {
-	if c.origin != nil { // its functions are those of the stack file
+	if c.origin != nil { // functions in an autoinclude block start from the stack file's directory
 		return path.Dir(c.path)
 	}
 	return path.Dir(c.owner.path)
@@ -131,7 +131,7 @@ func (c *config) addInclude(label string, block hclsyntax.Expression) {
 	attrs := c.newScope().Eval(block)
 	strategy, known := partial.Text(partial.Attr(attrs, "merge_strategy"))
 	if !known && !partial.Attr(attrs, "merge_strategy").IsNull() {
-		strategy = "deep" // it keeps the most
+		strategy = "deep" // assume a deep merge, which keeps the most of the included file
 	}
 	options := partial.Strings(partial.Attr(attrs, "path"))
 	for _, text := range options {
@@ -160,7 +160,7 @@ func (c *config) addInclude(label string, block hclsyntax.Expression) {
 }
 
 func (e *evaluation) addProblem(at hcl.Range, summary, hint string) {
-	if !e.guessing { // Terragrunt reports it if it reads that file
+	if !e.guessing { // an error in a guessed file is left to Terragrunt, which may never read that file
 		e.problems = append(e.problems, Problem(at, summary, hint))
 	}
 }
@@ -189,7 +189,7 @@ func (c *config) evaluateAll() {
 
 func (c *config) evalLocal(name string) cty.Value { return c.evalOnce(c.locals, c.file.locals, name) }
 
-// evalSection returns null for one that the file lacks.
+// evalSection returns the value of a top-level block or attribute, or null if the file lacks it.
 func (c *config) evalSection(name string) cty.Value {
 	_, isObject := c.file.sections[name].(*hclsyntax.ObjectConsExpr)
 	if isObject && (name == "dependency" || name == "unit" || name == "stack") {
@@ -198,7 +198,8 @@ func (c *config) evalSection(name string) cty.Value {
 	return c.evalOnce(c.sections, c.file.sections, name)
 }
 
-// evalOnce evaluates an expression once. One that depends on itself is unknown.
+// evalOnce evaluates the named expression, and caches its value in done. An expression that depends on itself is
+// unknown.
 func (c *config) evalOnce(done map[string]cty.Value, exprs map[string]hclsyntax.Expression, name string) cty.Value {
 	if exprs[name] == nil {
 		return null
@@ -328,7 +329,7 @@ func strongestMember(layers []*include, section string, names ...string) (cty.Va
 	return partial.OneOf(append(options, null)...), at
 }
 
-// attributeOf returns null for an attribute that is absent, also from null.
+// attributeOf returns an attribute of v. It returns null if v lacks the attribute or is itself null.
 func attributeOf(v cty.Value, name string) cty.Value {
 	switch {
 	case v.IsNull():

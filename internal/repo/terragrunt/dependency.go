@@ -136,7 +136,8 @@ func (c *config) describeDependency(label string) Dependency {
 			d.MockCommands = append(d.MockCommands, listStrings(commands)...)
 		}
 	}
-	if len(layers) > 1 && layers[0].maybe { // the list may be that of another alternative
+	// The strongest layer may not be included at all, so another file's list of commands may apply. Allow all commands.
+	if len(layers) > 1 && layers[0].maybe {
 		d.MockCommands = nil
 	}
 	target := get("config_path")
@@ -150,8 +151,8 @@ func (c *config) describeDependency(label string) Dependency {
 // mergeStrategies are ordered by how much of a mock they let through.
 var mergeStrategies = []string{"no_merge", "shallow", "deep_map_only", ""}
 
-// addMergeStrategy keeps the widest strategy of the merged blocks, because a deep merge ignores
-// the unit's own in favour of the include's.
+// addMergeStrategy keeps the most permissive mock merge strategy of the merged dependency blocks, because a deep merge
+// ignores the unit's own strategy in favour of the included file's strategy.
 func (d *Dependency) addMergeStrategy(block cty.Value) {
 	value := attributeOf(block, "mock_outputs_merge_strategy_with_state")
 	strategy, _ := partial.Text(value)

@@ -124,7 +124,7 @@ func isRemote(source string) bool {
 		strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".googleapis.com")
 }
 
-// splitSource splits a local source at "//". No source is the unit's own directory.
+// splitSource splits a local source at "//". An empty source stands for the unit's own directory.
 func splitSource(source string) (copied, below string) {
 	source, _, _ = strings.Cut(strings.TrimPrefix(source, "file://"), "?")
 	copied, below, _ = strings.Cut(source, "//")
@@ -137,8 +137,8 @@ type namedBlock struct {
 	at    hcl.Range
 }
 
-// namedBlocks returns the blocks of one type, weakest layer first. A block replaces that
-// of a weaker layer with the same label.
+// namedBlocks returns the blocks of one type, starting with the layer of the lowest precedence. A block replaces a
+// block with the same label in a layer of lower precedence.
 func (c *config) namedBlocks(section string, kind ...string) (all []namedBlock) {
 	replaced := map[string]bool{}
 	for _, layer := range c.mergedLayers() {
@@ -177,11 +177,12 @@ func (c *config) workingDirs() []string {
 	return slices.Compact([]string{c.dir(), cmp.Or(c.unit.Source.Module, c.dir())})
 }
 
-// workingCopy returns a directory as deep in the cache as the one where the tool runs.
+// workingCopy returns a stand-in for the directory in Terragrunt's cache where the tool runs. It has the same depth as
+// the real directory.
 func (c *config) workingCopy() string {
 	source, _, _ := strings.Cut(c.unit.Source.Text, "?")
 	below := ""
-	if i := strings.LastIndex(source, "//"); i > 0 && source[i-1] != ':' && source[i-1] != '/' { // not that of a scheme
+	if i := strings.LastIndex(source, "//"); i > 0 && source[i-1] != ':' && source[i-1] != '/' { // ignore the "//" of a URL scheme
 		below = source[i+2:]
 	}
 	return path.Join(c.dir(), CacheDir, "hash", "hash", below)
@@ -317,7 +318,8 @@ func (c *config) describeHooks() {
 				c.unit.Evaluated.Hooked = append(c.unit.Evaluated.Hooked, listStrings(attributeOf(block.value, "commands"))...)
 			}
 			dirs := c.workingDirs()
-			if strings.Contains(strings.Join(listStrings(attributeOf(block.value, "execute")), " "), "../../../") { // it may leave the cache
+			// With so many "..", a path in the command may lead out of Terragrunt's cache.
+			if strings.Contains(strings.Join(listStrings(attributeOf(block.value, "execute")), " "), "../../../") {
 				dirs = append(dirs, c.workingCopy())
 			}
 			if text, known := partial.Text(attributeOf(block.value, "working_dir")); known {

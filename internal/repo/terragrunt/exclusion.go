@@ -11,14 +11,14 @@ import (
 
 // An Exclusion is the exclude block of a unit, or its skip attribute.
 type Exclusion struct {
-	If           Truth    // No if the unit has neither
+	If           Truth    // the condition; No if the unit has neither an exclude block nor skip
 	Actions      []string // such as plan, apply, all or all_except_output
 	Dependencies Truth    // exclude_dependencies
 	NoRun        Truth    // no_run, with which Terragrunt also skips a single unit
 	Position     string
 }
 
-// Covers reports whether the exclusion applies to a destroy, or else to a plan or an apply.
+// Covers reports whether the exclusion applies to a destroy or, if destroy is false, to a plan or an apply.
 func (x Exclusion) Covers(destroy bool) Truth {
 	if slices.ContainsFunc(x.Actions, func(action string) bool { return hasHole(action) || coversAction(action, destroy) }) {
 		return x.If
@@ -62,7 +62,7 @@ func (c *config) describeExclusion() {
 		return
 	}
 	actions := attributeOf(block, "actions")
-	if actions.RawEquals(cty.EmptyTupleVal) { // a deep merge then keeps those of the include
+	if actions.RawEquals(cty.EmptyTupleVal) { // with an empty list, a deep merge keeps the included file's actions
 		deep := slices.DeleteFunc(c.mergedLayers(), func(layer *include) bool { return layer.strategy != "deep" })
 		actions, _ = strongestMember(deep, "exclude", "actions")
 	}

@@ -16,7 +16,7 @@ const (
 	filtersName  = ".terragrunt-filters"
 )
 
-// A filter is one line of such a file. A unit must match all its terms.
+// A filter is one line of an excludes or filters file. A unit matches the filter if it matches all the filter's terms.
 type filter struct {
 	file    string
 	negated bool
@@ -35,7 +35,8 @@ type selection struct {
 	problem *problem.Error
 }
 
-// FindFilter returns the excludes or filters file above a unit that leaves it out, or "".
+// FindFilter returns the excludes or filters file in a parent directory that excludes the unit in dir, or "" if there
+// is none.
 func (l *Loader) FindFilter(dir string) (string, *problem.Error) {
 	for _, above := range parentDirs(dir) {
 		s := memoize(&l.selections, above, func() selection { return l.readSelection(above) })
@@ -140,7 +141,7 @@ func parseFilterTerm(text string) (term filterTerm, ok bool) {
 	}
 	segments := strings.Split(path.Clean(text), "/")
 	for i, segment := range segments {
-		if segment == "**" { // Terragrunt's matches at least one directory
+		if segment == "**" { // in Terragrunt, ** matches at least one directory
 			segments[i] = "*/**"
 		}
 	}

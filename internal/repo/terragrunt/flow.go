@@ -16,11 +16,11 @@ import (
 // a function or a condition can hide an output in the value, and errs towards too many.
 // The nil flow depends on none.
 type flow struct {
-	refs    []Ref            // every part of the value may depend on these
-	fields  map[string]*flow // attributes that depend on more
+	refs    []Ref            // the outputs that every part of the value may depend on
+	fields  map[string]*flow // the flows of the attributes that depend on further outputs
 	outputs []string         // the value may be the outputs object of these dependencies
 
-	flat []Ref // cached by all
+	flat []Ref // the cached result of allRefs
 }
 
 // traceDepthMax bounds the nesting of expressions, through references.
@@ -244,7 +244,8 @@ func (c *config) traceCall(s partial.Scope, e *hclsyntax.FunctionCallExpr) *flow
 		return c.unionFlows(flows...)
 	case e.ExpandFinal:
 	case e.Name == "merge":
-		// An attribute of the result need not be an output, so it must not be named as one.
+		// An attribute of the merged object need not be a dependency's output, so its name must not be reported as an
+		// output's name.
 		for i, f := range args {
 			if f != nil {
 				args[i] = &flow{refs: f.wholeRefs(), fields: f.fields}
@@ -252,7 +253,8 @@ func (c *config) traceCall(s partial.Scope, e *hclsyntax.FunctionCallExpr) *flow
 		}
 		return c.unionFlows(args...)
 	case e.Name == "try":
-		// Any part of an argument can make it fail, unless it only selects or reads a value.
+		// Any part of an argument can make the argument fail, so try's result depends on all the parts. A plain
+		// reference and a call of read_terragrunt_config are exempt.
 		for i, arg := range e.Args {
 			call, isCall := arg.(*hclsyntax.FunctionCallExpr)
 			if _, isReference := arg.(*hclsyntax.ScopeTraversalExpr); !isReference && !(isCall && call.Name == "read_terragrunt_config") {
@@ -288,7 +290,8 @@ func (c *config) traceReference(t hcl.Traversal) *flow {
 	return nil
 }
 
-// traceOnce caches a flow. One that depends on itself adds nothing to itself.
+// traceOnce returns the result of trace, and caches it under key. If a flow depends on itself, that reference adds no
+// outputs.
 func (c *config) traceOnce(key string, trace func() *flow) *flow {
 	if c.flows == nil {
 		c.flows = map[string]*flow{}

@@ -146,7 +146,7 @@ func (e *evaluation) getEnv(name string, fallback cty.Value) cty.Value {
 	if value, ok := e.env[name]; ok {
 		return cty.StringVal(value)
 	}
-	if text, ok := partial.Text(fallback); ok { // Terragrunt converts it
+	if text, ok := partial.Text(fallback); ok { // Terragrunt converts the default value to a string
 		fallback = cty.StringVal(text)
 	}
 	if e.options.Env == nil || hasHole(name) {
@@ -192,7 +192,8 @@ func (c *config) findInParentFolders(s partial.Scope, args []cty.Value, _ hcl.Ra
 	case s.Catching():
 		return s.Failure()
 	}
-	// Terragrunt fails here. A path that does not exist keeps the affected set narrow.
+	// Terragrunt would fail here. Return a path that does not exist, because an unknown path would let more changes
+	// affect the unit.
 	c.notFound = names[len(names)-1]
 	return cty.StringVal(c.absPath(c.notFound))
 }

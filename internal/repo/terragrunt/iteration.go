@@ -13,9 +13,9 @@ import (
 // A block is one copy of a unit, stack or dependency block. An expansion block makes several.
 type block struct {
 	label string
-	key   string // of the copy; "" without an expansion, or if the keys are unknown
+	key   string // the copy's index or key; "" without an expansion, or if the keys are unknown
 	expr  hclsyntax.Expression
-	scope partial.Scope // has each or count
+	scope partial.Scope // in an expanded block, it defines the variable "each" or "count"
 
 	expanded, unknownKeys bool
 }
@@ -56,7 +56,8 @@ func (c *config) listBlocks(kind string) (all []block) {
 	return all
 }
 
-// expand returns the copies for a count or for_each. One copy stands for all that cannot be listed.
+// expand returns a copy of the block for each instance of a count or for_each. If the instances cannot be listed, it
+// returns a single copy that stands for all of them.
 func (b block) expand(expansion cty.Value) (copies []block) {
 	b.expanded = true
 	add := func(key, variable string, attributes map[string]cty.Value) {
@@ -93,7 +94,8 @@ func (b block) expand(expansion cty.Value) (copies []block) {
 	return copies
 }
 
-// evalBlocks is [config.evalSection] for the blocks that can be expanded. The result is by [block.name].
+// evalBlocks is [config.evalSection] for the blocks that can be expanded. It returns an object whose keys are the
+// results of [block.name].
 func (c *config) evalBlocks(kind string) cty.Value {
 	if _, done := c.sections[kind]; !done {
 		c.sections[kind] = unknown

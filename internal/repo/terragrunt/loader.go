@@ -53,9 +53,8 @@ func NewLoader(files fs.FS, o Options) *Loader {
 // Root returns the absolute path that evaluations give to the root of the file system.
 func (l *Loader) Root() string { return l.root }
 
-// Load reads the unit in dir. env holds variables that are known to be set, whatever
-// [Options.Env] says. With problems, the unit holds as much as could be read; it is nil
-// only if dir has none.
+// Load reads the unit in dir. env holds variables that are known to be set, whatever [Options.Env] says. If there are
+// problems, the unit holds as much as could be read. The unit is nil only if dir has no unit.
 func (l *Loader) Load(dir string, env map[string]string) (*Unit, []*problem.Error) {
 	e := l.evaluateUnit(dir, env)
 	if e == nil {
@@ -81,7 +80,7 @@ func (l *Loader) evaluateUnit(dir string, env map[string]string) *evaluation {
 	return e
 }
 
-// HasUnit is [IsUnit].
+// HasUnit reports whether dir has a Terragrunt configuration, or a stack file generates a unit in dir.
 func (l *Loader) HasUnit(dir string) bool {
 	_, found := l.locateUnit(dir)
 	return found

@@ -92,7 +92,7 @@ func (e *evaluation) recordRead(dir, text string, at hcl.Range, subject string) 
 	return name, ok
 }
 
-// leavesRoot reports whether a path outside the file system starts from a place inside it.
+// leavesRoot reports whether a path that ends outside the file system is relative or starts in the checkout.
 func (l *Loader) leavesRoot(text string) bool {
 	return !path.IsAbs(text) && !strings.HasPrefix(text, "~") || strings.HasPrefix(text, l.checkout)
 }
@@ -129,8 +129,8 @@ func (e *evaluation) recordGlob(dir, glob string, at hcl.Range) {
 
 var scriptExtensions = []string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}
 
-// recordCommand notes a command, and as files the program and scripts that it names. Its
-// other paths may be outputs.
+// recordCommand records a command, and adds the program and the scripts that it names to the unit's files. Other paths
+// in the command are not added, because the command may write them.
 func (e *evaluation) recordCommand(args cty.Value, command Command) {
 	if e.tracing {
 		return

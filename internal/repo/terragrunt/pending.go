@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
 
-// PreviewInputs returns the inputs of the unit in dir, given the outputs of its dependencies by
-// [Dependency.Name]. These, and so the result, may have [partial.Pending] parts.
+// PreviewInputs returns the inputs of the unit in dir, given the outputs of its dependencies by [Dependency.Name]. The
+// outputs may have [partial.Pending] parts, and then the result may too.
 func PreviewInputs(files fs.FS, dir string, o Options, outputs map[string]cty.Value) cty.Value {
 	l := NewLoader(files, o)
 	generated, _ := l.locateUnit(dir)

@@ -44,8 +44,8 @@ var (
 	})
 )
 
-// noteUnsupported makes every change affect a unit with a block or attribute of a later Terragrunt,
-// because that may read anything.
+// noteUnsupported records the blocks and attributes that the schema lacks, such as additions in a later Terragrunt
+// release. They may read any file, so every change then affects the unit.
 func (c *config) noteUnsupported(s schema) {
 	for _, name := range slices.Sorted(maps.Keys(c.file.sections)) {
 		c.checkMember(s, "", name, c.file.sections[name])

@@ -24,12 +24,12 @@ type StackFile struct {
 	Units       []string // the directories that it generates, sorted
 	Templates   []string // the local directories that it copies
 	Stacks      []string // the directories of the nested stacks
-	Files       []string // that decide which units it has
-	NeedsValues bool     // it refers to values and has none, so it is a template
+	Files       []string // the files that decide which units it has
+	NeedsValues bool     // it refers to the variable "values" but is given no values, so it is a template
 	Problems    []*problem.Error
 
 	name   string
-	mounts map[string]*mount // of the units, by directory
+	mounts map[string]*mount // the unit blocks, by the directory that each generates
 	blocks int
 }
 
@@ -38,7 +38,7 @@ type expansion struct {
 	outermost *StackFile
 	parent    *mount            // the stack block that generates it; nil for the outermost
 	mounts    map[string]*mount // by directory
-	reads     *Unit             // what evaluating it reads
+	reads     *Unit             // records the reads of the stack file's evaluation
 	outputsAt string            // position of a dependency block whose outputs may be in the values
 }
 
@@ -297,18 +297,20 @@ func (e *evaluation) describeUnread(m *mount) {
 	}
 }
 
-// describeValue takes a path that is passed to an unread unit for a dependency or a read.
+// describeValue interprets a path in the values of a unit whose template cannot be read. It records the path as a
+// dependency of the unit, or as a file that the unit reads.
 func (e *evaluation) describeValue(m *mount, text string) {
 	u := e.unit
 	name, inside := e.resolvePath(u.Dir, text)
 	switch {
 	case !strings.Contains(text, "/"):
-	case inside && (name == "." || strings.HasPrefix(u.Dir+"/", name+"/")): // a working directory
+	// The unit's own directory or one of its parents is taken for a working directory, and not for a read.
+	case inside && (name == "." || strings.HasPrefix(u.Dir+"/", name+"/")):
 	case inside && m.in.outermost.mounts[name] != nil:
 		u.Dependencies = append(u.Dependencies, Dependency{Dir: name, Enabled: Maybe, SkipOutputs: Maybe, Position: formatPosition(m.at), At: m.at})
 	case strings.HasPrefix(text, e.root+"/"), inside && strings.HasPrefix(text, "../") && !IsGenerated(name):
 		e.recordRead(u.Dir, text, m.at, "a path in values")
-	default: // the unit may join it to either directory
+	default: // the unit may resolve the path from the root, or from the outermost stack file's directory
 		for _, base := range []string{".", path.Dir(m.in.outermost.name)} {
 			name, inside := e.resolvePath(base, text)
 			if inside && name != "." && !strings.HasPrefix(u.Dir+"/", name+"/") && e.statPath(name) != missing {

@@ -49,8 +49,8 @@ type Unit struct {
 	// Inputs has an entry for each input whose name is known, with the dependency outputs
 	// that its value may depend on.
 	Inputs map[string][]Ref
-	// AnyInput are outputs that any input may depend on, also one that Inputs does not
-	// list: those of `inputs = dependency.vpc.outputs`, or of a computed name.
+	// AnyInput lists the dependency outputs that any input may depend on, including an input that Inputs does not list.
+	// They come from `inputs = dependency.vpc.outputs`, or from an input with a computed name.
 	AnyInput []Ref
 	// Blocks are the outputs that the rest of the configuration depends on, by the type of
 	// the block or the name of the attribute: generate, remote_state, iam_role and so on.
@@ -69,7 +69,7 @@ type Unit struct {
 	// whose file the evaluation could not read. The unit may then have more dependencies and
 	// references than are listed. It is "" otherwise.
 	Incomplete string
-	Unread     []Unread // the files behind Incomplete whose alternatives were not read either
+	Unread     []Unread // the configurations that made the unit Incomplete, and for which no candidate files were read
 
 	Evaluated Evaluated
 }
@@ -79,18 +79,18 @@ type Unit struct {
 type Evaluated struct {
 	Inputs      cty.Value
 	RemoteState cty.Value            // null if the unit has none
-	StateAt     hcl.Range            // of remote_state, or else the start of the configuration
+	StateAt     hcl.Range            // the position of remote_state, or else the start of the configuration
 	Env         map[string]cty.Value // env_vars of extra_arguments, other than inputs
 	Generate    []GeneratedFile
 	VarFiles    []string            // of extra_arguments, in order
 	Overridden  map[string][]string // the texts that extra_arguments may give to variables, with -var or env_vars
-	Arguments   map[string][]string // those that decide a plan's content, by command: -NAME=VALUE or TF_VAR_NAME=VALUE
+	Arguments   map[string][]string // by command, the extra_arguments that affect a plan's content: -NAME=VALUE or TF_VAR_NAME=VALUE
 	BackendArgs []string            // values of -backend-config: name=value, or a file of the repository
 	Commands    []Command
 	HasHooks    bool
 	Hooked      []string // the commands that may have a before or after hook, with holes
-	Configs     []string // that read_terragrunt_config reads
-	NeedsValues bool     // it refers to values and has none, so it is a template
+	Configs     []string // the files that read_terragrunt_config reads
+	NeedsValues bool     // the unit refers to the variable "values" but is given no values, so it is a template
 }
 
 // A GeneratedFile is one possible result of a generate block.
@@ -102,7 +102,7 @@ type GeneratedFile struct {
 // A Command is a hook or a run_cmd call.
 type Command struct {
 	Words   []string
-	Scripts []string // the files of the repository among them that are programs
+	Scripts []string // the programs and scripts in the repository that Words name
 	IsHook  bool
 	Dir     string // where it runs
 	At      hcl.Range
@@ -122,7 +122,7 @@ type Source struct {
 	// matches a pattern, or a remote one.
 	Candidates []string
 	Patterns   []string
-	Addresses  []string // of the remote modules that it is or may be, like Text
+	Addresses  []string // the addresses of the remote modules that the source may be, in the form of Text
 	Position   string   // file:line
 }
 
@@ -131,9 +131,9 @@ type Generated struct {
 	StackFile string // the outermost terragrunt.stack.hcl; generate in its directory
 	Template  string // the local directory that is copied; "" if the source is remote
 	Source    string // of the unit block, with * for unknown parts
-	Position  string // of that block
+	Position  string // the position of the unit block
 
-	Autoinclude *hcl.Range `json:",omitempty"` // of its autoinclude block
+	Autoinclude *hcl.Range `json:",omitempty"` // the position of the unit block's autoinclude block
 }
 
 // A Truth is a condition that the scan may be unable to evaluate.
@@ -154,7 +154,7 @@ type Dependency struct {
 	Name        string
 	Dir         string   // of the upstream; "" if it is not known
 	Candidates  []string // directories that an unknown upstream may be in
-	Patterns    []string // likewise, as globs
+	Patterns    []string // globs for the directories that an unknown upstream may be in
 	Enabled     Truth
 	SkipOutputs Truth
 	Optional    bool // Enabled is Maybe only because the unit may not use the file with the block
@@ -172,14 +172,14 @@ type Dependency struct {
 // A Ref is a reference to dependency.NAME.outputs.KEY.
 type Ref struct {
 	Dependency string // a Dependency's Name
-	Key        string // "" is the whole object, or a computed key
+	Key        string // the output's name; "" for the whole outputs object, or for a computed key
 }
 
 // An Unknown is a place where the scan cannot tell what a unit reads.
 type Unknown struct {
 	Position string // file:line
 	Subject  string // such as "terraform.source" or "the path of a file"
-	Glob     string // the files or directories that it may mean; "" if all possibilities are listed
+	Glob     string // a glob for the paths that the subject may mean; "" if all possibilities are listed
 	Outside  bool   // the path is known, and outside the root
 
 	Unsupported bool `json:",omitempty"` // the subject is a block or attribute that the scan does not know

@@ -14,12 +14,13 @@ import (
 // Volatile names the parts of a unit that can differ on each evaluation (docs/reference/terragrunt.md#applying).
 type Volatile struct {
 	Inputs []string // sorted
-	// Stamps are those that vary only with the time or by chance, so that a replan can keep them too.
+	// Stamps are the inputs that vary only with the time or by chance, so that a replan can keep their earlier values
+	// too.
 	Stamps []string
-	Files  []string // generated configuration that varies in that way
+	Files  []string // the generated files whose content varies with the time or by chance
 }
 
-// A flow follows the results of these functions like the outputs of a dependency.
+// A [flow] tracks the results of the volatile functions as if they were the outputs of a dependency.
 var (
 	stampRef   = Ref{Dependency: "\x00stamp"}
 	outsideRef = Ref{Dependency: "\x00outside"}
@@ -41,7 +42,8 @@ func mentionsVolatile(text []byte) bool {
 	return false
 }
 
-// separateVolatile moves the traces of those functions out of the unit's references.
+// separateVolatile removes the references that stand for calls of volatileFunctions from the unit, and records the
+// affected inputs and files in [Unit.Volatile].
 func (c *config) separateVolatile() {
 	u := c.unit
 	onlyStamp := func(refs []Ref) bool { return slices.Equal(refs, []Ref{stampRef}) }

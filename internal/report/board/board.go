@@ -20,21 +20,21 @@ type Options struct {
 	page.Options
 	Height      int  // maximum table lines, at least 3; 0 for no limit
 	Annotate    bool // the lines are read by a runner of GitHub Actions
-	AfterOutput bool // the output of each failed stack is above, and not folded
+	AfterOutput bool // each failed stack's output has already been printed, and is not folded
 }
 
 // A Board is a rollout's state, built from its events. The zero value has no stacks.
 type Board struct {
 	rows      []*row // by wave, then by key
 	at        map[string]int
-	waves     []int // how many stacks are in each
+	waves     []int // the number of stacks in each wave
 	began     time.Time
 	announced map[int]bool // the waves that [Board.Line] has announced
 }
 
 // A row is one stack.
 type row struct {
-	api.StackResult        // without a status until it has ended
+	api.StackResult        // has no status until the stack has ended
 	phase           string // the current activity; "" before the first
 	since           time.Time
 	destroying      bool
@@ -120,7 +120,7 @@ type urgency int
 const (
 	well    urgency = iota // ended successfully
 	later                  // not started yet
-	stopped                // it was never begun
+	stopped                // blocked or skipped, and so never started
 	bad                    // ended unsuccessfully
 	busy                   // running
 )
@@ -211,7 +211,7 @@ func ChangeCounts(s api.Summary) string {
 	if s.Replace > 0 {
 		text += fmt.Sprintf("-/+%d ", s.Replace)
 	}
-	text += fmt.Sprintf("-%d", s.Destroy-s.Replace) // which counts the replaced ones too
+	text += fmt.Sprintf("-%d", s.Destroy-s.Replace) // s.Destroy includes the replaced objects
 	for _, p := range []struct {
 		n    int
 		what string

@@ -14,14 +14,14 @@ import (
 // fullTableMax is the number of stacks above which the final table leaves out the idle ones.
 const fullTableMax = 20
 
-// Details are the parts of a closing that a rollout's results do not hold.
+// Details are the texts that [Closing] prints in addition to a rollout's results.
 type Details struct {
 	Denials map[string]string // the blocking findings as they are printed, by stack
-	Notes   []string          // explain the statuses in the table
+	Notes   []string          // notes that explain the statuses in the table
 }
 
-// Closing ends a command over several stacks: with the warnings, the reasons of each unsuccessful
-// stack, one table and one line of totals.
+// Closing writes the final output of a command that ran on several stacks: the warnings, the reasons why each
+// unsuccessful stack did not succeed, a table and a line of totals.
 func Closing(w io.Writer, rollout api.Rollout, details Details, o Options) error {
 	p, rows := page.New(o.Options), rowsOf(rollout)
 	writeRemarks(p, rollout, rows)
@@ -117,7 +117,7 @@ func writeResults(p *page.Page, rows []*row) {
 	}
 }
 
-// isIdle reports whether the count of its status says everything about a stack.
+// isIdle reports whether a stack is unchanged or skipped and has nothing else to show, so that counting it is enough.
 func (r *row) isIdle() bool {
 	didNothing := r.Status == api.StackUnchanged || r.Status == api.StackSkipped
 	return didNothing && r.SkipReason == "" && r.findingsText() == ""
@@ -144,7 +144,7 @@ func writeTotals(p *page.Page, rows []*row) {
 		stacks += ": " + tallyRows(rows)
 	}
 	applied := done.Describe(true)
-	if applied != "" && rows[0].destroying { // the stacks are "destroyed" too
+	if applied != "" && rows[0].destroying { // name the resources, because the count of stacks also says "destroyed"
 		applied = "resources: " + applied
 	}
 	parts := []string{stacks, applied, left.Describe(false)}

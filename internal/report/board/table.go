@@ -28,7 +28,7 @@ var titles = [...]string{"wave", "stack", "status", "time", "changes", "findings
 // cells is one table row. Its text is already escaped for display.
 type cells struct {
 	text  [len(titles)]string
-	color page.Color // of the status
+	color page.Color // the colour of the status cell
 }
 
 // Table writes the current state: a row for each stack, by wave and key. It fits the terminal's
@@ -89,8 +89,8 @@ func (b *Board) progressText(now time.Time) string {
 	return fmt.Sprintf("%d of %s done, wave %d of %d, %s", ended, page.Plural(len(b.rows), "stack"), wave, len(b.waves), formatDuration(now.Sub(b.began), false))
 }
 
-// foldRows keeps as many rows as fit in that height, after reserving lines for the headings, the folded
-// count and the footer.
+// foldRows keeps the most urgent rows that fit into height lines, and returns the other rows as folded. It reserves
+// lines for the headings, the count of folded rows and the footer.
 func foldRows(rows []*row, height int) (kept, folded []*row) {
 	if height == 0 || len(rows) <= height-2 {
 		return rows, nil

@@ -8,7 +8,7 @@ type List struct {
 	Lines    []string
 	Overhead int   // bytes that showing any line costs in addition
 	Whole    bool  // show all lines or none
-	Heading  *List // is shown whole as soon as this list is
+	Heading  *List // a list that is shown whole as soon as any line of this list is shown
 	Needs    *List // must be shown before this list can be
 
 	Shown int // set by [Spend]
@@ -24,7 +24,7 @@ func (l *List) Hidden() int { return len(l.Lines) - l.Shown }
 // A Step gives bytes to lists of equal priority. A list can be in several steps.
 type Step struct {
 	Lists   []*List
-	Percent int // of the total, that the step may spend; 0 means all that is left
+	Percent int // the share of the total bytes that the step may spend; 0 means all that is left
 	Each    int // bytes up to which one list may grow; 0 means no limit
 }
 

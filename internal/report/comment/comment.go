@@ -27,8 +27,8 @@ const (
 )
 
 const (
-	foldedStacks = 20 // rows from which the table of stacks is folded
-	linkedStacks = 50 // rows up to which it links to the runs
+	foldedStacks = 20 // the table of stacks is folded if it has more rows than this
+	linkedStacks = 50 // the table of stacks links to the runs if it has at most this many rows
 )
 
 // PullRequest returns the sticky comment of a pull request.

@@ -15,7 +15,7 @@ const (
 	inlineBytes = 1000
 )
 
-// A layout is a grouped report with the share of each piece that is shown.
+// A layout is a grouped report that records how many lines of each of its lists are shown.
 type layout struct {
 	*group.Report
 	parts map[*group.Part][]*section
@@ -27,14 +27,14 @@ type layout struct {
 type section struct {
 	group.Section
 	heading *budget.List
-	stacks  *budget.List // their keys; empty if the heading names them
+	stacks  *budget.List // the keys of the section's stacks; empty if the heading names them
 	entries []*entry
 }
 
 type entry struct {
 	group.Entry
-	head      *budget.List // its addresses, or the first line of a message
-	addresses *budget.List // empty if the head names them
+	head      *budget.List // the headings of a change, or the first line of a message
+	addresses *budget.List // the addresses of a change; empty if head names them
 	rows      *budget.List
 }
 
@@ -183,8 +183,8 @@ func (l *layout) spendingOrder() []budget.Step {
 	}
 }
 
-// fitWithin returns the fullest text that render makes of the layout within limit bytes. The
-// budget only estimates the markup, so it is searched for by measuring the result.
+// fitWithin returns the fullest text of at most limit bytes that render makes of the layout. A budget only estimates
+// the size of the markup, so fitWithin searches for the right budget by measuring the rendered text.
 func (l *layout) fitWithin(limit int, render func() string) string {
 	steps := l.spendingOrder()
 	attempt := func(total int) string {

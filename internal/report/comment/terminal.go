@@ -15,7 +15,8 @@ import (
 type TerminalOptions struct {
 	page.Options
 	Limit int // approximate bytes; 0 prints all that the rollout stores
-	// Elsewhere returns the command or address that shows all of a stack. For several, it gets nil.
+	// Elsewhere returns the command or address that shows a stack's complete report. Its argument is nil if the omitted
+	// text belongs to several stacks.
 	Elsewhere func(*v1.RolloutStack) string
 }
 

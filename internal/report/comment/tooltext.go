@@ -10,7 +10,8 @@ import (
 var (
 	planStart = lazy.Regexp(`(?m)^(Note: Objects have changed outside of|(OpenTofu|Terraform) (will perform the following actions|planned the following actions)|Changes to Outputs:)`)
 	planBody  = lazy.Regexp(`(?m)^(Plan: \d+ to|Changes to Outputs:)`)
-	// planEnd matches a rule, a diagnostic or the advice that follows a plan. Its own lines are indented.
+	// planEnd matches the first line after a plan: a horizontal rule, a diagnostic or the tool's advice. The plan's own
+	// lines are indented, so they do not match.
 	planEnd = lazy.Regexp(`(?m)^(─|╷|Warning: |Error: |Saved the plan to|You can apply this plan)`)
 )
 
@@ -40,7 +41,7 @@ var (
 // them. In a multi-line string only one column has markers; a YAML list starts to the right of it.
 func markersFirst(lines []string) []string {
 	const outside = -1
-	textIndent := outside // of the key of the current multi-line string
+	textIndent := outside // the indentation of the key whose multi-line string is being read
 	for i, line := range lines {
 		indent := len(line) - len(strings.TrimLeft(line, " "))
 		m := marker().FindStringSubmatch(line)

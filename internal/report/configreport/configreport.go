@@ -224,7 +224,8 @@ func (l *lister) maskValue(key, text string) string {
 	return secretField().ReplaceAllString(text, "${1}"+mask)
 }
 
-// The secrets of a connection string under any name, such as DATABASE_URL.
+// These patterns find the secrets in a connection string, even if its name, such as DATABASE_URL, does not suggest a
+// secret.
 var (
 	urlPassword = lazy.Regexp(`(://[^\s/:]*:)\S+@`)
 	secretField = lazy.Regexp(`(?i)(\b(?:password|pwd|sig|AccountKey|SharedAccessKey|sas_token|access_key|encryption_key)\s*=\s*)('[^']*'|[^\s;&]+)`)

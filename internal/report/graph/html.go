@@ -101,7 +101,7 @@ type (
 		Name    string      `json:"name"`
 		Kind    string      `json:"kind"` // stack, absent or module
 		Note    string      `json:"note,omitempty"`
-		Reasons string      `json:"reasons,omitempty"` // of an affected one
+		Reasons string      `json:"reasons,omitempty"` // why the node is affected, if it is
 		Why     [][2]string `json:"why,omitempty"`     // reason, from
 		Facts   [][2]string `json:"facts,omitempty"`
 	}

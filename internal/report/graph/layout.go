@@ -9,7 +9,8 @@ import (
 // Heights in pixels, including the space around a node or lane.
 const nodePitch, lanePitch = 60, 8
 
-// sweeps is the number of round trips over the columns; more change little.
+// sweeps is the number of times that the layout passes over the columns and back. Further sweeps change the result
+// little.
 const sweeps = 4
 
 // A slot is a node, or a lane: a gap in a column through which longer edges pass.
@@ -60,7 +61,8 @@ func layOut(columns []pageColumn, count int, arrows []arrow) [][]int {
 	return ys
 }
 
-// positionSlots ends with a pass back from the fullest layer, which spreads the others to its height.
+// positionSlots sets the vertical position of every slot. Its last sweep goes backwards from the fullest layer, which
+// spreads the earlier layers to that layer's height.
 func positionSlots(layers [][]*slot) {
 	sweep := func(from, side int) {
 		for c := from; c >= 0 && c < len(layers); c += 1 - 2*side {

@@ -36,7 +36,7 @@ func Text(w io.Writer, p Picture, o page.Options) error {
 		}
 	}
 	t.drawLater()
-	for i, n := range nodes { // no root leads to a cycle
+	for i, n := range nodes { // draw the stacks of dependency cycles, which no root leads to
 		if n.stack != nil && len(t.under[i]) > 0 {
 			t.later = append(t.later, i)
 			t.drawLater()
@@ -60,7 +60,7 @@ func Text(w io.Writer, p Picture, o page.Options) error {
 type forest struct {
 	*page.Page
 	nodes []node
-	under [][]arrow // by node: its dependents
+	under [][]arrow // by node, the arrows from its dependents
 	drawn []bool
 	later []int // nodes that were too deep to draw
 }
@@ -68,7 +68,7 @@ type forest struct {
 // A treeLine is one line of a tree that is still to be drawn.
 type treeLine struct {
 	node   int
-	kind   api.EdgeKind // of the edge to the line above; "" for a root
+	kind   api.EdgeKind // the kind of the edge to the parent node; "" for a root
 	indent string
 	last   bool
 	depth  int

@@ -7,11 +7,10 @@ import (
 	"github.com/assize-iac/assize/internal/support/manual"
 )
 
-// Annotation returns the line that makes GitHub's runner show a text, of kind
-// error, warning or notice. The runner cuts properties at commas and ends them at
-// the first "::", and reads a command wherever a line begins with one, so all four
-// are escaped as it expects (docs/reference/report.md#every-format). Texts are disarmed first:
-// other services read this log too.
+// Annotation returns the workflow command that makes GitHub's runner show a text. kind is error, warning or notice.
+// Line breaks and % are escaped, and so are commas and colons in properties, because the runner treats them as syntax
+// (docs/reference/report.md#every-format). The texts first pass through [Disarm], because other services read this log
+// too.
 func Annotation(kind, title, text string) string { return FileAnnotation(kind, "", 0, title, text) }
 
 // FileAnnotation is [Annotation] at a line of a file, unless file is "".

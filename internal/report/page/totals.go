@@ -11,7 +11,7 @@ import (
 type Totals struct {
 	sum     api.Summary
 	outputs int
-	Stacks  int // that have changes
+	Stacks  int // the number of stacks that have changes
 }
 
 // Add counts one stack. s is nil if it has no plan.

@@ -57,7 +57,7 @@ func (s *sheet) writeSection(title string, color page.Color, all []review.Item, 
 // writeItem writes an object's action, the reason and its diff.
 func (s *sheet) writeItem(it review.Item, color page.Color) {
 	indent := 6
-	if it.Kind() == "output" { // its name takes the place of the key "value"
+	if it.Kind() == "output" { // show the output's name in place of the key "value"
 		indent, it.Lines = 4, slices.Clone(it.Lines)
 		for i, l := range it.Lines {
 			if l.Indent == "" && l.Key != "" {

@@ -8,8 +8,8 @@ import (
 // A Plan is a stack's current plan.
 type Plan struct {
 	Key string
-	// Heads are the commits that have this code of the stack: the pull request's head, and with
-	// apply.keep_approvals also earlier ones.
+	// Heads are the commits in which the stack has the code that was planned: the pull request's head and, with
+	// apply.keep_approvals, earlier heads too.
 	Heads      []string
 	Operations []string // digests of the parts of the stack's operation
 
@@ -27,7 +27,8 @@ type Spent struct {
 	Unknown   bool     `json:"unknown,omitempty"`   // the apply may have completed more than Addresses
 }
 
-// Spend takes the changes of an apply from the approvals so far, including those that are not read yet.
+// Spend marks the changes that an apply has made to a stack as used in every approval so far, including the approvals
+// that the server has not read yet.
 func (l *Ledger) Spend(key string, used Spent) {
 	l.Shown.spend(key, used)
 	l.Read.spend(key, used)
@@ -41,7 +42,7 @@ func (v *View) spend(key string, used Spent) {
 		return
 	}
 
-	v.Spent = maps.Collect(maps.All(v.Spent)) // views share their maps
+	v.Spent = maps.Collect(maps.All(v.Spent)) // copy the map first, because views share their maps
 	v.Spent[key] = v.Spent[key].Add(used)
 }
 

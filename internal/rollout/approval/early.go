@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// An approval can come before its plans: a bot gives it at once, or the plans wait for it. It then covers the
-// first plans of the stacks that the comment had announced, as long as those have the inputs that they had then.
+// An approval can come before the plans are ready, because a bot gives it at once or because the plans wait for it.
+// Such an approval covers the first plan of each stack that the pull request's comment had announced, provided that the
+// stack's inputs have not changed since the announcement.
 
 // An Announcement names the plans that a view is still waiting for.
 type Announcement struct {
@@ -27,9 +28,9 @@ func (a *Announcement) equal(other *Announcement) bool {
 	return a.Code == other.Code && slices.Equal(a.Stacks, other.Stacks)
 }
 
-// AddFirstPlans gives the plans of v to the approvals that came before them, and reports whether there are any.
-// An approval gets no more once v is finished, or is of another head. One that even preceded the announcement
-// takes affected as its own: the stacks that the head's changes select, and the code of v.
+// AddFirstPlans extends the approvals that came before any plan to the plans of v, and reports whether there are such
+// approvals. An approval gets no further plans once v is finished or is of another head. An approval that preceded even
+// the announcement uses affected instead, which holds the stacks that the head's changes select and the code of v.
 func (l *Ledger) AddFirstPlans(v View, affected Announcement) (added bool) {
 	for i := range l.Entries {
 		e := &l.Entries[i]
@@ -43,11 +44,11 @@ func (l *Ledger) AddFirstPlans(v View, affected Announcement) (added bool) {
 		if e.Announced == nil {
 			e.Announced = &affected
 		}
-		if e.Announced.Code != affected.Code { // until [Ledger.FollowCode]
+		if e.Announced.Code != affected.Code { // the approval gets no plans until [Ledger.FollowCode] moves it to this code
 			continue
 		}
 
-		e.Runs = maps.Collect(maps.All(e.Runs)) // views share their maps
+		e.Runs = maps.Collect(maps.All(e.Runs)) // copy the map first, because views share their maps
 		for _, key := range e.Announced.Stacks {
 			run, isPlanned := v.Runs[key]
 			if _, hasFirst := e.Runs[key]; isPlanned && !hasFirst {
@@ -73,7 +74,8 @@ func (l *Ledger) ListAnnouncedCode(head string, current Code) (earlier []Code) {
 	return earlier
 }
 
-// FollowCode lets the approvals that await plans of earlier take those of current, for the stacks that are the same in both.
+// FollowCode makes the approvals that await plans of the earlier code await plans of the current code instead. They
+// keep only the stacks that are the same in both versions of the code.
 func (l *Ledger) FollowCode(earlier, current Code, isSame func(key string) bool) {
 	for i, e := range l.Entries {
 		if e.Announced != nil && e.Announced.Code == earlier {
@@ -95,8 +97,9 @@ func (l *Ledger) notePlannedHead(v View) {
 	l.PlannedHeads = l.PlannedHeads[max(0, len(l.PlannedHeads)-plannedHeadsMax):]
 }
 
-// viewBeforeAnnouncement returns the view of an approval of head that came while the comment showed another commit.
-// If a force push has brought the head back, its first plans are past, and the approval can only be of those.
+// viewBeforeAnnouncement returns the view for an approval of head that came while the comment showed another commit. If
+// a force push has brought back a head that was already planned, the approval can only refer to those earlier plans,
+// and does not wait for new plans.
 func (l *Ledger) viewBeforeAnnouncement(head string, shown View) View {
 	for _, e := range slices.Backward(l.Entries) {
 		if e.Head == head && !e.Unfinished {

@@ -33,7 +33,7 @@ type Ledger struct {
 type Entry struct {
 	View
 	Review   string `json:"review,omitempty"`   // identifies the review on the forge; "" for an approval by comment
-	Position int    `json:"position,omitempty"` // among the reviews, from 1
+	Position int    `json:"position,omitempty"` // the review's position in the forge's list of reviews, from 1
 	Reviewer string `json:"reviewer"`
 	Commit   string `json:"commit,omitempty"` // the approved commit as first read: after a rebase, GitHub can report the new head
 }
@@ -53,14 +53,14 @@ func (l *Ledger) find(r forge.Review) int {
 	return slices.IndexFunc(l.Entries, func(e Entry) bool { return e.Review == id })
 }
 
-// Record adds the approvals that are read for the first time, and returns them. head is the pull request's.
+// Record adds the approvals that are read for the first time, and returns them. head is the pull request's head commit.
 func (l *Ledger) Record(reviews []forge.Review, head string) (added []Entry) {
 	for i, r := range reviews {
 		known := l.find(r)
 		switch {
 		case known >= 0: // the forge may have needed a moment to name the commit
 			l.Entries[known].Commit = cmp.Or(l.Entries[known].Commit, r.Commit)
-		case r.State != forge.ChangesRequested && len(l.Entries) < EntriesMax: // a dismissal can be taken back
+		case r.State != forge.ChangesRequested && len(l.Entries) < EntriesMax: // record dismissed approvals too, because a dismissal can be taken back
 			e := Entry{Review: identify(r), Position: i + 1, Reviewer: r.Author, Commit: r.Commit}
 			if i >= l.VoidFirst {
 				e.View = l.viewOf(cmp.Or(r.Commit, head), head, r.Submitted)
@@ -96,7 +96,8 @@ func (l *Ledger) add(e Entry) {
 // RecordMerge notes what the user who merged the pull request can have seen. It must precede [Ledger.Record].
 func (l *Ledger) RecordMerge(merged time.Time) { l.Merge = l.viewAt(merged) }
 
-// VoidComments ends the approvals by comment. They are of the base branch's code, which has changed.
+// VoidComments voids the approvals that were given by comment. They approved the base branch's code, which has since
+// changed.
 func (l *Ledger) VoidComments() {
 	for i, e := range l.Entries {
 		if e.Review == "" {

@@ -18,7 +18,7 @@ type View struct {
 
 	// Unfinished means that the head's first plans, or those that wait for an approval, are still to come.
 	Unfinished bool `json:"unfinished,omitempty"`
-	// Announced names those plans. It is nil if the comment did not have the head yet.
+	// Announced names the plans that are still to come. It is nil if the comment did not show the head commit yet.
 	Announced *Announcement `json:"announced,omitempty"`
 	// Lost means that the comment was written by a server whose records a restore has lost.
 	Lost bool `json:"lost,omitempty"`
@@ -31,7 +31,8 @@ type Progress struct {
 	Held     bool // a stack's plan waits for an approval or a comment
 }
 
-// Show notes that the comment now has a view. While a stack is planned again, a reviewer has read its last plan.
+// Show records that the pull request's comment now shows the view v. While a stack is being planned again, the view
+// keeps the stack's previous plan, because that is the plan that a reviewer has read.
 func (l *Ledger) Show(v View, p Progress) {
 	last := l.Shown
 	switch {
@@ -68,8 +69,8 @@ func (v View) equal(other View) bool {
 	return sameState && maps.Equal(v.Runs, other.Runs) && maps.EqualFunc(v.Operations, other.Operations, slices.Equal)
 }
 
-// viewAt returns the view at the time of an event that the server reads for the first time. The forge's clock may
-// differ and has whole seconds, so it decides only between the views since the last read.
+// viewAt returns the view at the time t of an event that the server reads for the first time. The forge's clock may be
+// off and has only whole seconds, so t only chooses between the view at the last read and the current view.
 func (l *Ledger) viewAt(t time.Time) View {
 	if t.Before(l.Shown.Since.Truncate(time.Second)) {
 		return l.Read

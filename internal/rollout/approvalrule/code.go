@@ -102,7 +102,8 @@ func readFile(f File) (edits []Edit, obstacle string) {
 	return edits, ""
 }
 
-// isShown reports whether plans show what an edit does, unless the edited code feeds other code that they hide.
+// isShown reports whether an edit is of a kind whose effect plans show. The edited code may still feed other code that
+// plans hide, which isShown does not check.
 func isShown(e tfconfig.Edit) bool {
 	switch e.Kind {
 	case "locals", "tfvars":

@@ -51,7 +51,7 @@ type Stack struct {
 // An Obstacle is a fact about a stack that rules out every approval by rule. It completes a sentence that begins with the stack's key.
 type Obstacle string
 
-// The obstacles. Only [Pending] ends without a person or a push.
+// The obstacles. Only [Pending] can go away by itself; the other obstacles need a person's action or a push.
 const (
 	Failed    Obstacle = "has failed"
 	Denied    Obstacle = "is denied by a policy or a check, or needs an override"
@@ -72,7 +72,7 @@ type Decision struct {
 	Stack   string                // the key of the stack that Reason is about, or ""
 	Reason  string                // the first thing that needs a person
 
-	Waits bool // a rule may yet approve, without any event that says so
+	Waits bool // a rule may still approve later, and no event will announce that
 }
 
 // Approves reports whether a rule stands in for the required approvals.

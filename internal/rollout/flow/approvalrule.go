@@ -16,8 +16,9 @@ import (
 // This file lets the approval rules of the default branch stand in for reviewers, and start applies
 // (docs/reference/approval-rules.md). Unlike a review, an approval by rule is decided anew in every pass.
 
-// A ruleApproval is the last approval that a rule has given to an open pull request. After the merge, the
-// pull request's edits can no longer be told from others, so the plans must stay within those that it approved.
+// A ruleApproval is the last approval that a rule has given to an open pull request. After the merge, the pull
+// request's edits can no longer be told from other edits, so later plans must stay within the plans that the rule
+// approved.
 type ruleApproval struct {
 	ID             string               `json:"id"`
 	AuthorIsWriter bool                 `json:"author_is_writer,omitempty"`
@@ -54,7 +55,8 @@ func (st *State) listRules(authorIsWriter bool) []settings.ApprovalRule {
 	return slices.DeleteFunc(slices.Clone(r.Rules.Approval), func(rule settings.ApprovalRule) bool { return !approvalrule.Concerns(rule, c) })
 }
 
-// CanJudgeHead reports whether the rollout has the plans of the open pull request as it is, and the pass has read its base.
+// CanJudgeHead reports whether the rollout has current plans of the open pull request's head, and this pass has read
+// the base branch.
 func (st *State) CanJudgeHead() bool {
 	r := st.Rollout
 	return st.ReadsForRule && r.IsLive() && r.Error == "" && r.Head == st.PullRequest.Head && st.HasApplyBase() && st.HasCurrentTips(r)
@@ -81,7 +83,7 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	r.ApprovalRule = nil
 	if d.Approves() || d.Outcome == v1.RuleNeedsReview {
 		r.ApprovalRule = new(d.Document(commit))
-		// A cancel outlasts the head, because bots rebase without being asked.
+		// A cancel still holds the rule back after a push, because bots rebase their branches without being asked.
 		isHeld := st.RuleHeld == r.Head || st.KeptOpen
 		mayStart := st.PullRequest.Open && r.Appliable() && !r.Rules.OnMerge && !isHeld
 		r.ApprovalRule.AutoApply = d.Approves() && d.Rule.AutoApply && mayStart && r.AuthorMayApply(users)
@@ -183,7 +185,7 @@ func (st *State) DecideRuleApply(users People) (*Apply, error) {
 	if waits || blocked || users.Err() != nil {
 		return nil, users.Err()
 	}
-	waits = true // another subject may take the locks first
+	waits = true // schedule another pass, in case another subject takes the locks first
 	return &Apply{Selected: selected, rule: r.ApprovalRule.Rule, keepOpen: st.KeptOpen}, nil
 }
 
@@ -195,7 +197,7 @@ func (g *Gate) resumeRuleMerge(r *hosted.Rollout) {
 	}
 }
 
-// holdRule keeps rules from starting an apply until the next push, because a person has stepped in or has to.
+// holdRule keeps rules from starting an apply until the next push, because a person has intervened or must intervene.
 func (g *Gate) holdRule(head string) { g.RuleHeld = head }
 
 func (g *Gate) noteRuleWait(rollout string, now time.Time, waits bool) {

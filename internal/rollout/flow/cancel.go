@@ -33,8 +33,9 @@ type cancellation struct {
 	autoMerge bool
 }
 
-// DecideCancel accepts or refuses a cancel command. applies are the apply commands that precede it in this pass,
-// and the result holds those that are left. Any writer may cancel plans, but only a user who may start an apply may cancel it.
+// DecideCancel accepts or refuses a cancel command. applies are the apply commands that precede it in this pass, and
+// left are the apply commands that remain. Any user with write access may cancel plans, but only a user who may start
+// an apply may cancel an apply.
 func (st *State) DecideCancel(c Command, applies []Command, users People) (left []Command, _ error) {
 	r := st.Rollout
 	if r != nil {
@@ -94,7 +95,8 @@ func (st *State) admitCancel(c Command, refusals []problem.Notice, users People)
 	return len(refusals) == 0
 }
 
-// cancelBranchApply answers a cancel command on a merged pull request. It stops the branch's apply only if a comment there has started it.
+// cancelBranchApply answers a cancel command on a merged pull request. It stops the branch's apply only if a comment on
+// the same pull request has started that apply.
 func (st *State) cancelBranchApply(request *hosted.PushRequest, users People) {
 	defer st.RedirectReplies(request)
 	r := st.Rollout
@@ -165,8 +167,8 @@ func (g *Gate) cancelAll() {
 	g.MergeCancelled = g.MergeApply
 }
 
-// dropCancelledMergeApply ends a cancelled apply of the merge. That has to wait until the pass has
-// scanned the merge, because only a waiting apply makes it record the requirements that held at the merge.
+// dropCancelledMergeApply ends a cancelled apply of the merge. Call it only after the pass has scanned the merge,
+// because the pass records the requirements that held at the merge only while that apply is waiting.
 func (g *Gate) dropCancelledMergeApply() {
 	if g.MergeCancelled {
 		g.MergeApply = false

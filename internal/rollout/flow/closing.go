@@ -49,8 +49,8 @@ func (st *State) adoptApply() {
 	r.OpenApply.AppliesBefore = 0 // the older release has not stored which of the applied stacks belong to this apply
 }
 
-// listAwaitingApply returns the merged pull request on which an apply of the branch was requested, unless that
-// is 0. It adds the newest pull requests whose notices say that one of the selected stacks is not applied.
+// listAwaitingApply returns the merged pull requests that wait for a branch's apply: requestedOn, on which the apply
+// was requested, unless it is 0; and the newest pull requests whose notices say that a selected stack is not applied.
 func (b *Branch) listAwaitingApply(selected []string, requestedOn int) (numbers []int) {
 	if requestedOn != 0 {
 		numbers = append(numbers, requestedOn)

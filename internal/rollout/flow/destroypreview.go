@@ -42,7 +42,7 @@ func AddDestroyPreview(r, base *hosted.Rollout) {
 	for _, m := range base.Members {
 		deleted := slices.ContainsFunc(abandoned, func(gone api.RemovedStack) bool { return r.CoversRemoved(gone, m.Key) })
 		planned := slices.ContainsFunc(r.Members, func(other *hosted.Member) bool { return other.Key == m.Key || other.MovedFrom == m.Key })
-		if !deleted || planned || len(previews) == requestedMax { // a pull request cannot destroy more stacks either
+		if !deleted || planned || len(previews) == requestedMax { // requestedMax also limits the stacks that a pull request can destroy
 			continue
 		}
 		m.Operation = &api.Operation{Destroy: true, BaseCommit: base.Commit}
@@ -139,7 +139,7 @@ func (st *State) renderDestroyPreview() string {
 
 	shown := r.DestroyPreview.AsRollout().Document()
 	for i := range shown.Stacks {
-		shown.Stacks[i].Operation = nil // no user has requested it
+		shown.Stacks[i].Operation = nil // hide the operation, because no user has requested this destroy
 	}
 	return text + comment.JobSummary(shown, "the runs of these stacks on the server", previewBytes)
 }

@@ -18,7 +18,7 @@ type Gate struct {
 	KeptOpen   bool          `json:"kept_open,omitempty"`   // a cancel or the latest apply command has turned off the automatic merge, and applies by rule
 	MergeApply bool          `json:"merge_apply,omitempty"` // the pull request is merged, and the apply that follows the merge still waits for plans or locks
 
-	MergeCancelled bool `json:"merge_cancelled,omitempty"` // a comment has cancelled that apply, and MergeApply is not cleared yet
+	MergeCancelled bool `json:"merge_cancelled,omitempty"` // a comment has cancelled the apply that follows the merge, and MergeApply is not cleared yet
 
 	RuleHeld    string   `json:"rule_held,omitempty"`    // the head commit that no approval rule may apply
 	RuleApplied bool     `json:"rule_applied,omitempty"` // an approval rule has started the latest apply

@@ -23,7 +23,7 @@ type Override struct {
 	Member  *hosted.Member
 	Results []api.Result
 	Expires time.Time
-	Owner   string // the login of the policy owner who makes it; "" if the commenter's user on the server does
+	Owner   string // the login of the policy owner who makes the override; "" if it is made as the commenter's user on the server
 }
 
 // overrideCommand returns the stacks that an override command names and whose runs are blocked.

@@ -55,7 +55,7 @@ func (st *State) observeSticky(comments []forge.Comment) {
 func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	doc := r.Document()
 	for i, s := range doc.Stacks {
-		if s.RunCancelled { // a comment does not report it as a failure
+		if s.RunCancelled { // a comment shows a cancelled run as cancelled, and not as failed
 			doc.Stacks[i].Status = report.StackCancelled
 		}
 	}

@@ -100,7 +100,8 @@ func (r *Rollout) DescribeChange() approvalrule.Change {
 	return c
 }
 
-// FindUnplanned returns the key of one of the stacks, or of their dependents, that the rollout lacks, or "".
+// FindUnplanned searches the given stacks and their direct dependents for a stack that the rollout lacks. It returns
+// that stack's key, or "".
 func (r *Rollout) FindUnplanned(stacks Members) string {
 	for _, m := range stacks {
 		for _, d := range append([]Dependent{{Key: m.Key}}, m.Ties.Dependents...) {

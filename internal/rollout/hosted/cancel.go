@@ -28,7 +28,7 @@ func (r *Rollout) Cancel(login string) (plans []string) {
 			m.endCancelled("")
 		}
 	}
-	if len(plans) > 0 { // the reply to the comment is their notification
+	if len(plans) > 0 { // the reply to the cancel comment replaces the notification of the first plans
 		r.AwaitsFirstPlans = false
 	}
 	return plans

@@ -36,7 +36,7 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 	var out refusals
 	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
 		part := *r
-		// Four eyes cover the whole rollout, even if only a stack outside this part requires them.
+		// apply.four_eyes covers the whole rollout, even if only a stack outside this part of the rollout requires it.
 		part.Rules.Root.FourEyes = r.NeedsFourEyes()
 		part.Pushers = review.Pushers
 		part.Voided = review.Voided

@@ -18,14 +18,16 @@ type Sibling struct {
 	Rollout *Rollout // nil until the sibling has a rollout for its current head and base
 }
 
-// SelectSiblings returns the other open pull requests that would show a check which the pull request own publishes on commit.
-// yield means that own must leave the commit's checks to the other pull requests. For a merge group, own is the zero value.
+// SelectSiblings returns the other open pull requests whose head is commit. They would also show any check that the
+// argument own publishes on that commit. yield means that own must leave the commit's checks to the other pull
+// requests. For a merge group, own is the zero value.
 func SelectSiblings(own forge.PullRequest, commit string, open []forge.PullRequest) (siblings []forge.PullRequest, yield bool) {
 	for _, pr := range open {
 		switch {
 		case pr.Head != commit:
 		case pr.Number == own.Number && pr.Base == own.Base:
-			// Skip own, unless its base has changed: its results for the new base are unknown.
+			// A pull request is not its own sibling, unless its base has changed: its results for the new base are then
+			// unknown.
 		case pr.Fork && !own.Fork: // anyone can fork a commit, so a fork must not block the original
 		case own.Fork && !pr.Fork, own.Number != 0 && !own.Open:
 			return nil, true

@@ -32,7 +32,8 @@ func isNamedCheck(pattern string) bool {
 	return strings.HasPrefix(pattern, CheckPrefix) && !followsRollout(pattern) && !strings.Contains(pattern, " ")
 }
 
-// selectsCheck is [forge.MatchCheck], except that no glob is met by what Assize itself publishes.
+// selectsCheck is [forge.MatchCheck], except that a check which Assize itself publishes matches only its exact name,
+// and no glob.
 func selectsCheck(pattern, name string) bool {
 	if strings.HasPrefix(name, CheckPrefix) {
 		return name == pattern
@@ -63,8 +64,8 @@ func (s Set) unmetChecks(results []forge.CheckResult) (unmet Checks) {
 	return unmet
 }
 
-// unmetNamedChecks ignores the forge's check of the same name, which covers all stacks, and which
-// anyone with write access can set.
+// unmetNamedChecks returns the required named checks that have not passed in a stack's results. It ignores the forge's
+// check of the same name, because that check covers all stacks and anyone with write access can set it.
 func (s Set) unmetNamedChecks(results []forge.CheckResult) (unmet Checks) {
 	for _, pattern := range s.Checks {
 		if !isNamedCheck(pattern) {

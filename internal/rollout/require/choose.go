@@ -7,8 +7,8 @@ type Lookup func(key string) (s Set, found bool, err error)
 
 // A Branch gives access to the settings of a branch.
 type Branch struct {
-	Tip  Lookup // for a stack that the tip lacks, it returns what a new one would get
-	Last Lookup // the last commit that had the stack; asked only if the tip lacks it
+	Tip  Lookup // reads the branch's tip; for a stack that the tip lacks, it returns the requirements of a new stack
+	Last Lookup // reads the last commit that had the stack; called only if the tip lacks the stack
 }
 
 // Sources are the settings that are involved in one change.
@@ -17,7 +17,8 @@ type Sources struct {
 	Environment *Branch // the change's base, unless that is the default branch
 	Head        Lookup  // the change itself
 
-	// Elsewhere finds the stacks of the other environment branches, and returns the zero value for the rest. It may be nil.
+	// Elsewhere looks up the stacks of the other environment branches, and returns the zero value for any other stack.
+	// It may be nil.
 	Elsewhere Lookup
 
 	// Retired has, by key, the earlier keys under which the default branch may last have had the stack.
@@ -31,14 +32,14 @@ type Choice struct {
 	HasHistory bool // a branch has, or once had, a stack with the key
 }
 
-// ForLowering returns what the merge needs because of Lowers. Nobody lowers a requirement alone, even if the
-// stack needs no approvals. Its teams are met by the author or an approver.
+// ForLowering returns the requirements for merging a change that lowers a stack's requirements. Such a merge needs at
+// least one approval, even if the stack needs none. The author or an approver can meet the requirement of a team.
 func (c Choice) ForLowering() Set {
 	return Set{Approvals: max(1, c.Requires.Approvals), Teams: c.Lowers.Teams, CodeOwner: c.Requires.CodeOwner, Owners: c.Requires.Owners}
 }
 
-// Choose returns the requirements of a change to a stack. otherKeys are those that the same stack has
-// in other commits. The change's own settings never count.
+// Choose returns the requirements of a change to a stack. otherKeys are the keys that the same stack has in other
+// commits. The change's own settings never count.
 func Choose(from Sources, key string, otherKeys ...string) (Choice, error) {
 	var c Choice
 	for _, k := range slices.Concat(otherKeys, []string{key}) {
@@ -58,8 +59,8 @@ func Choose(from Sources, key string, otherKeys ...string) (Choice, error) {
 	return c, nil
 }
 
-// lookUp returns what the default branch declares for a key. If it lacks the stack, what it last declared
-// still holds, and the stack's own branch can add to that.
+// lookUp returns the requirements that the default branch declares for a key. If the default branch lacks the stack,
+// the requirements that it last declared still hold, and the stack's own branch can add to them.
 func (from Sources) lookUp(key string) (Set, bool, error) {
 	declared, found, err := from.Default.Tip(key)
 	if found || err != nil {

@@ -24,7 +24,7 @@ type Set struct {
 	ChecksWait time.Duration `json:"checks_wait,omitempty"` // how long an apply waits for unfinished checks
 
 	CodeOwner   bool       `json:"code_owner,omitempty"`
-	Owners      [][]string `json:"owners,omitempty"`       // with CodeOwner, each list must approve
+	Owners      [][]string `json:"owners,omitempty"`       // lists of code owners; if CodeOwner is set, each list must approve
 	InvalidLine string     `json:"invalid_line,omitempty"` // FILE:LINE of CODEOWNERS that may cover the stack
 
 	PlanApproval bool `json:"plan_approval,omitempty"`
@@ -51,7 +51,8 @@ func ForPlans(stack settings.Effective) Set {
 	return Set{PlanApproval: stack.Requirements.PlanApproval.Value, PlanComment: stack.Requirements.PlanComment.Value}
 }
 
-// Strictest combines s with later requirements. If their teams have none in common, those of s stay.
+// Strictest returns the stricter of s and later for each requirement. If the two sets have no team in common, the
+// result keeps the teams of s.
 func (s Set) Strictest(later Set) Set {
 	owners := slices.Concat(s.Owners, later.Owners)
 	slices.SortFunc(owners, slices.Compare)

@@ -37,7 +37,7 @@ type Shortfall struct {
 	Checks     Checks   // the forge's required checks that have not passed
 	Protection []string // as in [forge.MergeStatus].Unmet
 
-	Named Checks // patterns of named checks
+	Named Checks // the patterns of the required named checks that have not passed
 }
 
 // Unmet returns the requirements for an apply that the evidence does not meet. FourEyes is left to the

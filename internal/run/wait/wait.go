@@ -40,15 +40,15 @@ func (w Wait) String() string { return problem.Join(w.Message, w.Hint) }
 
 // Facts describe a run that needs its stack's lock or a sandbox.
 type Facts struct {
-	Stack  string // name
-	Key    string // of the stack in its repository, or ""
+	Stack  string // the stack's name
+	Key    string // the stack's key in its repository, or ""
 	Waited time.Duration
 
 	NeedsLock bool
 	Lock      *Lock // nil if the stack is free
 
-	Held        bool       // for a state that survived a restore
-	Pauses      []v1.Pause // those that stop the run's next phase
+	Held        bool       // the stack is held, because a state that is newer than the restored database has survived
+	Pauses      []v1.Pause // the pauses that stop the run's next phase
 	StorageLow  bool       // the server has no room for results
 	StoppingRun string     // ID of a canceled run of the stack that may hold a backend's lock
 	Claimed     bool       // an executor has taken the run, but its runner has not connected
@@ -57,16 +57,16 @@ type Facts struct {
 	Pool           *Pool // nil unless agents execute the run
 	InActions      bool
 	Dispatched     bool // a workflow run has been requested from GitHub
-	OthersRun      bool // the executors that could take the run are executing others
+	OthersRun      bool // the executors that could take the run are busy with other runs
 	Full           bool // every sandbox of this replica is in use
-	SandboxDiskLow bool // on the server
+	SandboxDiskLow bool // the server is low on disk space for sandboxes
 }
 
 // A Lock is the lock or reservation of a stack.
 type Lock struct {
 	Holder, Reason string
-	Run            run.Stage // of the holder, if that is a run
-	Expires        time.Time // of a reservation
+	Run            run.Stage // the stage of the run that holds the lock, if the holder is a run
+	Expires        time.Time // when a reservation expires
 }
 
 // A Pool is an agent pool, counting only the agents that fit the run's placement.
@@ -75,7 +75,8 @@ type Pool struct {
 	AllowsStack, Online, Draining bool
 }
 
-// A free executor normally takes a run within usualDelay. After longDelay, none is going to.
+// A free executor normally takes a run within usualDelay. If no executor has taken the run after longDelay, none is
+// expected to.
 const (
 	usualDelay = 5 * time.Second
 	longDelay  = 30 * time.Second

@@ -187,7 +187,7 @@ func tooCostly(name string, args []cty.Value) bool {
 		return deep || strings.Contains(first, "&") && len(yamlAlias().FindAllString(first, aliasesMax+1)) > aliasesMax
 	case "replace", "regex", "regexall":
 		return len(first)*len(stringPattern(args[len(args)-1])) > 16*textMax
-	case "distinct": // quadratic
+	case "distinct": // distinct takes quadratic time
 		return isIterable(args[0]) && args[0].LengthInt() > 1024
 	case "format", "formatlist", "join", "setproduct":
 		product := 1 + strings.Count(first, "%")

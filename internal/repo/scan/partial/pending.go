@@ -8,15 +8,16 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// An ordinary unknown value is one that this evaluator cannot compute, though the real one can. The
-// values of this file are unknown to the real one too. They need [Budget.Previews].
+// An ordinary unknown value is a value that this package cannot compute, although the real evaluator can. The values in
+// this file are unknown to the real evaluator too. Using them requires [Budget.Previews].
 
 var (
 	pendingType = cty.Capsule("pending", reflect.TypeFor[bool]())
 
 	// Pending is a value that is known only after an apply.
 	Pending = cty.CapsuleVal(pendingType, new(bool))
-	// Entangled is a value with pending parts, and perhaps known ones that cannot be told from them.
+	// Entangled is a value with pending parts. It may also have known parts, which cannot be told from the pending
+	// parts.
 	Entangled = cty.CapsuleVal(pendingType, new(bool))
 )
 
@@ -40,8 +41,9 @@ func (b *Budget) anyPending(values ...cty.Value) bool {
 	return b.Previews && slices.ContainsFunc(values, HasPending)
 }
 
-// PendingMarks returns true or a tree that marks the pending parts of v, as a plan does, or nil if
-// it has none. ok is false if they cannot be told from the known parts.
+// PendingMarks marks the pending parts of v as a plan marks unknown values: it returns true for a wholly pending value,
+// a tree for a partly pending value, and nil if no part is pending. ok is false if the pending parts cannot be told
+// from the known parts.
 func PendingMarks(v cty.Value) (marks any, ok bool) {
 	switch {
 	case !HasPending(v):
@@ -79,8 +81,8 @@ func PendingMarks(v cty.Value) (marks any, ok bool) {
 	return attributes, true
 }
 
-// blendPending returns a value that is computed from the given ones, of which one has a pending
-// part. Like the tool, it takes a text with a pending part as wholly pending.
+// blendPending returns the result of a computation on values of which at least one has a pending part. As in the tool,
+// a string with a pending part is wholly pending.
 func blendPending(values ...cty.Value) cty.Value {
 	if slices.ContainsFunc(values, mayFixParts) {
 		return Entangled
@@ -88,7 +90,7 @@ func blendPending(values ...cty.Value) cty.Value {
 	return Pending
 }
 
-// mayFixParts reports whether v may give known attributes or elements to a value that is computed from it.
+// mayFixParts reports whether a value that is computed from v may get known attributes or elements from v.
 func mayFixParts(v cty.Value) bool {
 	switch {
 	case isKnownOfType(v, choiceType):
@@ -98,7 +100,7 @@ func mayFixParts(v cty.Value) bool {
 	case isIterable(v):
 		return slices.ContainsFunc(v.AsValueSlice(), func(item cty.Value) bool { return !HasPending(item) || mayFixParts(item) })
 	case isKnownOfType(v, cty.String):
-		return strings.Contains(strings.TrimSpace(v.AsString()), "\n") // a document
+		return strings.Contains(strings.TrimSpace(v.AsString()), "\n") // text of several lines may be a document that decodes to a collection
 	}
 	return !v.IsKnown() || isKnownOfType(v, openType) || isPending(v) && v.RawEquals(Entangled)
 }
@@ -131,7 +133,8 @@ func (s Scope) applyPending(name string, args []cty.Value) cty.Value {
 	case "merge", "concat", "element", "keys", "values", "length", "one", "tolist", "tomap", "nonsensitive":
 		result = s.applyKnown(name, args)
 	case "flatten":
-		if leaves := flattenSequences(args[0], false); !slices.ContainsFunc(leaves, func(e Element) bool { return MayBePending(e.Value) }) { // it may be a list
+		// A pending element may turn out to be a list, which flatten would expand.
+		if leaves := flattenSequences(args[0], false); !slices.ContainsFunc(leaves, func(e Element) bool { return MayBePending(e.Value) }) {
 			result = buildTuple(leaves)
 		}
 	case "zipmap":

@@ -51,8 +51,8 @@ func (v *visitor) Exit(hclsyntax.Node) hcl.Diagnostics {
 	return nil
 }
 
-// handleNode visits a node that reads a file or controls its children, and reports
-// whether it was one.
+// handleNode visits a function call, a conditional or a for expression, each of which may read a file or decide which
+// of its children are evaluated. It reports false for any other node.
 func (s Scope) handleNode(node hclsyntax.Node) bool {
 	switch e := node.(type) {
 	case *hclsyntax.ConditionalExpr:

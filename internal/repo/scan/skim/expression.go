@@ -14,7 +14,7 @@ const maxDepth = 100
 type checker struct {
 	src   []byte
 	at    int
-	end   int // of the last operand, without the white space after it
+	end   int // the offset at which the last operand ends, without the white space after it
 	depth int
 }
 

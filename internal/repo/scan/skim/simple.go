@@ -8,8 +8,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// simpleValue builds the most frequent expressions, a.b.c, "text", "${a.b}-text" and objects
-// of those, as hclsyntax would. It returns nil for others.
+// simpleValue builds the most frequent expressions as hclsyntax would: a.b.c, "text", "${a.b}-text", and objects with
+// such values. It returns nil for any other expression.
 func (p *parser) simpleValue(from, to int) hclsyntax.Expression {
 	if p.src[from] == '{' {
 		return p.simpleObject(from, to)

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// A Case is a plan that updates one resource. Each of its leaves is a word that occurs once
-// on a side, so a word on only one side is a changed leaf.
+// A Case is a plan that updates one resource. Each leaf is a word that occurs at most once in the old value and once in
+// the new value, so a word that only one of the values has is a changed leaf.
 type Case struct {
 	Plan           *plan.Plan
 	JSON           []byte
@@ -70,7 +70,7 @@ type generator struct {
 	count int
 }
 
-// Generate draws a value, and a second one from it by random edits.
+// Generate returns a case with a random old value, and a new value that results from random edits of the old value.
 func Generate(t *rapid.T) Case {
 	g := &generator{T: t}
 	before := node{kind: object}
@@ -105,7 +105,7 @@ func (g *generator) drawChild(parent node, depth int, inText bool) node {
 	}
 	switch draw := kind(g.drawNumber(0, int(base64Lines))); {
 	case draw == secret && !inText && parent.kind == object:
-		// With a key of its own, because a mark also hides the other side of its attribute.
+		// Give the secret a unique key, because a sensitive mark hides both the old and the new value of its attribute.
 		n.kind, n.text, n.key = secret, fmt.Sprintf("secret-%d-Zq8", g.count), fmt.Sprintf("key%d", g.count)
 	case draw == base64Lines && inText:
 	case draw >= object && depth > 0 && parent.kind < lines:
@@ -134,7 +134,8 @@ func (g *generator) drawEdit(n node, depth int, inText bool) node {
 			key := child.key
 			child = g.drawChild(node{kind: n.kind}, depth, true)
 			child.key = key
-		case draw == 2 && !inText && !child.hasKind(secret) && !child.hasKind(base64Lines): // which would stay encoded
+		// Do not make base64 text unknown, because the diff would then show its old value still encoded.
+		case draw == 2 && !inText && !child.hasKind(secret) && !child.hasKind(base64Lines):
 			child = node{kind: unknown, key: child.key}
 		case draw > 3:
 			child = g.drawEdit(child, depth-1, inText)
