@@ -7,17 +7,19 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// ChangedFiles has the paths that a pull request changes as its keys. It is empty for a merged
-// commit, and nil if they are unknown. Only the records of older releases have lines.
+// ChangedFiles is keyed by the paths that a pull request changes. It is empty for a merged commit, and nil if the paths
+// are unknown. Only the records of older releases have line ranges as values.
 type ChangedFiles map[string][]Lines
 
-// NeedsBase reports whether a report on the base could show a result to be old.
+// NeedsBase reports whether running the check on the base commit could show that one of the results already existed
+// there.
 func (r Report) NeedsBase() bool { return slices.ContainsFunc(r.Results, Result.isComparable) }
 
 func (r Result) isComparable() bool { return r.Located && !r.Unverified }
 
-// WithBase marks the results that the same check also reports for the base
-// (docs/reference/scanners.md#unchanged-code). If one has become more frequent, none of its kind is marked.
+// WithBase marks the results that the same check also reports for the base commit
+// (docs/reference/scanners.md#unchanged-code). If a result occurs more often than on the base, none of its occurrences
+// is marked.
 func (r Report) WithBase(base Report) Report {
 	surplus := map[Result]int{}
 	for _, result := range r.Results {

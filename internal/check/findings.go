@@ -22,14 +22,14 @@ type Subject struct {
 	Deleted bool // the plan destroys a stack whose code the pull request deletes
 
 	BlockUnchanged bool     // results that the base has too are findings
-	MinSeverity    Severity // the lowest that denies; "" is [Warning]
+	MinSeverity    Severity // the lowest severity that denies; "" means [Warning]
 
 	isExcepted func(api.Finding) bool // may be nil
 }
 
 // The limits on resource instances in one report. Later findings name the block.
 const (
-	maxInstances = 250_000 // that findings name
+	maxInstances = 250_000 // the number of instances that findings may name
 	maxExamined  = 5_000_000
 )
 
@@ -45,7 +45,7 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 	for _, result := range distinct {
 		reported := instances[result]
 		if len(reported) > 1 && result.hasUnknownFile() {
-			result.Message += fmt.Sprintf(" (reported %d times)", len(reported)) // they may be in different files
+			result.Message += fmt.Sprintf(" (reported %d times)", len(reported)) // the repetitions may be in different files
 		}
 		result.Level = result.levelAt(s.MinSeverity)
 		if s.mayAddSuppression(result) {
@@ -73,7 +73,7 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 type target struct {
 	address string
 	change  *plan.Change // nil if the plan has no such instance
-	unknown bool         // it stands for instances that were not examined
+	unknown bool         // the target stands for instances that were not examined
 }
 
 func newFinding(r Result, t target) api.Finding {
@@ -93,7 +93,8 @@ func newFinding(r Result, t target) api.Finding {
 	if r.Lines.First > 0 {
 		position = fmt.Sprintf("%s:%d", r.File, r.Lines.First)
 	}
-	if !r.hasUnknownFile() { // an exception for a file of that name may be about another
+	// An exception for a file of that name may have been meant for another file.
+	if !r.hasUnknownFile() {
 		f.Positions = []string{position}
 	}
 	if f.Address == "" { // see [api.Finding.PositionSuffix]
@@ -102,8 +103,8 @@ func newFinding(r Result, t target) api.Finding {
 	return f
 }
 
-// attributePath returns the path of an attribute in a planned value. It ends at a block that
-// is repeated, because the plan may order those differently.
+// attributePath returns the path of an attribute in a planned value. The path ends at a nested block that is repeated,
+// because the plan may list the repetitions in another order.
 func attributePath(attribute string, value any) string {
 	if attribute == "" {
 		return ""
@@ -127,8 +128,8 @@ type planIndex struct {
 	modules   map[string][]string // address prefixes, such as "module.net.", by directory
 	byAddress map[string]*plan.Change
 	instances map[string][]*plan.Change  // by address without instance keys
-	deleted   map[string][]*plan.Change  // likewise, those that leave the state
-	inState   func() map[string][]string // likewise
+	deleted   map[string][]*plan.Change  // the instances that leave the state, by address without keys
+	inState   func() map[string][]string // the addresses in the prior state, by address without keys
 	declaring func() map[string][]string // the prefixes of the modules that have instances of a block, by that block
 }
 
@@ -171,8 +172,8 @@ func (index planIndex) listDeclaringModules() map[string][]string {
 	return prefixes
 }
 
-// ModuleDirs returns the directories of a plan's local modules, by the address of the call.
-// root is that of the root module, whose address is "".
+// ModuleDirs returns the directories of a plan's local modules, by the address of the call. root is the directory of
+// the root module, whose address is "".
 func ModuleDirs(p *plan.Plan, root string) map[string]string {
 	dirs := map[string]string{"": root}
 	for _, call := range p.Modules { // sorted, so parents come first

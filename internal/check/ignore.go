@@ -29,7 +29,8 @@ func HasIgnores(text []byte) bool {
 // fileWideIgnore is the part of tflint's comment that extends it to the whole file.
 const fileWideIgnore = "ignore-file"
 
-// Ignores names the ignore comments that a pull request adds. Checks run without them, and then with them.
+// Ignores names the ignore comments that a pull request adds. A check runs first with these comments disabled, and then
+// on the code as committed.
 type Ignores struct {
 	Lines   map[string][]int `json:"lines,omitempty"`   // by file
 	Unknown bool             `json:"unknown,omitempty"` // every comment may be new
@@ -196,12 +197,12 @@ func (n Ignores) Warnings() (warnings []string) {
 	return append(warnings, "checks disregard new ignore comments until the merge: "+joinFirst(positions)+advice)
 }
 
-// WithCommitted returns a report on code without its new ignore comments, extended by the
-// results that only the code as committed has. The comments suppress nothing in it.
+// WithCommitted extends r, a report on the code with its new ignore comments disabled, by the results that only the
+// code as committed has. The new comments therefore suppress nothing in the returned report.
 func (r Report) WithCommitted(committed Report) Report {
 	identify := func(result Result) Result {
-		result.Instance = ""   // it depends on the order of the results
-		result.Code = Digest{} // it covers the comments
+		result.Instance = ""   // the instance depends on the order of the results
+		result.Code = Digest{} // the digest covers the ignore comments too
 		return result
 	}
 	known := map[Result]int{}
@@ -220,8 +221,8 @@ func (r Report) WithCommitted(committed Report) Report {
 	return r
 }
 
-// followRenamedFiles returns before with the new names of the files that are only renamed within
-// their directory, unless a name decides which code counts.
+// followRenamedFiles returns a copy of before in which each file that was only renamed within its directory has its new
+// name. It ignores a rename if either name could give the file precedence over other files.
 func followRenamedFiles(before, after map[string][]byte) map[string][]byte {
 	type content struct{ dir, ext, text string }
 	isNeutral := func(name string) bool {

@@ -22,7 +22,7 @@ const maxTemplateNodes = 1_000_000
 type metadataSkip struct {
 	scope, id string
 	line      int
-	word      string // on that line; without it, the entry silences nothing
+	word      string // a word on that line, without which the entry silences nothing
 }
 
 type templateReader struct {
@@ -47,8 +47,8 @@ func listMetadataSkips(name string, text []byte) []metadataSkip {
 	}
 }
 
-// collectSkips searches a node at the end of some keys. owner is the one of [skipOwners] among
-// them, or nil. followed holds the targets of the aliases that lead to the node.
+// collectSkips records the suppressions at or below node n, whose path is keys. owner is the key on that path that is
+// in [skipOwners], or nil. followed holds the targets of the aliases that lead to n.
 func (r *templateReader) collectSkips(n *yaml.Node, keys []string, owner *yaml.Node, followed []*yaml.Node) {
 	if len(followed) > 0 {
 		r.aliased++

@@ -25,7 +25,7 @@ type Cost struct {
 	Priced    []string `json:"priced,omitempty"`     // addresses that have a price
 	FreeTypes []string `json:"free_types,omitempty"` // resource types that cost nothing
 
-	total *big.Rat // of a scan, instead of the amounts; see [Cost.WithPrior]
+	total *big.Rat // set instead of the amounts for a scan of one state; see [Cost.WithPrior]
 }
 
 type infracostReport struct {
@@ -51,7 +51,7 @@ type infracostProject struct {
 		Free map[string]int `json:"noPriceResourceCounts"`
 	} `json:"summary"`
 
-	// Version 2 has only these.
+	// Version 2 of Infracost reports only the following fields.
 	Resources   list[scannedResource]  `json:"resources"`
 	Diagnostics list[infracostMessage] `json:"diagnostics"`
 }
@@ -143,7 +143,8 @@ func (c *Cost) setAmounts(prior, proposed *big.Rat) {
 	delta := new(big.Rat).Sub(proposed, prior)
 	exact := api.CostEstimate{Prior: formatExact(prior), Proposed: formatExact(proposed), Delta: formatExact(delta)}
 	delta.SetString(api.FormatAmount(delta))
-	// The larger total follows from the smaller one, so that the amounts add up and a total of 0 stays.
+	// Derive the larger total from the smaller one and the rounded delta, so that the amounts add up and a total of 0
+	// stays 0.
 	if prior.Cmp(proposed) <= 0 {
 		proposed = new(big.Rat).Add(prior, delta)
 	} else {

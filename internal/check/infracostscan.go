@@ -40,7 +40,9 @@ func (r *infracostReport) readScan(cost *Cost) error {
 			}
 		}
 		for _, resource := range project.Resources {
-			if tfconfig.HasExtension(resource.Metadata.File) { // a directory would cost the same in both scans
+			// Infracost has scanned a directory instead of the plan, so the prior and the proposed cost would be the
+			// same.
+			if tfconfig.HasExtension(resource.Metadata.File) {
 				return NoPriorCost()
 			}
 			if resource.Free || resource.hasPrice() {
@@ -54,7 +56,7 @@ func (r *infracostReport) readScan(cost *Cost) error {
 // LacksPrior reports whether c, which may be nil, still needs [Cost.WithPrior].
 func (c *Cost) LacksPrior() bool { return c != nil && c.total != nil }
 
-// WithPrior completes the scan of a plan with that of its [PriorPlan].
+// WithPrior combines c, the scan of a plan, with the scan of its [PriorPlan] into a complete estimate.
 func (c *Cost) WithPrior(prior *Cost) (*Cost, error) {
 	if !prior.LacksPrior() || prior.Currency != c.Currency {
 		return nil, malformedError(Infracost, "the estimates before and after the plan differ in version or currency")

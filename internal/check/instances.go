@@ -25,10 +25,10 @@ func groupResults(results []Result) (distinct []Result, instances map[Result][]s
 	return distinct, instances
 }
 
-// splitTargets returns the instances that a report shows to be at fault, and those among which
-// it leaves a doubt. reported has an entry for each repetition of the result.
+// splitTargets returns the instances that a report shows to be at fault, and the suspects: instances of which the
+// report does not say which are at fault. reported has an entry for each repetition of the result.
 func splitTargets(targets []target, reported []string) (faulty, suspects []target) {
-	if len(reported) == 1 && reported[0] != "" { // it may name the module call, but no key
+	if len(reported) == 1 && reported[0] != "" { // the scanner may name the module call without an instance key
 		inCall := slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return blockOf(t.address) != reported[0] })
 		if len(inCall) > 0 {
 			targets = inCall
@@ -69,8 +69,9 @@ func blockOf(address string) string {
 	return (&plan.Change{Address: address}).BlockAddress()
 }
 
-// blockFindings returns one finding on the block for a result that is about some of the suspects,
-// if any of them counts. If exceptions cover each that counts, it returns their findings instead.
+// blockFindings handles a result that is about some of the suspects, without saying which. It returns one finding on
+// their block, or nil if the result counts for no suspect. If exceptions cover every suspect for which the result
+// counts, it returns the findings of those suspects instead.
 func (s Subject) blockFindings(r Result, suspects []target) []api.Finding {
 	counts := func(t target) bool { return s.counts(r, t) }
 	first := slices.IndexFunc(suspects, counts)
@@ -79,9 +80,11 @@ func (s Subject) blockFindings(r Result, suspects []target) []api.Finding {
 	}
 	r.Message += " (the report does not say which instance)"
 	address := blockOf(suspects[0].address)
-	if blockOf(suspects[len(suspects)-1].address) != address { // they are in the order of the module calls
+	// The suspects are ordered by module call, so comparing the first and the last is enough.
+	if blockOf(suspects[len(suspects)-1].address) != address {
 		address = "module.*." + r.Block
-		if slices.ContainsFunc(suspects, func(t target) bool { return blockOf(t.address) == r.Block }) { // no address stands for the root module too
+		// No single address covers both the root module and the called modules.
+		if slices.ContainsFunc(suspects, func(t target) bool { return blockOf(t.address) == r.Block }) {
 			address, r.Message = "", r.Message+" (in "+r.Block+")"
 		}
 	}
@@ -135,9 +138,9 @@ func listStateInstances(p *plan.Plan) map[string][]string {
 	return instances
 }
 
-// coverBlocks extends an exception for every instance, such as module.m[*].vm.a[*], to a
-// finding on a block whose instances are not known, and one for a block to its instances.
-// Which of the two a scanner names can differ from run to run.
+// coverBlocks widens exceptions in two ways. An exception for every instance, such as module.m[*].vm.a[*], also covers
+// a finding on a block whose instances are not known. An exception for a block also covers its instances. Whether a
+// scanner names the block or an instance can differ from run to run.
 func coverBlocks(matcher policy.ExceptionMatcher) policy.ExceptionMatcher {
 	return func(f api.Finding) *api.Exception {
 		exception := matcher(f)

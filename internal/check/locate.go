@@ -67,7 +67,7 @@ func (l *locator) locateResult(r *Result) {
 	matches := file.matchesResult(*r)
 	quoted := matches && r.Snippet != "" && r.Lines.First > 0
 	switch {
-	case path.IsAbs(r.File) && !certain && !quoted: // only its end fits, which any main.tf does
+	case path.IsAbs(r.File) && !certain && !quoted: // only the end of the path matches, as it would for any main.tf
 		return
 	case path.IsAbs(r.File):
 	case !certain && !quoted:

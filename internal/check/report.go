@@ -56,7 +56,7 @@ type Report struct {
 
 	BaseFailed bool `json:"base_failed,omitempty"` // the command gave no report for the base
 
-	Tool   string `json:"-"` // that wrote the last SARIF run, for [Report.WithExitCode]
+	Tool   string `json:"-"` // the tool that wrote the last SARIF run, for [Report.WithExitCode]
 	Origin Origin `json:"-"` // for [Report.Locate]
 }
 
@@ -79,15 +79,16 @@ type Result struct {
 	File    string    `json:"file,omitempty"` // as reported; relative to the repository once Located
 	Lines   Lines     `json:"lines,omitzero"`
 
-	Severity Severity `json:"severity,omitempty"` // if a threshold can change Level
+	Severity Severity `json:"severity,omitempty"` // set if a severity threshold can change Level
 
 	Address  string `json:"address,omitempty"`  // of the resource, for a result in the plan's JSON
 	Instance string `json:"instance,omitempty"` // the scanner's name for the instance of Block, if it gives one
 
 	Suppressed bool `json:"suppressed,omitempty"` // by the scanner's own ignore comment or file
-	Commented  bool `json:"commented,omitempty"`  // by a comment that [Ignores] would have disabled, were it new
+	// Commented is set if the result is suppressed by a comment that [Ignores] would disable if the comment were new.
+	Commented bool `json:"commented,omitempty"`
 
-	// These choose between files of one name. [Report.Locate] clears them.
+	// The following fields help to choose between files of the same name. [Report.Locate] clears them.
 	Snippet string `json:"-"` // the code at Lines, which may hold secrets
 	Exact   bool   `json:"-"` // the tool keeps the leading ../ of a path
 	Scanner string `json:"-"` // as in [Origin.Dirs]
@@ -187,7 +188,7 @@ func (r *Report) addWarning(text string) {
 // WithExitCode returns the report of a command that ended with code, or an error if the
 // command crashed. Scanners exit with a non-zero code when they have results.
 func (r Report) WithExitCode(code int) (Report, error) {
-	const cannotExecute = 126 // and above: the shell's codes for a missing command or a signal
+	const cannotExecute = 126 // shells use this code and higher ones for a command that cannot start or is killed
 	switch {
 	case code == 0:
 	case code < 0 || code >= cannotExecute:
@@ -211,7 +212,7 @@ func (r Report) explainsExitCode(code int) bool {
 		return code == 2
 	case "Checkov":
 		return code == 1
-	case "Trivy": // --exit-code chooses it, for results of any level
+	case "Trivy": // Trivy's --exit-code option can choose any code, for results of any level
 		return true
 	}
 	return slices.ContainsFunc(r.Results, func(result Result) bool { return result.Level == api.Deny && !result.Suppressed })

@@ -182,8 +182,9 @@ func (run *sarifRun) readResults() ([]Result, error) {
 			seen[id] = true
 		}
 		if from.isSuppressed() {
-			r.Suppressed, r.Commented = true, run.Tool.Driver.Name == "Checkov" // its comment may be on a module call
-			if r.Commented && r.Severity == Warning {                           // checkov gives this level to a skipped error
+			// Checkov's ignore comment may be on a module call, outside the result's file.
+			r.Suppressed, r.Commented = true, run.Tool.Driver.Name == "Checkov"
+			if r.Commented && r.Severity == Warning { // checkov gives this level to a skipped error
 				r.Severity = ""
 			}
 			r.Message += " (suppressed in the scanner: " + cmp.Or(strings.TrimSpace(from.Suppressions[0].Justification), "no reason given") + ")"
@@ -191,7 +192,8 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		if len(from.Locations) == 0 {
 			results = append(results, r)
 		}
-		for _, location := range from.Locations { // any of them may be on changed code, or lack an exception
+		// Each location gets a result, because any of them may be on changed code or lack an exception.
+		for _, location := range from.Locations {
 			r.Scanner = scanner
 			results = append(results, run.withLocation(r, location))
 			r.Instance = ""
@@ -226,7 +228,7 @@ func (run *sarifRun) resolvePath(file sarifArtifact) string {
 	switch {
 	case name == "" || path.IsAbs(name) || !path.IsAbs(base) || base == "/":
 		return name
-	case strings.HasSuffix(base, "/"+name): // it has scanned one file
+	case strings.HasSuffix(base, "/"+name): // the tool has scanned a single file, whose path is the base
 		return base
 	}
 	return path.Join(base, name)
@@ -310,7 +312,8 @@ func (r *sarifResult) formatMessage(rule sarifRule) string {
 	return strings.TrimSpace(text)
 }
 
-// isPass reports whether a result says that nothing is wrong. conftest gives its own no kind.
+// isPass reports whether a result says that nothing is wrong. conftest sets no kind on its passing results, so they are
+// recognised by level and rule ID.
 func (r *sarifResult) isPass(scanner string) bool {
 	return r.Kind == "pass" || r.Kind == "notApplicable" || scanner == "conftest" && r.Level == "none" && path.Base(r.RuleID) == "success"
 }

@@ -47,8 +47,9 @@ func (r *Rollout) pendingDestroys() []stack.Key {
 	})
 }
 
-// findOrdinaryPlan returns the first stack of a destroy rollout whose latest plan, saved or applied, is not a destroy plan, or
-// "". replanned lists the stacks before that one which an ordinary apply had kept, and which now have a destroy plan again.
+// findOrdinaryPlan returns the first stack of a destroy rollout whose latest plan, saved or applied, is not a destroy
+// plan, or "". replanned lists the earlier stacks of the rollout that had an ordinary plan applied, and now have a
+// destroy plan again.
 func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
 	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return r.record.findResult(k).Status == "" })
 	return r.Driver.findOrdinaryPlan(r.Repository.Config, r.record.state, keys)

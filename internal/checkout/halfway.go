@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// checkCompletable implements [ApplyOptions.RefuseHalfway]. A stack that cannot be applied holds nothing if none
+// checkCompletable implements [ApplyOptions.RefuseHalfway]. A stack that cannot be applied causes a refusal only if one
 // of its dependencies has a plan left to apply (docs/reference/mcp.md#rollouts).
 func (r *Rollout) checkCompletable(keys []stack.Key, o ApplyOptions, start applyStart) error {
 	if !o.RefuseHalfway {

@@ -73,7 +73,8 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 	}
 	j.notify(Compared{difference})
 	o.warrantChecksum, o.reported = r.Warrant, planned.Warrant.Verdicts
-	o.CheckShown = nil // the shown plan covers the new plan, and the checksum admits no other
+	// The new plan matches the plan that was shown, and the checksum prevents any other plan from being applied.
+	o.CheckShown = nil
 	return j.applyRecorded(ctx, r, o)
 }
 

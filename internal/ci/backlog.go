@@ -37,7 +37,7 @@ func (j *Job) FindPending(ctx context.Context, r *repo.Repository, h History, ke
 	slices.SortStableFunc(groups, func(a, b repo.BaseGroup) int { return cmp.Compare(ages[a.Commit], ages[b.Commit]) })
 	if len(groups) > 0 {
 		oldest = groups[len(groups)-1].Commit
-	} else { // the comparison also finds a sparse checkout, and the deletion of the last stack
+	} else { // compare anyway, to detect a sparse checkout or the deletion of the last stack
 		groups = []repo.BaseGroup{{Commit: cmp.Or(h.Base(""), j.Commit)}}
 	}
 
@@ -51,8 +51,9 @@ func (j *Job) FindPending(ctx context.Context, r *repo.Repository, h History, ke
 	return pending, oldest, err
 }
 
-// findPredecessorBases returns a base for each new stack among keys that may continue a missing stack of the record: the
-// newest recorded commit that had such a stack. A later commit, as one with a syntax error, would hide the former state.
+// findPredecessorBases returns a base commit for each new stack among keys that may be the successor of a recorded
+// stack that no longer exists. The base is the newest recorded commit that had the predecessor. A later commit, for
+// example one with a syntax error, would hide the former state.
 func (j *Job) findPredecessorBases(ctx context.Context, r *repo.Repository, h History, keys []stack.Key) (map[stack.Key]string, error) {
 	fresh := slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !h.Record.Of(k.String()).IsNew() })
 	if len(fresh) == 0 {
@@ -92,8 +93,8 @@ func (j *Job) findPredecessorBases(ctx context.Context, r *repo.Repository, h Hi
 	return bases, nil
 }
 
-// FindUnapplied returns the stacks among keys to which an earlier commit of a pull request's target was applied,
-// and which the target's own pipeline has yet to apply. base is a work tree of the target.
+// FindUnapplied returns the stacks among keys that are behind a pull request's target branch: they were applied at an
+// earlier commit, and the branch's own pipeline has yet to apply them again. base is a work tree of the target.
 func (j *Job) FindUnapplied(ctx context.Context, base *repo.Repository, h History, keys []stack.Key) ([]stack.Key, error) {
 	keys = slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool {
 		_, exists := base.Graph.Stack(k)

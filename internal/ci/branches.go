@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// readBranches reads the default branch's branches setting, so that all branches agree on who applies a
-// stack. A job of one of those branches then applies it.
+// readBranches reads the branches setting from the default branch, so that all branches agree on which branch applies a
+// stack. If the setting lists the job's own branch, the job applies that branch.
 func (j *Job) readBranches(ctx context.Context) (err error) {
 	if j.defaultBranch == "" {
 		if j.defaultBranch, err = j.Checkout.RemoteHead(ctx); err != nil {
@@ -49,7 +49,7 @@ func (j *Job) isEnvironmentBranch(name string) bool {
 // OtherBranch returns the branch that applies a stack, or "" if the job's branch does.
 func (j *Job) OtherBranch(k stack.Key) string {
 	owner := j.defaultBranch
-	for _, b := range slices.Backward(j.branches) { // the first one wins
+	for _, b := range slices.Backward(j.branches) { // go backward, so that the first matching entry wins
 		if slices.ContainsFunc(b.Stacks, func(pattern string) bool { return stack.Selects(pattern, k.String()) }) {
 			owner = b.Name
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The variables that describe a job's time limit, for the services that do not.
+// The variables that give a job's time limit and start, for CI services that do not report them.
 const (
 	MinutesVariable = "ASSIZE_JOB_MINUTES"
 	StartedVariable = "ASSIZE_JOB_STARTED"

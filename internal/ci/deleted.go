@@ -23,11 +23,12 @@ import (
 // Deletions finds out what the deleted stacks have left behind (docs/reference/ci.md#deleted-stacks).
 type Deletions struct {
 	Job        *Job
-	Repository *repo.Repository // without those stacks
+	Repository *repo.Repository // the current repository, without the deleted stacks
 	History    History
-	Pending    []stack.Key           // the stacks of Repository whose change is not applied yet
-	Selects    func(key string) bool // reports whether the job answers for a stack, and so can read its state
-	PullState  func(context.Context, repo.Config, stack.Key) ([]byte, error)
+	Pending    []stack.Key // the stacks of Repository whose change is not applied yet
+	// Selects reports whether the job is responsible for a stack, and so can read its state.
+	Selects   func(key string) bool
+	PullState func(context.Context, repo.Config, stack.Key) ([]byte, error)
 
 	graphs map[string]stack.Graph // by commit
 }
@@ -38,7 +39,7 @@ type Remains struct {
 	Err    error  // the state cannot be read
 	Keeper string // a stack that has taken the state over, or abandons it
 	Taker  string // a stack that may take the resources with its pending apply
-	Rival  string // a new stack that may have the same state, and whose own cannot be read
+	Rival  string // a new stack that may have the same state, but whose state cannot be read
 
 	HasNewStacks bool // a stack has been added with the deletion, or since
 }
@@ -149,7 +150,7 @@ func (d *Deletions) FindLastCommit(ctx context.Context, k stack.Key) (string, er
 			continue
 		}
 		later, err := d.Job.Checkout.FirstParents(ctx, known, d.Job.Commit, math.MaxInt32)
-		// The first is the job's own commit. One that cannot be scanned counts as lacking the stack.
+		// later[0] is the job's own commit. A commit that cannot be scanned counts as lacking the stack.
 		later = append(later, known)
 		return later[sort.Search(len(later)-1, func(i int) bool { return i > 0 && has(later[i]) })], err
 	}
@@ -236,7 +237,7 @@ func (d *Deletions) findMove(k stack.Key) (_ Remains, found bool) {
 	moves := listMoves(d.Repository.Graph, k)
 	for _, other := range d.Pending {
 		isRenamed := d.Repository.FormerDirs[other.Path] == k.Path && other.Instance == k.Instance
-		isNewInstance := other.Path == k.Path && k.Instance == "" // of a directory that had none
+		isNewInstance := other.Path == k.Path && k.Instance == "" // the directory has gained its first instances
 		receives := slices.ContainsFunc(moves, func(e statemove.Entry) bool { return e.Destination == other.String() })
 		if isRenamed || isNewInstance || receives {
 			return Remains{Taker: other.String()}, true

@@ -127,7 +127,7 @@ func (d *Deletions) checkDeletedDependents(ctx context.Context, keys []stack.Key
 			continue
 		}
 		commit, unknown := d.FindLastCommit(ctx, k)
-		if unknown != nil { // no run could destroy it first
+		if unknown != nil { // without its last commit, no run could destroy that stack first
 			continue
 		}
 		for _, dependency := range d.graphs[commit].Dependencies(k) {
@@ -186,8 +186,8 @@ func (d *Deletions) listObjects(ctx context.Context, k stack.Key) ([]string, err
 	return contents.Objects, err
 }
 
-// CheckDestroyAccepted refuses the destroy plans of deleted stacks until a manual run has the code of each. No pull
-// request has shown them, and naming a stack does not show its plan.
+// CheckDestroyAccepted refuses the destroy plans of deleted stacks until a manual run supplies the accept code of each
+// plan. No pull request has shown these plans, and a user who names a stack has not seen its plan yet.
 func CheckDestroyAccepted(w rollout.PipelineWork, changes map[string][]shown.Change, accepted []string) error {
 	var codes []string
 	for _, key := range w.Changing {

@@ -51,14 +51,15 @@ func ListCarried(checkout fs.FS, before Stamps, bound []string) ([]string, error
 		case stamp == before[name]:
 			return true
 		case strings.Contains(base, ".tfstate"):
-			return !private || !strings.HasSuffix(base, ".tfstate.backup") // those of a move outlive the jobs only here
+			// Carry the state backups of a move, which would otherwise be lost when the job ends.
+			return !private || !strings.HasSuffix(base, ".tfstate.backup")
 		}
 		return private && !strings.HasPrefix(base, "plan.") && base != "rollout.json" && base != ".gitignore"
 	})
 
 	for _, name := range bound {
 		if _, err := fs.Stat(checkout, name); err != nil {
-			continue // its absence is bound, or it is outside the checkout
+			continue // the plan is bound to the file's absence, or the file is outside the checkout
 		}
 		more, err := StampFiles(checkout, name)
 		if err != nil {

@@ -24,7 +24,8 @@ const (
 	gitea  = "gitea"
 )
 
-// A Forge takes a job's comments. A server's clients do not serve here: they need an App or an account.
+// A Forge is the API to which a job posts its comments. The server's forge clients cannot be used here, because they
+// need an App or an account.
 type Forge struct {
 	Kind, API, Repository string
 	Token                 string // "" if the job cannot comment
@@ -125,7 +126,8 @@ func (f Forge) MergedBy(ctx context.Context, commits []string) (numbers []int, _
 func (f Forge) listComments(ctx context.Context, number int) (_ []note, self string, _ error) {
 	d := dialects[f.Kind]
 	var u user
-	if err := f.callAPI(ctx, http.MethodGet, "/user", nil, &u); err != nil && problem.Code(err) != api.Refused { // a job's token is no user
+	// The forge refuses this request for a job's own token, which belongs to no user.
+	if err := f.callAPI(ctx, http.MethodGet, "/user", nil, &u); err != nil && problem.Code(err) != api.Refused {
 		return nil, "", err
 	}
 
@@ -150,7 +152,8 @@ func (f Forge) SaveComment(ctx context.Context, number int, marker, text string,
 		return err
 	}
 	for _, n := range notes {
-		own := n.author() == self || self == d.jobUser && strings.HasSuffix(n.author(), "[bot]") // an App's token is no user either
+		// An App's token belongs to no user, so its comments are recognised by the author's [bot] suffix.
+		own := n.author() == self || self == d.jobUser && strings.HasSuffix(n.author(), "[bot]")
 		if own && strings.HasPrefix(n.Body, marker) {
 			return f.callAPI(ctx, d.editMethod, f.repositoryPath(d.comment, number, n.ID), body, &n)
 		}

@@ -30,12 +30,12 @@ type Holds struct {
 	Reviews    *Reviews
 	Variables  Variables
 	Awaited    []stack.Key // pending stacks that this job does not plan
-	Named      []stack.Key // by a manual run
+	Named      []stack.Key // the stacks that a manual run names
 
-	Notes []string // about the differences from the reviews that hold nothing
+	Notes []string // notes about the differences from the reviews that cause no hold
 }
 
-// Check returns the reason to hold a planned stack, or nil. declared are its variables; see [ListStored].
+// Check returns the reason to hold a planned stack, or nil. declared lists the stack's variables; see [ListStored].
 func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, state stack.State, changes []shown.Change, declared []string) error {
 	former := stack.Key{Path: h.Repository.FormerDirs[k.Path], Instance: k.Instance}
 	for _, key := range []string{k.String(), former.String()} {
@@ -61,7 +61,8 @@ func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, 
 	return h.checkReviewed(ctx, k, changes, needsRecord, variablesCode)
 }
 
-// checkOrder keeps a stack behind those of other jobs, and behind any that could not be read.
+// checkOrder holds a stack that must wait for a pending stack of another job, or that may depend on configuration which
+// cannot be read.
 func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	g := h.Repository.Graph
 	s, _ := g.Stack(k)

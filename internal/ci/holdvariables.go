@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// checkVariables holds a stack that this job plans with other variables than its reviews had. Masked values
-// are not compared, so nothing else would notice that a default has replaced one. accepted is the code that
-// has ended the hold, or "".
+// checkVariables holds a stack if this job plans it with a different set of variables than its reviewed plans had.
+// Masked values are not compared, so nothing else would notice that a default has replaced such a value. accepted is
+// the accept code that has ended the hold, or "".
 func (h *Holds) checkVariables(ctx context.Context, k stack.Key, declared []string) (accepted string, _ error) {
 	if len(declared) == 0 {
 		return "", nil
@@ -38,7 +38,7 @@ func (h *Holds) checkVariables(ctx context.Context, k stack.Key, declared []stri
 			"or, to accept exactly this, start a manual run with accept set to %s (%s=%[1]s)", code, AcceptVariable)
 }
 
-// describeDifference returns "" if there is none.
+// describeDifference describes the missing and added variables, or returns "" if there are none.
 func describeDifference(d shown.VariableDifference) string {
 	list := func(names []string) string {
 		var prefixed []string

@@ -35,29 +35,29 @@ var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-(\d+)-\w+$`)
 
 // A Job is what a CI job works on. After [Job.Detect], exactly one of Branch and Target is set.
 type Job struct {
-	Branch  string // that it applies
-	Target  string // or into which its change is to be merged
+	Branch  string // the branch that the job applies
+	Target  string // the branch into which the job's change is to be merged
 	Stacked bool   // Target is not the branch that is applied
 
-	ByHand bool // a person started its pipeline
+	ByHand bool // a person started the job's pipeline
 
 	PullRequest int
 	Queued      []int  // in a merge queue or train: the pull requests that are planned together
-	Head        string // of the pull request, if known
-	URL         string // of its log
-	Selection   string // tells its comments from those of the jobs for other stacks
+	Head        string // the head commit of the pull request, if known
+	URL         string // the address of the job's log
+	Selection   string // distinguishes the job's comments from those of jobs for other stacks
 	Forge       Forge
-	Manual      manual.Site // that its comments link to
+	Manual      manual.Site // the copy of the manual that the job's comments link to
 
 	Checkout *git.Checkout
-	Commit   string // that is checked out
-	Tip      string // of Branch or Target, once fetched
-	Dir      string // of assize.yaml in the checkout
-	Top      string // directory of the checkout
+	Commit   string // the commit that is checked out
+	Tip      string // the newest commit of Branch or Target, once fetched
+	Dir      string // the directory of assize.yaml in the checkout
+	Top      string // the top directory of the checkout
 
 	disposable    bool // the runner is known to end with the job
 	defaultBranch string
-	pushed        string // the job's own branch, if only the branches setting could make it apply
+	pushed        string // the job's own branch, if it is applied only when the branches setting lists it
 	branches      []settings.Branch
 }
 
@@ -88,7 +88,7 @@ func (j *Job) Detect(getenv func(string) string) error {
 	if e.InTrain {
 		j.Queued = []int{j.PullRequest}
 	} else if queued != nil && j.Branch == "" && e.PullRequest == 0 {
-		number, _ := strconv.Atoi(queued[2]) // the forge knows no request 0
+		number, _ := strconv.Atoi(queued[2]) // an invalid number gives 0, which matches no pull request
 		j.Queued = []int{number}
 	}
 	if j.Branch == "" && j.Target == "" {

@@ -49,7 +49,7 @@ func (j *Job) CheckLossesStand(ctx context.Context, m Manifest) error {
 		if err != nil {
 			return err
 		}
-		if retired { // no later pipeline could empty its state
+		if retired { // the branch has deleted the stack, so no later pipeline could empty its state
 			continue
 		}
 		return problem.New(api.Stale, "the plan of %s destroys objects, but %s has newer changes to that stack or its dependencies", k, j.Branch).
@@ -64,7 +64,8 @@ func isOvertaken(g stack.Graph, freshness repo.Freshness, k stack.Key) bool {
 	return isBehind(k) || slices.ContainsFunc(g.Dependencies(k), isBehind)
 }
 
-// isRetired reports whether the branch has deleted a stack as this job has it, and no other stack continues it.
+// isRetired reports whether the branch has deleted a stack without changing it after this job's commit, and no other
+// stack is its successor.
 func (j *Job) isRetired(ctx context.Context, r *repo.Repository, k stack.Key) (bool, error) {
 	dir := path.Join(j.Dir, k.Path)
 	if !j.Checkout.HasPath(ctx, j.Commit, dir) || j.Checkout.HasPath(ctx, j.Tip, dir) {
@@ -97,7 +98,7 @@ func (j *Job) scanCommit(ctx context.Context, commit string) (*repo.Repository, 
 
 func (j *Job) openWorkTree(ctx context.Context, top string) (*repo.Repository, error) {
 	dir := filepath.Join(top, j.Dir)
-	if err := os.MkdirAll(dir, 0o700); err != nil { // the commit may lack it
+	if err := os.MkdirAll(dir, 0o700); err != nil { // the commit may lack the directory
 		return nil, err
 	}
 	return repo.Open(ctx, dir)

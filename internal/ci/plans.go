@@ -40,7 +40,7 @@ type Manifest struct {
 
 	Work      rollout.PipelineWork `json:"work"`
 	Selection string               `json:"selection"` // see [Job]
-	Named     []stack.Key          `json:"named"`     // by a manual run
+	Named     []stack.Key          `json:"named"`     // the stacks that a manual run names
 
 	Withheld []string `json:"withheld,omitempty"` // see [SecretSearch]; the apply job may lack these variables
 	Left     []string `json:"left,omitempty"`     // describes each deleted stack that has or may have resources
@@ -49,7 +49,8 @@ type Manifest struct {
 // LacksWork reports whether an earlier release wrote the manifest.
 func (m Manifest) LacksWork() bool { return m.Format == 1 }
 
-// InferWork completes such a manifest. Its job selected all stacks, and all its plans succeeded.
+// InferWork fills in Work for a manifest that an earlier release wrote. The job of such a manifest selected all stacks,
+// and all its plans succeeded.
 func (m *Manifest) InferWork(all []string) {
 	var planned []string
 	for _, s := range m.Rollout.Stacks {

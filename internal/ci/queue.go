@@ -41,7 +41,7 @@ func (j *Job) ReadQueue(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		number, _ := strconv.Atoi(match[1] + match[2]) // the forge knows no request 0
+		number, _ := strconv.Atoi(match[1] + match[2]) // an invalid number gives 0, which matches no pull request
 		if isPlanned && !isMerged && !slices.Contains(j.Queued, number) {
 			j.Queued = append(j.Queued, number)
 		}

@@ -93,7 +93,7 @@ func (j *Job) UpdateRecord(ctx context.Context, h *History, next func() (rollout
 			return problem.New(api.Unavailable, "cannot write the record of applied commits (%s): %w", j.recordRef(), err).
 				WithHint("let the job push to origin (contents: write, or %s on GitLab)", TokenVariable)
 		}
-		if current, err := j.ReadHistory(ctx); err == nil { // otherwise the next push fails too
+		if current, err := j.ReadHistory(ctx); err == nil { // if the record cannot be reread, the next push fails too
 			*h = current
 		}
 	}

@@ -98,7 +98,7 @@ func (j *Job) qualityIssue(key string, v api.Verdict, f api.Finding) map[string]
 	}
 }
 
-// caughtUpMax limits the commits whose pull requests hear of an apply.
+// caughtUpMax limits the number of commits whose pull requests get a comment about an apply.
 const caughtUpMax = 20
 
 // markerStart begins the first line of a job's comment.
@@ -165,7 +165,7 @@ func (j *Job) saveComment(ctx context.Context, number int, commit, record string
 // commitsSince returns the branch's newest commits after base, or without a base only the newest.
 func (j *Job) commitsSince(ctx context.Context, base string, limit int) ([]string, error) {
 	newest := j.Commit
-	if len(j.Queued) > 0 { // its own commit is not merged yet
+	if len(j.Queued) > 0 { // a queued job's own commit is not merged yet
 		newest = j.Tip
 	}
 	if base == "" {

@@ -21,8 +21,8 @@ type Reviews struct {
 	repository *repo.Repository
 	byCommit   map[string][]shown.Record
 	byNumber   map[int][]shown.Record
-	edited     map[string][]stack.Key // by a commit that no record describes
-	dependents map[string][]stack.Key // of the edited stacks, by the same commit
+	edited     map[string][]stack.Key // for each commit without a review record, the stacks that it edits
+	dependents map[string][]stack.Key // for each commit in edited, the dependents of the edited stacks
 	err        error                  // the forge is not asked again after a failure
 }
 
@@ -97,8 +97,8 @@ func (r *Reviews) readSince(ctx context.Context, base string) ([]string, error) 
 	return commits, nil
 }
 
-// listShown returns a copy of a record's changes of a stack. They are marked if a commit without a review has
-// edited the stack since the record's plan. commits are those of the branch, newest first.
+// listShown returns a copy of the changes that a record has for a stack. It marks the changes if an unreviewed commit
+// has edited the stack since the record's plan. commits lists the branch's commits, newest first.
 func (r *Reviews) listShown(record shown.Record, k stack.Key, commits []string) []shown.Change {
 	if end := slices.Index(commits, record.Base); end >= 0 {
 		commits = commits[:end]

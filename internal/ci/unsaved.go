@@ -23,7 +23,7 @@ type UnsavedStates struct {
 	Job     *Job
 	History *History
 	Key     string // see [PlanFile]
-	Dir     string // has a second copy, in case the push fails
+	Dir     string // the directory for a second copy of each state, in case the push fails
 }
 
 func unsavedRef(id string) string { return "refs/assize/unsaved/" + id }
@@ -118,7 +118,7 @@ func (u UnsavedStates) Choose(states map[string][]byte, current []byte) string {
 
 func lineageOf(state []byte) string {
 	var header struct{ Lineage string }
-	_ = json.Unmarshal(state, &header) // a missing state has none
+	_ = json.Unmarshal(state, &header) // a missing state has no lineage
 	return header.Lineage
 }
 
@@ -127,8 +127,8 @@ func (u UnsavedStates) holders(id string) []string {
 	return slices.DeleteFunc(r.Keys(), func(key string) bool { return !slices.Contains(r.Of(key).Unsaved, id) })
 }
 
-// Release ends the hold on a stack, and deletes the states that hold no other. restored is the ID
-// of the state that has become the stack's own, or "".
+// Release ends the hold on a stack, and deletes its unsaved states unless they also hold another stack. restored is the
+// ID of the unsaved state that has become the stack's state, or "".
 func (u UnsavedStates) Release(ctx context.Context, key, restored string) error {
 	ids := u.History.Record.Of(key).Unsaved
 	err := u.Job.UpdateRecord(ctx, u.History, func() (rollout.PipelineRecord, error) {

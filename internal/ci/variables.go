@@ -26,10 +26,10 @@ const MaskedVariable = "ASSIZE_MASKED_VARIABLES"
 // Variables are the TF_VAR_ values of a job. A CI service masks only its logs, and does not tell a job
 // which variables are secrets.
 type Variables struct {
-	names      []string            // of the input variables that are not empty
-	values     map[string]string   // that are long enough to mask, by the name of the input variable
-	plainLines string              // of [PlainVariable], each between line feeds
-	members    map[string][]string // of the values that [MaskedVariable] names, by the name of the input variable
+	names      []string            // the names of the input variables that are not empty
+	values     map[string]string   // the values that are long enough to mask, by input variable
+	plainLines string              // the lines of [PlainVariable], each between line feeds
+	members    map[string][]string // the parts of the values that [MaskedVariable] names, by input variable
 }
 
 // ReadVariables returns the variables in a job's environment.
@@ -81,8 +81,8 @@ func (v Variables) PossibleSecrets() secret.Catalog {
 	return secret.Given(texts...)
 }
 
-// ExceptPlain drops the values that no variable holds as a possible secret. The answer is the same for
-// all modules, because a value reaches the plans of other stacks through outputs.
+// ExceptPlain returns the catalog without the values that only non-secret variables hold. It decides once for all
+// modules, because a value can reach the plans of other stacks through outputs.
 func (v Variables) ExceptPlain(possible secret.Catalog, modules iter.Seq[*rootmodule.Module]) secret.Catalog {
 	if len(v.values) == 0 {
 		return possible
@@ -99,7 +99,7 @@ func (v Variables) ExceptPlain(possible secret.Catalog, modules iter.Seq[*rootmo
 	plainMembers, hiddenMembers := map[string]bool{}, map[string]bool{}
 	for name, value := range v.values {
 		members := hiddenMembers
-		// The line must have the value too, because a secret of the same name replaces it.
+		// Match the value as well as the name, because a secret of the same name replaces a plain variable.
 		isListed := strings.Contains(v.plainLines, "\n"+rootmodule.EnvPrefix+name+"="+value+"\n")
 		if (isListed || declaredPublic[name]) && !declaredSecret[name] && !isCredential(name, value) {
 			plain[value] = true
@@ -135,7 +135,8 @@ func isCredential(name, value string) bool {
 	return redact.Attribute.IsSecret(name) || strings.Contains(value, "PRIVATE KEY-----") || secret.AssignsCredential(value)
 }
 
-// RootModules reads the root module of each stack. That of a Terragrunt unit is its source, if that is local.
+// RootModules reads the root module of each stack. For a Terragrunt unit, it also reads the unit's source module, if
+// the source is local.
 func RootModules(r *repo.Repository) iter.Seq[*rootmodule.Module] {
 	return func(yield func(*rootmodule.Module) bool) {
 		seen := map[[2]string]bool{}

@@ -180,7 +180,7 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 		err = explainNoPlan(j, err)
 	}
 	err = o.explainOverrides(renderAction(problem.Apply, o.command, err))
-	if isDenial(err) { // it becomes a bare exit code
+	if isDenial(err) { // a denial becomes a bare exit code below, so print its links now
 		g.printRefusalLinks(err)
 	}
 	return result, asExitCode(err)
@@ -192,7 +192,7 @@ func explainNoPlan(j *checkout.Job, err error) error {
 		return err
 	}
 	explained := problem.New(api.NotFound, "%w", err)
-	last, _ := checkout.LastRollout(j.Config.Root) // without one, the cause is unknown
+	last, _ := checkout.LastRollout(j.Config.Root) // without a last rollout, the cause is unknown
 	if rollout.WasDenied(rollout.Find(&last, j.Key)) {
 		return rollout.AdviseAfterDenial(explained)
 	}
@@ -257,7 +257,7 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		}
 		return r.applyStacks(ctx, keys, o)
 	})
-	if instead != nil { // after the record is released
+	if instead != nil { // apply the newest plan only now that the rollout's record is released
 		return applyNewest(cmd, g, c, o, *instead)
 	}
 	return err

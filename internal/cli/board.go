@@ -27,14 +27,14 @@ type board struct {
 	json  bool
 	now   func() time.Time
 	done  chan struct{}
-	alive sync.WaitGroup // the drawing
+	alive sync.WaitGroup // tracks the goroutine that redraws the table
 
 	mu      sync.Mutex // guards both outputs and the fields below
 	known   drawing.Board
 	look    drawing.Options
 	screen  *screen // nil without a terminal that supports redrawing
 	beside  []*besideBoard
-	failure error // the first of writing to out
+	failure error // the first error from writing to out
 }
 
 // newBoard returns a board, which draws a table in place of the [progress] line.
@@ -122,7 +122,7 @@ func (b *board) lineWriter() io.Writer {
 
 type besideBoard struct {
 	board *board
-	rest  []byte // of a line that has not ended
+	rest  []byte // the start of a line that has not ended
 }
 
 func (w *besideBoard) Write(data []byte) (int, error) {

@@ -29,7 +29,7 @@ type buildOptions struct {
 	output   string
 
 	invocation string // the original flags, for hints
-	runFlags   string // those that the bundle does not store
+	runFlags   string // the evaluation flags that the bundle does not store, for hints
 }
 
 func newPolicyBuildCmd(g *globals) *cobra.Command {
@@ -77,7 +77,7 @@ func runBuild(g *globals, o buildOptions, path string) error {
 	if err := runPolicyTests(g, o, src, how); err != nil {
 		return err
 	}
-	src.Rego.RunOptions = policy.RunOptions{} // they applied to the tests only
+	src.Rego.RunOptions = policy.RunOptions{} // the run options apply only to the tests
 	data, err := bundle.Build(src)
 	if err != nil {
 		return err

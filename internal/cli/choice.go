@@ -24,7 +24,7 @@ import (
 type stackSelection struct {
 	dir      string   // -C
 	args     []string // keys of stacks, and patterns of keys
-	skip     []string // likewise
+	skip     []string // the keys and patterns of --skip
 	all      bool
 	base     string
 	changed  bool // --affected
@@ -34,7 +34,7 @@ type stackSelection struct {
 	quiet    bool                   // show tool and policy output only for failed or refused stacks
 
 	ignoreDependents bool
-	unnamed          bool // the arguments only locate stacks, and lift no refusal
+	unnamed          bool // the arguments only locate stacks, and do not lift the refusals that naming a stack lifts
 	literal          bool // the argument is a key, even if it has the characters of a pattern
 }
 
@@ -135,7 +135,8 @@ func (c stackSelection) singleStack() stackRef {
 
 // validate rejects conflicting options.
 func (c stackSelection) validate() error {
-	if slices.Contains(c.args, "") || slices.Contains(c.skip, "") { // a variable of a script that is not set, which must not mean the stack here
+	// An empty argument is usually a script's unset variable, and must not select the stack in the working directory.
+	if slices.Contains(c.args, "") || slices.Contains(c.skip, "") {
 		return problem.New(api.Invalid, "a stack argument is empty").WithHint("leave the argument out, or name a stack: assize stacks lists them")
 	}
 	if c.all && (len(c.args) > 0 || c.changed || c.base != "") {
@@ -166,8 +167,8 @@ func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack
 	return r.AffectedKeys(ctx, c.base)
 }
 
-// scopeWarning warns that --all has selected stacks outside the working directory, which terragrunt
-// run --all would not. It is "" if there are none.
+// scopeWarning returns a warning if --all has selected stacks outside the working directory, and otherwise "".
+// terragrunt run --all would not select such stacks.
 func (c stackSelection) scopeWarning(cfg repo.Config, keys []stack.Key) string {
 	here, err := cfg.RelativeDir(c.dir)
 	if err != nil || here == "." {

@@ -38,13 +38,13 @@ type ciCommand struct {
 	out    string // directory
 	plans  ci.PlanFile
 	folder string // the working directory, relative to assize.yaml
-	stacks string // of a manual run
+	stacks string // the stacks input of a manual run
 	holds  ci.HoldOptions
 	report ci.Report
 	silent bool // the comment belongs to another job
 
-	applyCommand string // that applies the plans of this job
-	nextStep     string // after a failure that neither a fix nor another pipeline would end
+	applyCommand string // the command that applies the plans of this job
+	nextStep     string // the advice after a failure that neither a fix nor another pipeline would resolve
 
 	variables ci.Variables
 	withheld  secret.Catalog // values that the comment and the reports must omit
@@ -174,7 +174,8 @@ func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *r
 
 func explainInPipeline(j *checkout.Job, result *api.StackResult, err error) error {
 	switch {
-	case result.NeedsOverride || isDenial(err) && result.Hint != "": // a preview has a hint about its later override
+	// Replace the advice to override, including a preview's hint about its later override.
+	case result.NeedsOverride || isDenial(err) && result.Hint != "":
 		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
 	case j.Stack.LockWasHeld() && err != nil:
 		return adviseRerun(err)
@@ -219,7 +220,8 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		if result.Summary != nil {
 			r.Shown[s.Key] = seen.outline
 		}
-		if len(s.Diagnostics) == 0 && (result.Denied == 0 || result.Exit != command.ExitPolicy) { // otherwise it only repeats them
+		// Leave out an error that only repeats the diagnostics or the denials.
+		if len(s.Diagnostics) == 0 && (result.Denied == 0 || result.Exit != command.ExitPolicy) {
 			s.Error = result.Error
 		}
 		if result.Via != "" {
@@ -227,7 +229,8 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		} else if result.Hint != "" {
 			s.Error = problem.Join(s.Error, result.Hint)
 		}
-		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // in a report, that status means a policy's denial
+		// In a report, the status "refused" means that a policy has denied the plan.
+		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy {
 			s.Status, s.GateRefused = api.StackFailed, true
 		}
 		if len(result.MayMoveTo) > 0 && c.job.Branch == "" {

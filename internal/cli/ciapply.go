@@ -111,7 +111,8 @@ func (c *ciApply) readPlans(ctx context.Context) (err error) {
 	return err
 }
 
-// recordStart precedes the first change, so that a killed job is caught up too.
+// recordStart writes the start of the apply to the branch's record. It runs before the first change, so that a later
+// pipeline also catches up after a job that was killed.
 func (c *ciApply) recordStart(ctx context.Context) error {
 	m := c.manifest
 	return c.job.UpdateRecord(ctx, &c.history, func() (rollout.PipelineRecord, error) {

@@ -107,7 +107,7 @@ func (c *ciCommand) planDestroy(ctx context.Context, current *repo.Repository, h
 	c.report.Commit, c.report.NextStep = c.job.Commit, "The pipeline's apply job applies these plans."
 	return c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error {
 		r.BaseRef = commit
-		r.Driver.IgnoreDependents = true // the dependents of that commit are not today's
+		r.Driver.IgnoreDependents = true // the dependents at the former commit are not the current dependents
 		search := ci.NewSecretSearch(c.withheld)
 		r.overview.scanPlan = search.ScanPlan
 		planned, err := c.planStacks(ctx, r, s.deleted, o)

@@ -46,7 +46,9 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 			c.applyCommand = ciApplyCommandLine(cmd, args)
 			c.stacks = cmp.Or(c.stacks, os.Getenv(ci.StacksVariable))
 			c.holds.Accepted = splitList(strings.ReplaceAll(cmp.Or(accept, os.Getenv(ci.AcceptVariable)), ",", " "))
-			if !cmd.Flags().Changed("lock") { // its credentials may be read-only, and the apply checks the state
+			// By default, take no state lock: the plan job's credentials may be read-only, and the apply checks the
+			// state.
+			if !cmd.Flags().Changed("lock") {
 				_ = cmd.Flags().Set("lock", "false") // a valid value
 			}
 			if err := cmp.Or(os.RemoveAll(filepath.Join(c.out, ci.PlansName)), os.RemoveAll(filepath.Join(c.out, outputsFile))); err != nil {
@@ -72,7 +74,8 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// ciApplyCommandLine returns the apply command for a plan command. It only names the options that may hold secrets.
+// ciApplyCommandLine returns the apply command for a plan command. Options that may hold secrets are named without
+// their values.
 func ciApplyCommandLine(cmd *cobra.Command, stacks []string) string {
 	line := "assize ci apply" + quoteAll(stacks...)
 	line += repeatFlags(cmd, []string{"skip", "chdir", "out", "branch", "forge", "api-url", "repository"})
@@ -241,7 +244,7 @@ func listWork(r *repo.Repository, s ciSelection, planned api.Rollout) rollout.Pi
 		Changing:   keyNames(changing),
 		Incomplete: len(r.Scan.Problems) > 0,
 	}
-	if w.Incomplete { // the others may be affected too
+	if w.Incomplete { // after a problem in the scan, the stacks without a plan may be affected too
 		w.Selected = w.Planned
 	}
 	if r.Config.Settings.Propagate.Dependents.Value {

@@ -29,7 +29,7 @@ func (c *ciCommand) planPullRequest(ctx context.Context) error {
 	defer remove()
 
 	dir = filepath.Join(dir, c.job.Dir)
-	if err := os.MkdirAll(dir, 0o700); err != nil { // the pull request may add it
+	if err := os.MkdirAll(dir, 0o700); err != nil { // the base lacks the directory if the pull request adds it
 		return err
 	}
 	base, err := repo.Open(ctx, dir)

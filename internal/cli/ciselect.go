@@ -15,11 +15,11 @@ import (
 
 // A ciSelection holds the stacks that a job answers for (docs/reference/ci.md#selecting-stacks).
 type ciSelection struct {
-	branch   []stack.Key // all that the job's branch applies
-	selected []stack.Key // of those
+	branch   []stack.Key // all stacks that the job's branch applies
+	selected []stack.Key // the stacks of branch that this job selects
 	forced   bool        // they are planned even if they have not changed
-	named    []stack.Key // by key, whether or not this job selects them
-	deleted  []stack.Key // that a manual run names, and this job selects
+	named    []stack.Key // the stacks that are named by key, whether or not this job selects them
+	deleted  []stack.Key // the deleted stacks that a manual run names and this job selects
 }
 
 // checkPatterns refuses an argument or a --skip pattern that matches neither a stack of r nor one of the former keys.
@@ -44,7 +44,8 @@ func (c *ciCommand) selectStacks(r *repo.Repository, former []string, record rol
 	}
 	missing := slices.DeleteFunc(slices.Clone(former), func(key string) bool { return isStack(r, key) })
 
-	// Only a whole key asks for a destroy, and only if it selects no remaining stack, as a directory does its instances.
+	// An entry asks for a destroy only if it is the whole key of a deleted stack and selects no remaining stack. A
+	// directory, for example, still selects its instances.
 	var manual, deleted []string
 	for _, entry := range splitList(c.stacks) {
 		if _, noMatch := r.Filter([]string{entry}, nil); noMatch == nil {

@@ -28,13 +28,13 @@ type Globals = command.Globals
 type globals struct {
 	*Globals
 
-	tool      tofu.Options      // from the command line, in its order
-	selection stackSelection    // of a plan, apply or destroy, as the user gave it
-	answers   map[string]string // to prompts, by stack and variable
+	tool      tofu.Options      // the tool's options, in the order of the command line
+	selection stackSelection    // the stack selection of a plan, apply or destroy, as the user gave it
+	answers   map[string]string // the answers to prompts, by stack and variable
 	exchange  *mcp.Exchange     // nil unless assize mcp has started the command
 
 	annotated bool  // failures have their own annotations in GitHub Actions
-	helpErr   error // of --help, whose function cannot return it
+	helpErr   error // the error from --help, which cobra's help function cannot return
 }
 
 // Run executes one command line and returns the exit code. It is the only

@@ -22,8 +22,8 @@ type closing struct {
 	stacks map[string]*stackOutput
 }
 
-// A stackOutput passes on a stack's output, except for its denial. It is behind the stack's log,
-// which therefore has everything.
+// A stackOutput passes on a stack's output, but holds back the text of a policy denial. The stack's log is written
+// before this filter, so the log is complete.
 type stackOutput struct {
 	out       io.Writer
 	capturing bool
@@ -31,7 +31,7 @@ type stackOutput struct {
 
 	denial     string // the captured text, once the job has ended
 	onlyDenied bool   // the stack's error would repeat the denial
-	hint       string // of the job itself, without the additions of the rollout check
+	hint       string // the job's own hint, without the additions of the rollout check
 }
 
 func (s *stackOutput) Write(data []byte) (int, error) {
@@ -92,7 +92,7 @@ func (r *rolloutCommand) printClosing(result api.Rollout) error {
 		s := &result.Stacks[i]
 		output := r.closing.outputOf(s.Stack)
 		details.Denials[s.Stack] = output.denial
-		if r.Driver.InPipeline && s.Status == api.StackFailed { // the file ends with the job
+		if r.Driver.InPipeline && s.Status == api.StackFailed { // the log file is lost when the CI job ends
 			s.Log = ""
 		}
 		if output.onlyDenied {

@@ -108,7 +108,8 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	r.continues = true
 	planned, err := r.planStacks(ctx, keys, o.plan)
 	r.continues = false
-	if err != nil && len(keys) > 0 && len(planned.Stacks) == 0 { // refused before it replaced the last rollout
+	// The destroy was refused before it replaced the last rollout, so there are no plans to discard.
+	if err != nil && len(keys) > 0 && len(planned.Stacks) == 0 {
 		return err
 	}
 	finishScan := func() error {
@@ -116,7 +117,7 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 		return g.finishScan(r.Repository, nil)
 	}
 	if err != nil {
-		_ = finishScan() // for its output; the first error is reported
+		_ = finishScan() // call it only to print the scan's problems; the earlier error is returned
 		outcome, discardErr := r.discardPlans(keys)
 		fmt.Fprintln(g.Err, "assize: "+outcome)
 		return errors.Join(err, discardErr)

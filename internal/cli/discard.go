@@ -73,7 +73,7 @@ func (r *rolloutCommand) discardSelection() (checkout.Discarded, error) {
 	switch c := r.choice; {
 	case c.all:
 		return r.DiscardAll()
-	case c.isSingleStack(): // which the graph may lack
+	case c.isSingleStack(): // open the stack directly, because the graph may lack it
 		j, err := c.singleStack().openJob(r.g, settings.Plan)
 		if err != nil {
 			return checkout.Discarded{}, err

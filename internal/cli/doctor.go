@@ -81,8 +81,8 @@ func runChecks(ctx context.Context, r *command.Connection) []doctor.Result {
 	return slices.Concat(results, listPauses(ctx, r), checkWebhooks(ctx, r))
 }
 
-// checkWebhooks reports the last webhook of the server's repositories, and why others get none. Those are only notes,
-// because polling makes up for webhooks.
+// checkWebhooks reports when the server last received a webhook, and why some repositories send none. Such problems are
+// only notes, because polling makes up for missing webhooks.
 func checkWebhooks(ctx context.Context, r *command.Connection) (results []doctor.Result) {
 	if r.Client == nil {
 		return nil
@@ -116,7 +116,7 @@ func checkWebhooks(ctx context.Context, r *command.Connection) (results []doctor
 	return results
 }
 
-// listPauses returns the server's pauses and holds, if the check of the connection has made one.
+// listPauses returns the server's pauses and holds. It returns nil unless the connection check has created a client.
 func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Result) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

@@ -161,7 +161,7 @@ func restoreOuterEnviron() {
 	if json.Unmarshal([]byte(os.Getenv(outerVariable)), &former) != nil {
 		return
 	}
-	_ = os.Unsetenv(outerVariable) // these fail only for invalid names
+	_ = os.Unsetenv(outerVariable) // Unsetenv and Setenv fail only for invalid names
 	for name, value := range former {
 		if value == nil {
 			_ = os.Unsetenv(name)

@@ -10,7 +10,7 @@ import (
 // groupedFlagsMin is the number of flags from which a command that plans or applies lists them in groups.
 const groupedFlagsMin = 30
 
-// flagGroups follow the common flags, which are all others.
+// flagGroups are the groups that the help lists after the common flags. A flag that is in no group is a common flag.
 var flagGroups = []struct {
 	title string
 	names []string

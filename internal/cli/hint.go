@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// renderAction words the actions of err that have the verb and no arguments as command, which works
-// from the current directory with the same stack and policies.
+// renderAction rewrites the suggested actions of err that have this verb and no arguments, so that they show command.
+// That command works from the current directory, with the same stack and policies.
 func renderAction(verb problem.Verb, command string, err error) error {
 	e, ok := errors.AsType[*problem.Error](err)
 	if !ok || len(e.Actions) == 0 || command == verb.Action().Command() {
@@ -63,7 +63,7 @@ func repeatFlags(cmd *cobra.Command, names []string) string {
 		if f.Shorthand != "" {
 			flag = "-" + f.Shorthand
 		}
-		if f.Value.Type() == "bool" { // which takes its value only with =
+		if f.Value.Type() == "bool" { // a Boolean flag takes its value only after =
 			b.WriteString(" " + flag + "=" + f.Value.String())
 			continue
 		}

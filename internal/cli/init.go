@@ -86,7 +86,8 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 	p.UnusedPolicies = slices.DeleteFunc(p.UnusedPolicies, func(folder string) bool {
 		return slices.ContainsFunc(cfg.Settings.Policies, func(used settings.Policy) bool { return strings.HasPrefix(path.Clean(used.Path)+"/", folder+"/") })
 	})
-	if p.Files[0].Exists { // its settings decide which directories are stacks, and assize stacks reports on them
+	// An existing assize.yaml decides which directories are stacks, and assize stacks reports on them.
+	if p.Files[0].Exists {
 		p.NoStacks, p.Stateless = false, nil
 	}
 	if f.dryRun {

@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// pipelineFlags are those of assize init --ci.
+// pipelineFlags are the flags of assize init --ci.
 type pipelineFlags struct {
 	service      string
 	drift        bool
@@ -54,7 +54,7 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 	if err != nil {
 		return err
 	}
-	if len(r.Scan.Terragrunt) > 0 { // before a pattern fails to match them
+	if len(r.Scan.Terragrunt) > 0 { // warn now, before a pattern fails to match the units
 		g.printWarnings("the pipeline will not plan the Terragrunt units; " + stack.EnableUnits)
 	}
 	p, err := f.pipeline.describePipeline(r, g.Version, checkout.DefaultBranch(ctx))

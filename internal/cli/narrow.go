@@ -21,8 +21,8 @@ import (
 // filtersAffected reports whether the arguments only choose among the affected stacks.
 func (c stackSelection) filtersAffected() bool { return len(c.args) > 0 && (c.changed || c.base != "") }
 
-// narrow applies --skip and such arguments. It names the stacks that they leave out, so that
-// a success is not taken for that of the whole change.
+// narrow filters keys by --skip, and by the arguments if they choose among the affected stacks. It names the stacks
+// that are left out, so that the user does not assume that the whole change has succeeded.
 func (g *globals) narrow(c stackSelection, r *repo.Repository, keys []stack.Key) ([]stack.Key, error) {
 	var only []string
 	if c.filtersAffected() {
@@ -143,7 +143,7 @@ func expandInPlace(dir string, args []string) error {
 		}
 		cfg, err := repo.Settings(dir)
 		if err != nil {
-			return nil // the command reports it
+			return nil // the command reports the error
 		}
 		here, err := cfg.RelativeDir(dir)
 		if err != nil {

@@ -94,7 +94,8 @@ func takeOutputName(dir string, args []string) (name string, stacks []string) {
 	return "", args
 }
 
-// printOutputs prints nothing unless it has all of them, so that no script goes on with a part.
+// printOutputs prints the outputs of the selected stacks. It prints no output unless it has read them all, so that no
+// script continues with a partial result.
 func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOptions) error {
 	ctx, force, stop := command.WatchInterrupts(ctx)
 	defer stop()
@@ -184,7 +185,7 @@ func (o outputOptions) selectValues(all map[string]stackOutputs) error {
 			if o.name != "" && name != o.name {
 				others = append(others, name)
 				delete(outputs, name)
-			} else if v.Sensitive && !reveal { // an object's type has its keys
+			} else if v.Sensitive && !reveal { // drop the type too, because an object's type reveals its keys
 				outputs[name] = outputValue{Sensitive: true}
 			}
 		}
@@ -225,7 +226,7 @@ func (o outputOptions) write(w io.Writer, all map[string]stackOutputs, single bo
 	return err
 }
 
-// htmlEscapes undoes those that the tools add to JSON.
+// htmlEscapes undoes the HTML escapes that the tools add to JSON.
 var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
 func (outputs stackOutputs) describe(text *strings.Builder) {
@@ -237,7 +238,7 @@ func (outputs stackOutputs) describe(text *strings.Builder) {
 		if outputs[name].Value == nil {
 			value.WriteString("(sensitive)")
 		} else {
-			_ = json.Indent(&value, outputs[name].Value, "", "  ") // it has been decoded
+			_ = json.Indent(&value, outputs[name].Value, "", "  ") // cannot fail: the value is valid JSON
 		}
 		for line := range strings.SplitSeq(name+" = "+htmlEscapes.Replace(value.String()), "\n") {
 			text.WriteString(page.Visible(line) + "\n")
@@ -251,7 +252,7 @@ func writeRaw(w io.Writer, name string, value json.RawMessage) error {
 		return problem.New(api.Invalid, "the output %s is not a string, number or Boolean", name).WithHint("use --json")
 	}
 	if text[0] == '"' {
-		_ = json.Unmarshal(value, &text) // it has been decoded
+		_ = json.Unmarshal(value, &text) // cannot fail: the value is valid JSON
 	}
 	_, err := io.WriteString(w, text)
 	return err

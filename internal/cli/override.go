@@ -97,7 +97,7 @@ func runOverride(g *globals, o overrideOptions) error {
 
 // remainingOverrideCommand returns the next step while stacks of the last rollout still need an override, or "".
 func remainingOverrideCommand(root, dir string) string {
-	last, _ := checkout.LastRollout(root) // without one, there are none
+	last, _ := checkout.LastRollout(root) // without a last rollout, no stack needs an override
 	var waiting []string
 	for _, result := range last.Stacks {
 		if result.NeedsOverride {
@@ -112,14 +112,14 @@ func remainingOverrideCommand(root, dir string) string {
 
 // sharesPendingRollout reports whether a plan belongs to the last rollout, and another of its stacks is unfinished.
 func sharesPendingRollout(j *checkout.Job, w api.Warrant) bool {
-	last, _ := checkout.LastRollout(j.Config.Root) // without one, there are none
+	last, _ := checkout.LastRollout(j.Config.Root) // without a last rollout, nothing is pending
 	own := rollout.Find(&last, j.Key)
 	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Stack != own.Stack && rollout.Unfinished(r) })
 }
 
 // explainMissingPlan adds what the last rollout knows to the error for a stack without a saved plan.
 func (o overrideOptions) explainMissingPlan(j *checkout.Job, err error) error {
-	last, _ := checkout.LastRollout(j.Config.Root) // without one, the error stands
+	last, _ := checkout.LastRollout(j.Config.Root) // without a last rollout, there is nothing to add to the error
 	var waiting []string
 	for _, result := range last.Stacks {
 		if result.Exit == command.ExitPolicy && result.Warrant != "" && len(result.Upstream) == 0 {

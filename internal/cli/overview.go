@@ -46,12 +46,12 @@ type overviewStack struct {
 	summaryOnly bool
 	changes     v1.ChangeList
 	outline     []shown.Change // only if the changes are published
-	variables   []string       // that its plan stores; only if the changes are published
+	variables   []string       // the variables that the plan stores; only if the changes are published
 	verdicts    []api.Verdict
 }
 
-// watchJob records the findings of a job, and with changes its plan. Call it after setting j.Emit.
-// published says that the readers of a pull request will see them, as in a job summary.
+// watchJob records the findings of a job and, if changes is true, its plan. Call it after setting j.Emit. published
+// means that the readers of a pull request will see the recorded data, for example in a job summary.
 func (o *overview) watchJob(j *checkout.Job, changes, published bool) {
 	s := &overviewStack{}
 	if published {
@@ -75,7 +75,9 @@ func (o *overview) watchJob(j *checkout.Job, changes, published bool) {
 				s.outline = shown.Outline(masked, e.Lineage, options, s.summaryOnly)
 				s.variables = ci.ListStored(j.Stack.Work.Module())
 			}
-			if len(e.CodeDiffs) > 0 { // they depend on the base, so the record of a review must not have them
+			// Code diffs depend on the base commit, so they are added only after the outline for the review record is
+			// made.
+			if len(e.CodeDiffs) > 0 {
 				options.CodeDiffs = e.CodeDiffs
 				items = review.Items(masked, nil, options)
 			}

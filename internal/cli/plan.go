@@ -58,7 +58,7 @@ type planOptions struct {
 
 	forecast      *checkout.Forecast
 	backUpMoves   bool
-	compared      bool // with the records of reviews
+	compared      bool // the plan will be compared with the records of reviews
 	showSensitive bool
 	apply         string // apply flags that select the same policies, for the hint
 }
@@ -233,7 +233,7 @@ func (o planOptions) describeForecast() string {
 // finishWithoutStacks ends a command that has found no stack. The exit code is 0, so the warning goes to standard error,
 // where a script's log has it even with --json.
 func (r *rolloutCommand) finishWithoutStacks() error {
-	if !hasDisabledUnits(r.Repository) { // those have a warning of their own
+	if !hasDisabledUnits(r.Repository) { // disabled Terragrunt units get a warning of their own
 		r.g.printWarnings("nothing was checked, because there is no stack in " + r.Repository.Config.Root + "; for another repository, use -C DIR")
 	}
 	return r.finishEmpty(explainNoStacks(r.Repository))

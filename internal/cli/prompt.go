@@ -16,7 +16,7 @@ import (
 // variablePrompter returns the function that asks for a job's missing variables, or nil without a
 // terminal. pause stops other output, and with it other prompts, until its result is called.
 func (g *globals) variablePrompter(ctx context.Context, j *checkout.Job, pause func() func()) func(rootmodule.Variable) (string, error) {
-	options, _ := j.Stack.Session().Effective("plan") // the command reports invalid ones
+	options, _ := j.Stack.Session().Effective("plan") // the command reports invalid options
 	allowed, err := strconv.ParseBool(j.Stack.Work.Tool().Getenv("TF_INPUT"))
 	if !g.CanPrompt() || !options.Enabled("-input", allowed || err != nil) {
 		return nil

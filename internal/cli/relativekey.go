@@ -17,7 +17,8 @@ import (
 // Stack arguments start at the repository's root, but a shell's paths start at the working
 // directory. This file reports an argument that means another stack when read as a path.
 
-// relativeKeyWarning describes the first such argument, or returns "".
+// relativeKeyWarning describes the first stack argument that would mean another stack if it were read as a path from
+// dir. It returns "" if there is no such argument.
 func relativeKeyWarning(cfg repo.Config, dir string, args []string) string {
 	here, err := cfg.RelativeDir(dir)
 	if err != nil || here == "." {
@@ -42,7 +43,7 @@ func relativeKeyWarning(cfg repo.Config, dir string, args []string) string {
 func (c stackSelection) refuseRelativeKeys() error {
 	cfg, err := repo.Settings(c.dir)
 	if err != nil {
-		return nil // the command reports it
+		return nil // the command reports the error
 	}
 	if warning := relativeKeyWarning(cfg, c.dir, slices.Concat(c.args, c.skip)); warning != "" {
 		return problem.New(api.Invalid, "%s", warning).WithHint("from the repository's root, every key is unambiguous")
@@ -50,8 +51,9 @@ func (c stackSelection) refuseRelativeKeys() error {
 	return nil
 }
 
-// refuseRelativePatterns does the same for patterns. One that starts with a directory's name and
-// matches nothing from the working directory has only one reading.
+// refuseRelativePatterns refuses a pattern that selects other stacks from the repository's root than from the working
+// directory. A pattern is not ambiguous if it starts with a directory's name and matches nothing from the working
+// directory.
 func (c stackSelection) refuseRelativePatterns(r *repo.Repository) error {
 	here, err := r.Config.RelativeDir(c.dir)
 	if err != nil || here == "." {

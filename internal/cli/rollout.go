@@ -30,7 +30,7 @@ type rolloutCommand struct {
 	choice      stackSelection
 	json        bool
 	force       <-chan struct{} // closed by the second Ctrl-C
-	interrupted context.Context // ends with the first, for prompts
+	interrupted context.Context // ends at the first Ctrl-C; used for prompts
 	hints       applyOptions    // for the commands that hints suggest
 	secrets     []string        // masked in the output of every stack
 
@@ -38,7 +38,9 @@ type rolloutCommand struct {
 	kind   api.RolloutKind
 	prompt sync.Mutex // held during a prompt without a board
 
-	planning   bool // an apply plans only some stacks again, so their changes are no overview
+	// planning is true while the stacks are planned. An apply gets no overview of the changes, because it replans only
+	// some stacks.
+	planning   bool
 	continues  bool // an apply follows the plan, so errors of the scan are reported after that
 	printsNext bool // the command ends with its next step
 	overview   overview
@@ -109,7 +111,8 @@ func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
 	console.Plain = r.g.isColorless(r.g.Out)
 	console.Terse = true
 	console.Force = r.force
-	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
+	// A drift check usually runs as a scheduled job, so its log counts as published.
+	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
 	j.Emit = func(event checkout.Event) error {
 		if w, ok := event.(checkout.Waiting); ok && r.board != nil {
@@ -206,7 +209,7 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 
 // stopBoard ends the display of progress, and lists the changes that stacks share.
 func (r *rolloutCommand) stopBoard(result api.Rollout) error {
-	r.g.annotated = !r.json // by the board
+	r.g.annotated = !r.json // unless it prints JSON, the board has annotated the failures
 	r.notes.flush(r.board.lineWriter())
 	r.board.stop()
 	if !r.printsOverview() {

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	eraseToEnd = "\x1b[J"   // of the screen
-	eraseRest  = "\x1b[K"   // of the line
-	cutLines   = "\x1b[?7l" // instead of going on in the next one
-	wrapLines  = "\x1b[?7h" // as terminals do
-	moveUp     = "\x1b[%dA" // to an earlier line
+	eraseToEnd = "\x1b[J"   // erase to the end of the screen
+	eraseRest  = "\x1b[K"   // erase the rest of the line
+	cutLines   = "\x1b[?7l" // cut long lines off instead of wrapping them
+	wrapLines  = "\x1b[?7h" // wrap long lines, as terminals do by default
+	moveUp     = "\x1b[%dA" // move the cursor up by a number of lines
 )
 
 // A screen redraws the last lines of a terminal in place. It never hides the cursor or leaves a mode
@@ -21,8 +21,8 @@ const (
 type screen struct {
 	w     io.Writer
 	size  func() (width, height int)
-	drawn []string // the lines that stand there
-	width int      // of the terminal when they were drawn
+	drawn []string // the lines that are currently on the screen
+	width int      // the terminal's width when the lines were drawn
 }
 
 // availableLines returns the drawable area. The last line is reserved for the cursor.

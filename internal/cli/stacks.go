@@ -37,7 +37,7 @@ func newStacksCmd(g *globals) *cobra.Command {
 				return err
 			}
 			g.warnScan(e)
-			if e.PatternErr != nil { // the list helps to correct it
+			if e.PatternErr != nil { // only warn, because the list of stacks helps to correct the pattern
 				report.Problem(g.Err, "warning", e.PatternErr.Error())
 			}
 			keeps, err := e.Filter(args, c.skip)

@@ -26,7 +26,7 @@ import (
 // A stackRef is a stack as the command line names it.
 type stackRef struct {
 	dir string // -C
-	key string // the argument; "" for the stack that dir is
+	key string // the stack argument; "" for the stack in dir
 }
 
 // commandArgs returns the quoted arguments that select the stack.
@@ -157,8 +157,8 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*checkout.Job, error)
 	return j, nil
 }
 
-// requireStack refuses the working directory if no stack was named and the directory is none. A local state
-// counts as a stack, even if its configuration has been deleted.
+// requireStack returns an error if no stack was named and the working directory is not a stack. A directory with a
+// local state counts as a stack, even if its configuration has been deleted.
 func (w stackRef) requireStack() error {
 	if w.key != "" || holdsConfiguration(w.dir) || hasUnitFile(w.dir) || hasLocalState(w.dir) {
 		return nil
@@ -237,7 +237,8 @@ func stackDir(dir string) (string, error) {
 func suggestDirectory(root, misspelt string) string {
 	meant := "."
 	for name := range strings.SplitSeq(misspelt, "/") {
-		entries, _ := os.ReadDir(filepath.Join(root, filepath.FromSlash(meant))) // an unreadable one suggests nothing
+		// An unreadable directory gives no suggestion.
+		entries, _ := os.ReadDir(filepath.Join(root, filepath.FromSlash(meant)))
 		var dirs []string
 		for _, entry := range entries {
 			if entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {

@@ -137,7 +137,7 @@ func (o *testOptions) validate(paths []string) error {
 type testMode struct {
 	rego       policy.RegoOptions
 	run        policy.Run                // where the plans come from
-	exceptions []policy.ExceptionMatcher // of the exceptions that are named
+	exceptions []policy.ExceptionMatcher // the matchers of the exceptions that are named explicitly
 	linked     map[string]testedPolicy   // by path, the policies that compile only together with others
 }
 
@@ -174,7 +174,7 @@ type fixture struct {
 	plan *plan.Plan
 	want suite.Want
 
-	verdict api.Verdict // of the unmutated policy
+	verdict api.Verdict // the verdict of the unmutated policy
 }
 
 func (g *globals) testPolicy(o testOptions, path string, how testMode) api.TestedPolicy {

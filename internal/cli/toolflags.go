@@ -123,7 +123,7 @@ func expandSingleDashes(root *cobra.Command, args []string) []string {
 			args[i] = "-" + args[i]
 		}
 		if flag != nil && !hasValue && flag.NoOptDefVal == "" {
-			i++ // its value, which may start with a dash
+			i++ // skip the flag's value, which may start with a dash
 		}
 	}
 	return args

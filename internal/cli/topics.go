@@ -41,7 +41,7 @@ func (g *globals) setUpHelp(root *cobra.Command) {
 	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "describeFlags .", 1))
 	printDefault := root.HelpFunc()
 	show := func(from *cobra.Command, words []string, complete bool) error {
-		cmd, rest, _ := from.Find(words) // it fails only for a root without a check of its arguments
+		cmd, rest, _ := from.Find(words) // Find fails only if the root command has no argument check
 		cmd.InitDefaultHelpFlag()
 		switch {
 		case len(rest) > 0 && cmd == root && printTopic(g.Out, root, rest[0]):

@@ -16,8 +16,8 @@ import (
 // blocksApply reports whether one verdict alone stops an apply.
 func blocksApply(v api.Verdict) bool { return policy.Stand(v) != api.StandsPassed }
 
-// printVerdicts prints every policy's result. Blocking findings are written last, to why, in the
-// violation format, except those that granted overrides.
+// printVerdicts prints every policy's result to out. Blocking findings are written last, to the writer why, in the
+// violation format, unless an override in granted waives them.
 func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Override, o report.Options) error {
 	var rest []api.Verdict
 	var against bytes.Buffer

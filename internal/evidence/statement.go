@@ -59,7 +59,7 @@ type Predicate struct {
 	PolicyResults *api.Composition `json:"policy_results"` // nil if nothing was evaluated
 	Overrides     []api.Override   `json:"overrides"`
 	Review        *gate.Review     `json:"review"`    // nil if no apply was granted
-	Approvers     int              `json:"approvers"` // who counted towards the rule
+	Approvers     int              `json:"approvers"` // the number of approvers who counted towards the rule
 
 	ApprovalRule *run.RuleApproval `json:"approval_rule,omitempty"` // the rule that stood in for a pull request's approvals
 

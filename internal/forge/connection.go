@@ -13,7 +13,7 @@ type Connection struct {
 	Organisation string // ID
 	Name         string
 	Kind         string
-	URL          string // of the web interface, without a trailing slash
+	URL          string // the address of the web interface, without a trailing slash
 	AppID        int64
 	Account      string // the App's slug, or the login
 	SignIn       bool   // users of this server sign in with it
@@ -38,8 +38,9 @@ type Host interface {
 	// Repositories returns the Name, URL, RemoteID and Installation of every accessible
 	// repository. It never returns a partial list.
 	Repositories(ctx context.Context) ([]Repository, error)
-	// Subscribe makes sure that a repository sends webhooks to the server at that URL, and to no earlier address of
-	// that server. former is the address of the last call, or "". It writes nothing if the webhook is up to date.
+	// Subscribe makes sure that a repository sends webhooks to the URL server, and to no earlier address of that
+	// server. former is the server's address at the last call, or "". Subscribe writes nothing if the webhook is up to
+	// date.
 	Subscribe(ctx context.Context, r Repository, server, former string) (Webhook, error)
 	// VerifyWebhook reports whether the forge has sent a webhook, and returns an ID that its repetitions share.
 	VerifyWebhook(header http.Header, body []byte) (delivery string, ok bool)

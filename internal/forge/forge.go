@@ -22,8 +22,8 @@ type Repository struct {
 	Installation int64  // of the GitHub App
 	Inaccessible bool   // the last sync did not find it
 
-	WithholdsSecrets bool // from pull requests that are not approved
-	PlanOnly         bool // on trial beside another tool, which applies
+	WithholdsSecrets bool // secrets are withheld from pull requests that are not approved
+	PlanOnly         bool // Assize only plans, while it is tried out beside another tool that applies
 }
 
 // The executors of a repository's stacks.
@@ -36,9 +36,9 @@ const (
 // be repeated, reordered or lost. The zero value stands for the default branch and the list of open
 // pull requests.
 type Hint struct {
-	PullRequest int    // its number
-	MergeGroup  string // or the full ref of a merge queue's temporary branch
-	OtherRef    bool   // or a tag, or a branch other than the default one
+	PullRequest int    // the number of a pull request
+	MergeGroup  string // the full ref of a merge queue's temporary branch
+	OtherRef    bool   // the change is to a tag, or to a branch other than the default branch
 }
 
 // ErrNotFound is returned for a pull request, comment or issue that does not exist.
@@ -57,7 +57,8 @@ type Client interface {
 	PullRequest(ctx context.Context, number int) (PullRequest, error)
 	// OpenPullRequests may leave Mergeable nil.
 	OpenPullRequests(ctx context.Context) ([]PullRequest, error)
-	// Reviews returns the reviews with a [ReviewState], oldest first, or the standing ones.
+	// Reviews returns the reviews with a [ReviewState], oldest first. A forge that lists only current decisions returns
+	// those instead; see [Review.Standing].
 	Reviews(ctx context.Context, number int) ([]Review, error)
 	// Pushers returns the logins that have pushed to a pull request while it was open.
 	// Unlike a commit's author, they are authenticated. They can repeat.
@@ -109,7 +110,7 @@ type PullRequest struct {
 	Title, URL  string
 	Author      string
 	Head        string // commit
-	Branch      string // of the head
+	Branch      string // the head branch
 	Base        string // branch
 	Open, Draft bool
 	Fork        bool  // the head is in another repository, or that repository is gone
@@ -119,7 +120,7 @@ type PullRequest struct {
 	MergedAt    time.Time
 	MergeCommit string
 	Updated     time.Time
-	Pipeline    int64 `json:",omitempty"` // that has the checks; a new one starts without them
+	Pipeline    int64 `json:",omitempty"` // the ID of the pipeline with the checks; a new pipeline starts without them
 }
 
 // A ReviewState is a reviewer's decision.
@@ -148,7 +149,7 @@ type Review struct {
 
 	// Standing marks an approval or a request for changes that the forge lists only until it is revoked. See [TrackReviews].
 	Standing bool
-	AuthorID int64 // of such a review
+	AuthorID int64 // the author's account ID, for a standing review
 }
 
 // A Comment is a comment on a pull request. IDs increase with time.
@@ -161,7 +162,7 @@ type Comment struct {
 	Touched bool // edited, answered or reacted to, on a forge that does not say which
 	Created time.Time
 
-	AuthorID int64 // with which Author signs in; it survives a rename
+	AuthorID int64 // the account ID with which Author signs in; it survives a rename
 }
 
 // A CheckState is the result of a check. There is no neutral state, because GitHub
@@ -183,9 +184,9 @@ type Check struct {
 	Summary string // Markdown, under 65,000 bytes
 	URL     string
 
-	Shared bool // its state is that of another pull request at the commit, which only Title says
+	Shared bool // the state comes from another pull request with the same commit; only Title tells the user so
 
-	// One of these says what the commit is checked for.
+	// Either PullRequest or Branch says what the commit is checked for.
 	PullRequest int
 	Branch      string
 

@@ -14,8 +14,8 @@ type Version struct {
 	Created time.Time
 }
 
-// StandingApproval returns the review for an approval that names no commit. It approves the last version
-// before it, and none if a time is missing or leaves the order open.
+// StandingApproval returns the review for an approval that names no commit. The review approves the last version that
+// was created before the approval. It has no commit if a time is missing or the order is ambiguous.
 func StandingApproval(login string, given time.Time, versions []Version) Review {
 	r := Review{Author: login, State: Approved, Submitted: given, Standing: true}
 	var last Version
@@ -33,8 +33,8 @@ func StandingApproval(login string, given time.Time, versions []Version) Review 
 	return r
 }
 
-// TrackReviews returns a list of decisions that only grows, as the stored counts of reviews require. known are
-// the standing approvals of its last result; those that the forge no longer lists become dismissed.
+// TrackReviews returns a list of decisions that only grows, as the stored counts of reviews require. known holds the
+// standing approvals from the previous call's result. Known approvals that the forge no longer lists become dismissed.
 func TrackReviews(known, listed []Review) []Review {
 	listed = slices.DeleteFunc(slices.Clone(listed), func(r Review) bool { return r.Standing && r.State != Approved })
 	if len(known) == 0 && !slices.ContainsFunc(listed, func(r Review) bool { return r.Standing }) {

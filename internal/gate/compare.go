@@ -61,8 +61,8 @@ func withoutProviders(address map[string]string) map[string]string {
 	return address
 }
 
-// CompareTargets refuses a plan whose providers would reach another cluster or project. A provider
-// has none if an apply has yet to write its kubeconfig.
+// CompareTargets refuses a plan whose providers would reach another cluster or project. It skips a provider that has no
+// target now, for example because an apply has yet to write its kubeconfig.
 func CompareTargets(was, now map[string]string) []problem.Notice {
 	for _, key := range slices.Sorted(maps.Keys(was)) {
 		if now[key] == "" || now[key] == was[key] {

@@ -18,14 +18,14 @@ type Facts struct {
 	Warrant  api.Warrant   `json:"Sealed"` // the runner protocol keeps the JSON names
 	Now      api.Binding   // observed now; Document is that of the evaluated plan
 	Policies int           // how many policies the applier named
-	Verdicts []api.Verdict // the applier's, on the plan about to be applied
-	StackDir string        `json:"Place"` // of the stack, in the directory where their paths begin
+	Verdicts []api.Verdict // the applier's verdicts on the plan about to be applied
+	StackDir string        `json:"Place"` // the stack's path, relative to the base directory of policy paths
 
 	Overrides []api.Override // all available overrides, applicable or not
 	At        time.Time      // the moment of the decision
 
-	// Review is set on a server. Policies are not evaluated again there: Policies is the
-	// size of the run's snapshot, and Verdicts are those of Sealed.
+	// Review is set on a server. A server does not evaluate the policies again: Policies is the size of the run's
+	// policy snapshot, and Verdicts are the verdicts in Warrant.
 	Review *Review
 }
 

@@ -5,7 +5,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// CompareUnit refuses a plan if Terragrunt or a file of the unit has changed. nil is a stack that is no unit.
+// CompareUnit refuses a plan if Terragrunt or a file of the unit has changed. An argument is nil for a stack that is
+// not a Terragrunt unit.
 func CompareUnit(was, now *api.BoundUnit) []problem.Notice {
 	switch {
 	case was == nil && now == nil:

@@ -129,8 +129,8 @@ func validateContent(w api.Warrant) error {
 			return damagedError("the warrant is missing an input digest")
 		}
 	}
-	// These are displayed before any comparison, so a forged warrant must not inject terminal
-	// sequences.
+	// The time, tool and workspace are displayed before any comparison, so a forged warrant must not inject terminal
+	// sequences through them.
 	if _, err := time.Parse(time.RFC3339, w.Created); err != nil || !isPlainName(b.Tool.Name) || !isPlainName(b.Tool.Version) || !isPlainName(b.Workspace) {
 		return damagedError("the warrant has an invalid time, tool or workspace")
 	}

@@ -45,7 +45,8 @@ var (
 // Add no guesses here: a check that they do not fit declares its files and scans.
 func (d Definition) Owner() func(name string) bool { return d.matchFiles(ownPath().MatchString) }
 
-// CertainOwner is [Definition.Owner] without the files that only a slash marks, which may be the command's output.
+// CertainOwner is like [Definition.Owner], but a word of the command does not count as the check's file merely because
+// it contains a slash. Such a word may name the command's output.
 func (d Definition) CertainOwner() func(name string) bool {
 	return d.matchFiles(scriptName().MatchString)
 }
@@ -60,7 +61,7 @@ func splitWords(command string) []string {
 func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bool {
 	named, previous := map[string]bool{}, ""
 	ruleDirs, readsRego := listRegoPaths(d.Command)
-	for _, name := range ruleDirs { // each may be a file
+	for _, name := range ruleDirs { // a path of rules may name a file instead of a directory
 		named[name] = true
 	}
 	command := withoutTargets(d.Command)
@@ -131,8 +132,9 @@ func MaySteer(name string) bool {
 	return !stackCode().MatchString(name) && !inertFile().MatchString(name)
 }
 
-// SplitChanges returns the changed files that the check takes from its own source, and the others that may
-// steer it. Only Scans rules those out: a script or a configuration can name any file.
+// SplitChanges divides the changed files. owned are the files that the check takes from its own source. exposed are the
+// other files that may influence the check. Only a definition with Scans can rule such files out, because a script or a
+// configuration can name any file.
 func (d Definition) SplitChanges(changed []string) (owned, exposed []string) {
 	owns, readsOnlyCode := d.Owner(), formatCall().MatchString(d.Command)
 	isNamed := Definition{Command: d.Command}.CertainOwner()

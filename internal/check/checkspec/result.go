@@ -45,7 +45,8 @@ func (r Result) WithCommitted(committed Result) Result {
 	return r
 }
 
-// WithBase returns r compared with the run on the base commit. If that has failed, no result is old.
+// WithBase returns r compared with the run on the base commit. If the run on the base has failed, every result counts
+// as new.
 func (r Result) WithBase(base Result) Result {
 	r.Report = r.Report.WithBase(base.Report)
 	r.Report.BaseFailed = base.Error != ""

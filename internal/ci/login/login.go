@@ -28,8 +28,8 @@ const LinesSuffix = "ENV"
 
 // Names are the CI variables of one environment.
 type Names struct {
-	Plain        string // has NAME=VALUE lines that are no secrets
-	Secrets      string // on GitHub, has NAME=VALUE lines
+	Plain        string // the variable with the NAME=VALUE lines that are not secret
+	Secrets      string // on GitHub, the secret with NAME=VALUE lines
 	SecretPrefix string // starts the name of a single secret
 	PlanPrefix   string
 	ApplyPrefix  string
@@ -64,14 +64,14 @@ type Variable struct {
 // A Login holds the variables that a job exports.
 type Login struct {
 	onGitHub bool
-	environ  map[string]string // of the job, before the login
+	environ  map[string]string // the job's environment before the login
 	exported map[string]Variable
 	plain    []Variable
 	secrets  []string // the values that the CI service does not know, because they are parts of a secret
 	inputs   []string // the names of the TF_VAR_ variables that are stored as secrets
 	unusual  []string // the names in secrets that may be parts of a value; see [usualName]
 
-	Warnings []string // show no part of a secret
+	Warnings []string // the warnings never show any part of a secret
 }
 
 // Read selects an environment's variables for a purpose. In rising precedence, they are the plain
@@ -97,7 +97,8 @@ func Read(environ []string, environment string, purpose Purpose) (*Login, error)
 		return nil, err
 	}
 	var planInputs []Variable
-	if purpose == PlanAndApply { // its plan must have the input variables of the pull request's plan
+	// An unattended job must plan with the same input variables as the pull request's plan.
+	if purpose == PlanAndApply {
 		if planInputs, err = l.readGroup(names.PlanPrefix+LinesSuffix, names.PlanPrefix); err != nil {
 			return nil, err
 		}

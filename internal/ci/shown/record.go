@@ -22,7 +22,7 @@ type Record struct {
 	Base   string              `json:"base"` // the target's commit, into which Head was merged for the plans
 	Target string              `json:"target"`
 	Dir    string              `json:"dir"`
-	Stacks map[string][]Change `json:"stacks"` // each one that has a plan
+	Stacks map[string][]Change `json:"stacks"` // the changes of each stack that has a plan
 
 	Variables Variables `json:"variables,omitzero"`
 }

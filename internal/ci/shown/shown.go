@@ -20,8 +20,8 @@ type Change struct {
 	Object  string            `json:"object,omitempty"` // for a loss: a digest of the ID, if that was shown
 	Values  map[string]string `json:"values,omitempty"` // the new values; "" for an unknown one
 
-	// Old has the values that the change overwrites, or those of the object that it destroys. It is nil if
-	// they are not recorded, and has "" for one that is masked.
+	// Old has the values that the change overwrites, or the values of the object that it destroys. A masked value is
+	// "". Old is nil if the old values are not recorded.
 	Old map[string]string `json:"old,omitzero"`
 	// Code has the code behind the values that the diff does not show. It is nil if that is not recorded.
 	Code map[string]string `json:"code,omitzero"`
@@ -91,7 +91,7 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 	return losses, others
 }
 
-// hasLossOf reports whether a change gives up the object that a shown one did, whatever takes its place.
+// hasLossOf reports whether c destroys the same object as the shown change, whatever replaces that object.
 func (c Change) hasLossOf(shown Change) bool {
 	c.Values = nil
 	shown.Values = nil
@@ -106,14 +106,15 @@ func (c Change) isCoveredBy(shown Change) bool {
 	shown.Old = selectComparable(shown.Old, c.Old)
 	c.Code = c.planned.digestCode()
 
-	// A record has no digest of the stack's files, and one of an earlier release has none of its code.
-	// Both count as the same while every edit of the stack has had its own review.
+	// A record has no digest of the stack's files, and a record of an earlier release has no digest of the stack's
+	// code. Files and code count as unchanged as long as every edit of the stack has had its own review.
 	isReviewed := !shown.PrecedesUnreviewedEdit
 	inputs := compare.Inputs{SameConfiguration: isReviewed, SameFiles: isReviewed}
 	return compare.Uncovered(shown.asPlan(c.planned), c.asPlan(c.planned), inputs).Equal
 }
 
-// selectComparable returns old values without those that the other change does not reveal, which become "".
+// selectComparable returns a copy of the old values own, in which each value that is masked in other becomes "". It
+// returns nil if either side has no recorded old values.
 func selectComparable(own, other map[string]string) map[string]string {
 	if own == nil || other == nil {
 		return nil

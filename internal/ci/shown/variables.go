@@ -8,11 +8,12 @@ import (
 // Variables records which input variables a job's environment has set. It has names only.
 type Variables struct {
 	Set []string `json:"set,omitempty"`
-	// Unset has an entry for each stack of the job: the other variables that its root module declares.
+	// Unset lists, for each stack of the job, the variables that its root module declares and that are not in Set.
 	Unset map[string][]string `json:"unset,omitempty"`
 }
 
-// NewVariables returns the record of a job that sets some variables. declared has those of each stack.
+// NewVariables returns the record of a job that sets the variables in set. declared lists the variables that each stack
+// declares.
 func NewVariables(set []string, declared map[string][]string) Variables {
 	v := Variables{Set: set, Unset: map[string][]string{}}
 	for key, names := range declared {
@@ -21,7 +22,8 @@ func NewVariables(set []string, declared map[string][]string) Variables {
 	return v
 }
 
-// A VariableDifference lists the variables of a stack that a job sets otherwise than its reviews did.
+// A VariableDifference lists the variables of a stack that its reviewed plans had and a job lacks (Missing), or the
+// reverse (Added).
 type VariableDifference struct{ Missing, Added []string }
 
 // CompareVariables compares a job that sets some variables with the reviews of a stack. One review that

@@ -17,7 +17,7 @@ var templates embed.FS
 type renderer struct {
 	templates  *template.Template
 	useAnchors bool
-	anchors    map[string]bool // that the file has defined
+	anchors    map[string]bool // the YAML anchors that the file has defined
 }
 
 func newRenderer(useAnchors bool) *renderer {

@@ -26,8 +26,8 @@ const DefaultTerragrunt = "1.0.6"
 type Pipeline struct {
 	Service      string
 	Source       Source
-	Branches     []string // that are applied, the default branch first
-	Dir          string   // of assize.yaml in the checkout
+	Branches     []string // the branches that are applied, the default branch first
+	Dir          string   // the directory of assize.yaml in the checkout
 	Environments []Environment
 	Clouds       Clouds
 	Terragrunt   string // version; "" if it is not needed
@@ -68,7 +68,7 @@ func (p Pipeline) InstallVariables() (names []string) {
 
 // A Source is the place to install Assize from. If it is zero, the runners must have Assize.
 type Source struct {
-	URL    string // of a release's files, or with Commit of a Git repository
+	URL    string // the address of a release's files or, if Commit is set, of a Git repository
 	Commit string
 }
 
@@ -77,7 +77,8 @@ var (
 	fullCommit     = lazy.Regexp(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 )
 
-// Resolve checks a source. In place of none, a release returns its own address.
+// Resolve validates a source. If the source is zero and version is a release, it returns that release's download
+// address.
 func (s Source) Resolve(version string) (Source, error) {
 	if s == (Source{}) {
 		if m := releaseVersion().FindStringSubmatch(version); m != nil {

@@ -33,9 +33,9 @@ var ErrNoServer = errors.New("no server is configured")
 type Connection struct {
 	*client.Client
 	Version      string // of this program, for the User-Agent header
-	Server       string // flag
-	Organisation string // flag, then the name
-	JSON         bool   // flag
+	Server       string // the value of --server
+	Organisation string // the value of --organisation, and later the resolved name
+	JSON         bool   // the value of --json
 }
 
 // AddFlags adds --server and --organisation.

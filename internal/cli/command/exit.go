@@ -34,7 +34,7 @@ func (e *Exit) Error() string {
 
 func (e *Exit) Unwrap() error { return e.Err }
 
-// ProblemExitCodes maps an error without an exit code of its own to one.
+// ProblemExitCodes maps problem codes to exit codes, for errors that have no exit code of their own.
 var ProblemExitCodes = map[api.Code]int{
 	api.Invalid:         ExitError,
 	api.Unauthenticated: ExitRefused,

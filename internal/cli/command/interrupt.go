@@ -23,7 +23,7 @@ func WatchInterrupts(parent context.Context) (ctx context.Context, force <-chan 
 	signals, pipes := make(chan os.Signal, 4), make(chan os.Signal, 1)
 	// A script's background jobs start with SIGINT ignored. The tool handles it even so.
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // nohup means it
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	signal.Notify(pipes, syscall.SIGPIPE)

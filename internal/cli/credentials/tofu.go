@@ -70,7 +70,7 @@ func Share(path, address, token string) error {
 		err = json.Unmarshal(held, &hosts)
 	}
 	if err == nil && (file == nil || hosts == nil) {
-		err = errors.New("null") // not ours to mend
+		err = errors.New("null") // report a null document or section instead of repairing the tool's file
 	}
 	if err != nil {
 		return readError(path, err)

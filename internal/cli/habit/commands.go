@@ -1,7 +1,7 @@
 package habit
 
-// A pointer gives the hint for a command line. Spaces separate its words, and bars the choices for
-// one word. A word also matches its plural. In a table, the first match counts.
+// A pointer gives the hint for a command line. In words, spaces separate the words, and | separates the alternatives
+// for one word. A word also matches its plural. In a table of pointers, the first match counts.
 type pointer struct{ words, hint string }
 
 // SearchChanges is the hint for a question about the changes of several stacks, or of a period.

@@ -129,7 +129,7 @@ func (g *globals) runMigrate(ctx context.Context, r *connection, address string,
 	} else if err := m.SaveJournal(ctx); err != nil {
 		return err
 	}
-	report.DryRun = false // a plan without changes is also the result
+	report.DryRun = false // if there was nothing to copy, the plan's report is the final report
 	template := ""
 	if len(report.Secrets) > 0 {
 		if template, err = migrate.WriteTemplate(o.secretsFile, organisation, report.Secrets); err != nil {

@@ -71,7 +71,8 @@ func workFlags(scope string, a origin.Resource) origin.Resource {
 	return a
 }
 
-// levelOf returns "custom" for a level whose flags allow less than its name. Assize shows its roles in that way.
+// levelOf returns the level of a team's access, or "custom" if the flags allow less than the level's name implies. An
+// Assize server shows its roles as such levels.
 func levelOf(scope string, a origin.Resource) string {
 	level, flags := a.Text("access"), workFlags(scope, a)
 	runs, state := flags.Text("runs"), flags.Text("state-versions")
@@ -119,7 +120,8 @@ func highestRole(scope string, a origin.Resource) identity.Role {
 	return identity.Maintainer
 }
 
-// organisationRole returns the role that names a team's flags (docs/operations/identity.md#terraform-cloud-team-access).
+// organisationRole returns the role that corresponds to a team's organisation access flags, or ""
+// (docs/operations/identity.md#terraform-cloud-team-access).
 func organisationRole(team origin.Resource) identity.Role {
 	has := origin.Resource{Attributes: team.Object("organization-access")}.Flag
 	switch {
@@ -134,8 +136,9 @@ func organisationRole(team origin.Resource) identity.Role {
 	return ""
 }
 
-// compareRoles reports whether a team's role at the destination exceeds its access at the source, and records
-// that in o. Levels and flags do not show it, since several roles look alike. limit is the most that they grant.
+// compareRoles reports whether a team's role at the destination exceeds its access at the source, and records the
+// difference in o. Access levels and flags do not reveal this, because several roles have the same ones. limit is the
+// highest role that the source's level and flags grant.
 func (p *pass) compareRoles(o *object, source, stored origin.Resource, limit identity.Role) bool {
 	own, have := identity.Role(source.Text(attributeRole)), identity.Role(stored.Text(attributeRole))
 	if rankOf(own) > rankOf(limit) && rankOf(own) > rankOf(have) && !hasNativeGrant(source) {

@@ -42,8 +42,8 @@ func (c *stateCopy) isNeeded(ctx context.Context, current state.Write) (bool, er
 	return err == nil, err
 }
 
-// checkStackIsAhead handles a stack that has had the source's current version, and then those in since.
-// If one of these came from the source, it is the source that has gone back.
+// checkStackIsAhead handles a stack that has had the source's current version, followed by the versions in since. If
+// one of those later versions came from the source, the source has been rolled back, which is a conflict.
 func (c *stateCopy) checkStackIsAhead(ctx context.Context, current state.Write, since []v1.StateVersion, versions []origin.StateVersion) error {
 	earlier := versions[min(1, len(versions)):]
 	if !slices.ContainsFunc(earlier, func(v origin.StateVersion) bool { return v.Serial == current.Serial }) {
@@ -67,7 +67,8 @@ func (c *stateCopy) checkSourceIsAhead(ctx context.Context, current state.Write,
 		return c.newConflict(conflictDiverged)
 	case current.Serial <= c.head.Serial || current.Lineage != "" && c.head.Lineage != "" && current.Lineage != c.head.Lineage:
 		return c.newConflict(conflictSource)
-	case slices.ContainsFunc(versions[:head], func(v origin.StateVersion) bool { return v.Serial <= c.head.Serial }): // later applies have hidden it
+	// The source went back to an earlier serial, and later applies have raised the serial again.
+	case slices.ContainsFunc(versions[:head], func(v origin.StateVersion) bool { return v.Serial <= c.head.Serial }):
 		return c.newConflict(conflictSource)
 	}
 	later, err := findShared(ctx, versions[:head], stored)

@@ -20,7 +20,7 @@ type object struct {
 	kind, name string
 	sourceID   string // "" if nothing refers to it
 	collection string // the path that creates it
-	members    string // the path before its ID; "" for collection
+	members    string // the path that precedes the object's ID; "" means the same as collection
 	origin.Resource
 	initial  map[string]any // attributes that are only sent on creation
 	optional []string       // attributes that are empty if the source has none
@@ -30,17 +30,19 @@ type object struct {
 	reset      func() error // precedes an update
 }
 
-// ownAttributes protect a stack from running too early. A server from before they existed ignores them.
+// ownAttributes are Assize's attributes that keep a stack from running too early. A server that predates them ignores
+// them.
 var ownAttributes = []string{attributePending, attributeMissing}
 
-// ensureObject creates an object, or compares it with the existing one, which has no ID if there is
-// none. It returns the destination's object, and false after a failure that it has reported or if
-// the object stays removed.
+// ensureObject creates an object at the destination, or compares it with existing. existing has no ID if the
+// destination lacks the object. It returns the destination's object. The result is false after a failure, which it has
+// reported, or if the object stays removed.
 func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resource) (origin.Resource, bool) {
 	key := p.objectKey(o)
 	id := p.journal.stored[key]
 	renamed := existing.ID == "" && p.labels[id] != ""
-	if renamed && (o.kind == kindVariableSet || o.kind == kindPolicySet) { // the stacks of a later wave need it
+	// Keep using a set that was renamed at the destination, because the stacks of a later wave need it.
+	if renamed && (o.kind == kindVariableSet || o.kind == kindPolicySet) {
 		var err error
 		if existing, err = p.destination.getResource(ctx, joinPath(o.members, id)); !p.checkError(o.kind, o.name, err) {
 			return existing, false
@@ -148,7 +150,8 @@ func (p *pass) noteRemaining(kind, name string, sent map[string]any, stored orig
 	}
 }
 
-// replaceIfAllowed keeps differences unless told otherwise: the team may have made them on purpose since the last pass.
+// replaceIfAllowed calls write to replace the differing values, but only with Overwrite: the team may have changed them
+// on purpose since the last pass.
 func (p *pass) replaceIfAllowed(kind, name string, different []string, write func() error) error {
 	slices.Sort(different)
 	switch {
@@ -245,7 +248,7 @@ func (p *pass) listChildren(ctx context.Context, parent, path string) ([]origin.
 // A link is a to-many relationship at the destination.
 type link struct {
 	kind, owner string   // for the report
-	path        string   // identifies it in the journal
+	path        string   // identifies the relationship in the journal
 	have        []string // destination IDs
 	want        []string // source IDs
 	add, remove func(ids []string) error

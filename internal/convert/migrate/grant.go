@@ -13,7 +13,8 @@ import (
 // attributeGrant is set by an Assize server where flags would give more or less than a team has.
 const attributeGrant = "assize-grant"
 
-// hasNativeGrant reports whether a team or an access is copied as a grant. A copy makes no owners.
+// hasNativeGrant reports whether a team or a team's access is copied as a grant. The owner role is never copied that
+// way.
 func hasNativeGrant(source origin.Resource) bool {
 	return source.Text(attributeGrant) != "" && source.Text(attributeRole) != string(identity.Owner)
 }
@@ -22,7 +23,8 @@ func hasOrganisationAccess(team origin.Resource) bool {
 	return slices.Contains(slices.Collect(maps.Values(team.Object("organization-access"))), any(true))
 }
 
-// copyGrant gives the grant of source. stored is what the team has at that scope, with no ID if it has nothing.
+// copyGrant gives a team the grant that source describes. stored is the team's existing access at that scope, and has
+// no ID if the team has none.
 func (p *pass) copyGrant(ctx context.Context, key, name string, grant v1.GiveGrant, source, stored origin.Resource) bool {
 	grant.Organisation, grant.Role = p.destination.Organisation, source.Text(attributeGrant)
 	write := func() error { return p.destination.Ask(ctx, grant, nil) }

@@ -14,7 +14,8 @@ func (p *pass) isOnHold(w *container) (is bool) {
 	return is || p.isNew(p.idOf(w.ID)) || p.stacks[w.ID].Flag(attributePending)
 }
 
-// holdPlanned holds the stacks that the plan would hold before anything changes, so that an interruption leaves them held.
+// holdPlanned puts the stacks on hold that the migration's plan would hold. It runs before anything else changes, so
+// that an interruption leaves them held.
 func (p *pass) holdPlanned(ctx context.Context) error {
 	for _, w := range p.copiedWorkspaces() {
 		if !p.dryRun && p.plannedHolds[w.ID] {
@@ -40,7 +41,7 @@ func (p *pass) releaseWorkspaces(ctx context.Context) error {
 	forEach(ctx, p.Options, "finishing workspaces", p.copiedWorkspaces(), func(w *container) {
 		id := p.idOf(w.ID)
 		held := p.holdAll || p.held[w.ID] || p.hasUnknown(w)
-		if held { // first, because a repository can start runs
+		if held { // hold the stack first, because linking its repository can start runs
 			held = p.checkError(kindHold, w.Name(), p.holdStack(ctx, w))
 			if !held {
 				return

@@ -16,8 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A journal holds what passes have copied, by key. The destination stores it. Something that it
-// lists and the destination lacks was removed on purpose.
+// A journal records, by key, the objects that passes have copied. The destination stores it. If the journal lists an
+// object that the destination lacks, that object was removed on purpose.
 type journal struct {
 	mu      sync.Mutex
 	stored  map[string]string // nil if the destination keeps none
@@ -75,7 +75,8 @@ func (p *pass) journalKey(kind string, parts ...string) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", strings.ToLower(p.source.Address()), kind, parts)))
 }
 
-// objectKey includes the attributes by which an object is matched: one that the source renames is new here.
+// objectKey returns an object's key in the journal. The key includes the attributes by which the object is matched, so
+// an object that is renamed at the source counts as new.
 func (p *pass) objectKey(o object) string {
 	switch o.kind {
 	case kindWorkspace:

@@ -102,9 +102,9 @@ type pass struct {
 	holdAll bool
 	outages int
 	labels  map[string]string // names, by destination ID
-	tokens  []Secret          // of notifications that an earlier pass has copied
+	tokens  []Secret          // the tokens of notifications that an earlier pass has copied
 
-	stacks    map[string]origin.Resource // at the destination before this pass, by source ID
+	stacks    map[string]origin.Resource // the destination's stacks before this pass, by source ID
 	connected map[string]bool            // repositories, by lower-case name
 }
 
@@ -116,7 +116,7 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 		labels: map[string]string{}, stacks: map[string]origin.Resource{}, connected: map[string]bool{}, report: newReport(m, dryRun)}
 	m.journal.changes = map[string]string{}
 
-	// Each step refers only to objects of earlier ones. Stacks can run after the last.
+	// Each step refers only to objects that earlier steps have copied. Stacks can run after the last step.
 	for _, step := range []func(context.Context) error{
 		p.matchStacks, p.holdPlanned, p.findRepositories, p.copyAgentPools, p.copyProjects, p.copyTeams, p.copyProjectAccess, p.findLegacySets,
 		p.copyWorkspaces, p.copyPoolScopes, p.copyVariableSets, p.copyPolicies, p.copyPolicySets, p.copyModules, p.findSSHKeys,

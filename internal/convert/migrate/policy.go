@@ -76,7 +76,7 @@ func (p *pass) copyPolicyCode(ctx context.Context, policy, stored origin.Resourc
 	}
 	path := "/api/v2/" + joinPath("policies", stored.ID)
 	upload := func() error { return p.destination.uploadBytes(ctx, path+"/upload", bytes.NewReader(code)) }
-	if len(stored.List("enforce")) == 0 { // it is listed once there is code
+	if len(stored.List("enforce")) == 0 { // the API lists "enforce" only once the policy has code
 		return p.applyChange(kindUpload, policy.Name(), created, upload)
 	}
 	res, err := p.destination.Do(ctx, http.MethodGet, path+"/download", "", nil)
@@ -174,7 +174,8 @@ func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Reso
 			return err
 		}
 		open = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(packed)), nil }
-	case repository != "": // the server publishes it, and until then the set blocks runs
+	// The server publishes the version from the repository. Until then, the set blocks runs.
+	case repository != "":
 		if !p.isConnected(repository) {
 			p.recordOmission(kindUpload, name, "it blocks runs until its repository is connected")
 		}

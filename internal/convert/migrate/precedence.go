@@ -13,8 +13,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A legacyOrder says where a variable set predates Assize's use of HCP Terraform's order. There it
-// ranks without regard to its owner or the case of its name, so a stack can get another value.
+// A legacyOrder says on which side a variable set was created before Assize adopted HCP Terraform's order of
+// precedence. On that side, the set's rank ignores its owner and the case of its name, so a stack can get a different
+// value.
 type legacyOrder struct{ atSource, atDestination bool }
 
 func (p *pass) findLegacySets(ctx context.Context) error {
@@ -41,7 +42,7 @@ type candidate struct {
 	legacy        legacyOrder
 }
 
-// signed puts priority sets first, and reverses their order.
+// signed negates the rank of a value from a priority set, so that priority sets come first and in reverse order.
 func (c candidate) signed(rank int) int {
 	if c.set.Flag("priority") {
 		return -rank
@@ -145,7 +146,8 @@ func (p *pass) restoresWinner(w *container, v origin.Resource) bool {
 	})
 }
 
-// relateSources returns a relationship to the objects of the source that are listed in ids, or whose copies are.
+// relateSources returns a relationship to each source object in all for which ids lists its own ID or the ID of its
+// copy.
 func (p *pass) relateSources(all []*container, ids []string) origin.Relationship {
 	var related []origin.Resource
 	for _, c := range all {
@@ -179,8 +181,8 @@ func (p *pass) stackAfterPass(w *container) *container {
 	return &stack
 }
 
-// checkPrecedence holds the stacks that would take a variable from another place than their
-// workspaces, and get another value from it.
+// checkPrecedence holds each stack that would get a different value for a variable than its workspace does, because
+// another definition of the variable wins at the destination.
 func (p *pass) checkPrecedence() {
 	var sets []*container
 	for _, set := range p.variableSets {
@@ -189,7 +191,7 @@ func (p *pass) checkPrecedence() {
 	for _, w := range p.copiedWorkspaces() {
 		copied := collectCandidates(p.stackAfterPass(w), sets)
 		for key, all := range collectCandidates(w, p.variableSets) {
-			if len(copied[key]) == 0 { // the set that it lacks is reported
+			if len(copied[key]) == 0 { // a variable set that the stack lacks is reported elsewhere
 				continue
 			}
 			was, is := slices.MinFunc(all, compareAtSource), slices.MinFunc(copied[key], compareAtDestination)

@@ -26,7 +26,8 @@ func (p *pass) copyAgentPools(ctx context.Context) error {
 	return nil
 }
 
-// copyPoolScopes follows the workspaces, which need their pools first.
+// copyPoolScopes copies the workspaces and projects that each agent pool allows or excludes. It runs after the
+// workspaces are copied, whereas the pools themselves must exist before the workspaces.
 func (p *pass) copyPoolScopes(ctx context.Context) error {
 	for _, pool := range p.pools {
 		id := p.idOf(pool.ID)

@@ -57,7 +57,7 @@ type Report struct {
 	NotCopied    []Omission `json:"not_copied"`
 	Warnings     []string   `json:"warnings"`
 	Secrets      []Secret   `json:"missing_secrets"`
-	Held         []string   `json:"held_stacks"` // refuse runs until their copy is complete
+	Held         []string   `json:"held_stacks"` // the stacks that refuse runs until their copy is complete
 
 	ids map[string]string // at the destination, by source ID
 }
@@ -76,7 +76,7 @@ type Omission struct {
 	Kind    string `json:"kind"`
 	Name    string `json:"name"`
 	Reason  string `json:"reason"`
-	Failed  bool   `json:"failed"` // it should have been copied
+	Failed  bool   `json:"failed"` // the object should have been copied
 	Surplus bool   `json:"only_at_destination,omitempty"`
 }
 

@@ -94,7 +94,8 @@ func (p *pass) copyWorkspaceRepository(ctx context.Context, w *container, stack 
 	if linked && !p.LockSource && !w.Flag("locked") {
 		p.addWarning("VCS-driven workspaces are not locked at the source, so one merge could be applied on both servers. Use --lock-source.")
 	}
-	// Without queue-all-runs, pushes start no run before a first manual one, which a workspace with state has had.
+	// Without queue-all-runs, pushes start no run until a first run is started manually. A workspace with state has
+	// already had that run.
 	queue := w.Flag("queue-all-runs") || w.One("current-state-version").ID != ""
 	p.copyRepository(ctx, follower{name: w.Name(), path: joinPath("workspaces", stack), source: w.Resource, stored: p.stacks[w.ID],
 		settings: []string{"file-triggers-enabled", "trigger-prefixes", "trigger-patterns"}, derived: map[string]any{"queue-all-runs": queue}})

@@ -41,7 +41,7 @@ type container struct {
 	tags                                                  map[string]string
 	variables, access, notifications, consumers, triggers []origin.Resource
 	variablesErr                                          error            // why variables could not be read
-	currentRun                                            origin.Resource  // when the workspaces were listed
+	currentRun                                            origin.Resource  // the current run at the time when the workspaces were listed
 	incomplete                                            bool             // one of its lists has failed
 	approvals                                             *v1.ApprovalRule // with the names of teams; only an Assize server has it
 	legacy                                                legacyOrder
@@ -245,7 +245,8 @@ func consumersPath(workspace string) string {
 func (r *reader) readWorkspace(ctx context.Context, c *container) {
 	page, err := r.source.List(ctx, joinPath("workspaces", c.ID, "vars"))
 	c.variables, c.variablesErr = page.Data, r.requireReadable(err)
-	if r.source.Assize { // only the effective variables show those of a project or repository
+	// Assize lists the variables of a project or repository only among the effective variables.
+	if r.source.Assize {
 		for _, v := range r.listKind(ctx, kindVariable, c.Name(), joinPath("workspaces", c.ID, "all-vars")).Data {
 			if v.One("configurable").ID == "" && v.One("varset").ID == "" {
 				c.variables = append(c.variables, v)
@@ -273,7 +274,7 @@ func (r *reader) readWorkspace(ctx context.Context, c *container) {
 		delete(n.Attributes, "delivery-responses") // large
 	}
 	c.triggers = r.listKind(ctx, kindTrigger, c.Name(), inboundTriggersPath(c.ID)).Data
-	// Otherwise the list holds every workspace of the organisation or project.
+	// If the state is shared with the whole organisation or project, the list would hold all of its workspaces.
 	if !sharesWidely(c.Resource) {
 		for _, consumer := range r.listKind(ctx, kindSharing, c.Name(), consumersPath(c.ID)).Data {
 			c.consumers = append(c.consumers, origin.Resource{ID: consumer.ID})

@@ -19,7 +19,7 @@ const reasonSetsIncomplete = "it is kept until every variable set has been copie
 // and reports the values that they still override. complete is false if a set has failed.
 func (p *pass) checkLeftoverSets(ctx context.Context, sets []origin.Resource, complete bool) {
 	keep := ""
-	if !complete { // its successor may be the one that failed
+	if !complete { // the set that failed to copy may be the replacement of a leftover set
 		keep = reasonSetsIncomplete
 	}
 	var leftover []*container

@@ -58,7 +58,7 @@ func (p *pass) pruneLink(l link) {
 			uncopied[p.nameOf(id)] = true
 		}
 	}
-	// A member that is not a copy may stand for one that could not be matched.
+	// If a wanted member could not be matched, a member that is not a copy may be its replacement, and is not pruned.
 	anyTarget := l.anyTarget && len(uncopied) == 0
 	for _, id := range l.have {
 		if wanted[id] || uncopied[p.labelOf(id)] && !p.isCopy(id) {

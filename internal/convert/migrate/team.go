@@ -37,7 +37,8 @@ func (p *pass) copyTeams(ctx context.Context) error {
 		match, withhold := takeMatch(&existing, matchName(name)), ""
 		exceeds := name != ownersTeam && p.compareRoles(&o, team, match, organisationRole(team))
 		if role := identity.Role(team.Text(attributeRole)); team.Text(attributeGrant) == "" && role.Grantable() && rankOf(role) < rankOf(organisationRole(team)) {
-			team.Attributes[attributeGrant] = string(role) // an earlier release, whose flags show more than it gives
+			// The source is an earlier release of Assize, whose flags show more access than the role gives.
+			team.Attributes[attributeGrant] = string(role)
 		}
 		if exceeds { // the server derives a role only from flags that change
 			o.reset = func() error { return p.clearOrganisationAccess(ctx, match) }
@@ -91,7 +92,8 @@ func (p *pass) copyMembers(ctx context.Context) error {
 		if email == "" {
 			p.names[member.ID] = p.nameOf(user)
 			p.recordOmission(kindMember, p.nameOf(user), "the source shows no email address to invite")
-			takeMatch(&existing, func(r origin.Resource) bool { return p.labelOf(r.ID) == p.nameOf(user) }) // not only at the destination
+			// Remove the member's match from existing, so that it does not count as being only at the destination.
+			takeMatch(&existing, func(r origin.Resource) bool { return p.labelOf(r.ID) == p.nameOf(user) })
 			continue
 		}
 		p.names[member.ID] = email

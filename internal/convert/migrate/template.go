@@ -117,8 +117,8 @@ func renderEntries(secrets []Secret) []byte {
 
 const templatesMax = 100
 
-// WriteTemplate returns the path of a template with all the secrets. It adds entries only to a file
-// without values. If another lacks an entry, it writes NAME-2.yaml.
+// WriteTemplate returns the path of a template that lists all the secrets. It adds entries to an existing file only if
+// the file has no values. If a file with values lacks an entry, it writes a new file such as NAME-2.yaml.
 func WriteTemplate(path, organisation string, secrets []Secret) (string, error) {
 	extension := filepath.Ext(path)
 	stem := strings.TrimSuffix(path, extension)
@@ -233,7 +233,7 @@ func isVerbatim(value yaml.Node, lines []string) bool {
 	case value.Kind != yaml.ScalarNode || value.Anchor != "":
 		return false
 	case value.Style == yaml.SingleQuotedStyle || value.Style == yaml.DoubleQuotedStyle:
-		var line yaml.Node // it parses by itself only if the closing quote is in it
+		var line yaml.Node // the line parses on its own only if it contains the closing quote
 		return value.Line <= len(lines) && yaml.Unmarshal([]byte(lines[value.Line-1]), &line) == nil
 	}
 	return value.Style == yaml.LiteralStyle || value.Style == 0 && value.Value == ""

@@ -67,7 +67,7 @@ func (p *pass) copyVariables(ctx context.Context, from *container, id, path stri
 func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored origin.Resource) (missing, ok bool) {
 	o := object{kind: kindVariable, name: name, sourceID: v.ID, collection: path, optional: []string{"description"},
 		Resource: origin.Resource{Type: "vars", Attributes: pickAttributes(v.Attributes, "key", "category", "description")}}
-	o.Attributes["hcl"] = v.Flag("hcl") && v.Text("category") != "env" // where it has no effect
+	o.Attributes["hcl"] = v.Flag("hcl") && v.Text("category") != "env" // hcl has no effect on environment variables
 	if isIgnored(v) {
 		p.addWarning("Variable " + name + " is copied, but remote runs ignore it because its name is reserved.")
 	}
@@ -86,7 +86,8 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	case stored.ID == "":
 		o.Attributes["sensitive"], o.initial = true, map[string]any{attributeMissing: true}
 		missing = true
-	case !stored.Flag("sensitive"): // its value is from before the source hid it, and may have been rotated
+	// The stored value was copied before the source made it sensitive, and may have been rotated since.
+	case !stored.Flag("sensitive"):
 		o.Attributes["sensitive"], o.Attributes[attributeMissing] = true, true
 		missing = missing || p.Overwrite
 	case !missing:
@@ -102,7 +103,7 @@ func (p *pass) recreateVariable(ctx context.Context, o object, stored origin.Res
 	p.withLock(func() { p.ids[o.sourceID] = stored.ID })
 	return p.replaceIfAllowed(o.kind, o.name, []string{"sensitive"}, func() error {
 		path := joinPath(o.collection, stored.ID)
-		// If the server refuses the new attributes, it does so before the variable is gone.
+		// Patch first, so that the server can refuse the new attributes before the variable is deleted.
 		if err := p.destination.patchResource(ctx, path, o.Type, o.Attributes); err != nil {
 			return err
 		}

@@ -107,7 +107,7 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 
 	attributes := pickAttributes(w.Attributes, workspaceSettings...)
 	attributes[attributeOrigin] = p.originOf(w.ID)
-	if repositoryOf(w.Resource) == "" { // otherwise they follow with the repository
+	if repositoryOf(w.Resource) == "" { // with a repository, these attributes are copied together with it
 		maps.Copy(attributes, pickAttributes(w.Attributes, "queue-all-runs", "file-triggers-enabled"))
 	}
 	if p.source.HashiCorp {
@@ -138,7 +138,7 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	if w.Flag("hyok-enabled") || w.One("data-retention-policy").ID != "" {
 		p.recordOmission(kindWorkspace, w.Name(), "its own encryption key or data retention policy is not copied; the server's apply")
 	}
-	if existing.ID != "" && existing.Text(attributeOrigin) != p.originOf(w.ID) { // this is its first copy
+	if existing.ID != "" && existing.Text(attributeOrigin) != p.originOf(w.ID) { // this pass is the first to copy the workspace to the existing stack
 		attributes[attributePending] = true
 		p.withLock(func() { p.pending[w.ID] = true })
 	}
@@ -188,8 +188,8 @@ func (p *pass) chooseConfiguration(ctx context.Context, w *container) (string, e
 	return applied, nil
 }
 
-// copyConfiguration copies the last applied configuration version, so that the stack can be planned
-// without a checkout. Without a newer state, it replaces the stack's own only on request.
+// copyConfiguration copies the last applied configuration version, so that the stack can be planned without a checkout.
+// Unless a newer state is copied too, it replaces the stack's existing configuration only on request.
 func (p *pass) copyConfiguration(ctx context.Context, w *container, stack string, withState bool) error {
 	version, err := p.chooseConfiguration(ctx, w)
 	if version == "" {

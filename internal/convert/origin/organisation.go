@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An Organisation is one on a server with the Terraform Cloud API.
+// An Organisation is an organisation on a server with the Terraform Cloud API.
 type Organisation struct {
 	Resource // its ID is its name
 	// HashiCorp is true for HCP Terraform and Terraform Enterprise, which run only Terraform.
@@ -53,7 +53,8 @@ func OpenOrganisation(ctx context.Context, address string, getenv func(string) s
 		var native struct{ Name string }
 		err := s.getJSON(ctx, "/v1/organisations/"+url.PathEscape(name), &native)
 		o.Assize = err == nil && native.Name != ""
-		// Only Assize has such IDs. Taken for another server, it would seem to lack approval rules and project variables.
+		// Only Assize has IDs that start with org_. If it were treated as another kind of server, its approval rules
+		// and project variables would be missed.
 		if err != nil && strings.HasPrefix(o.Text("external-id"), "org_") {
 			return nil, problem.New(problem.Code(err), "%s is an Assize server, but its /v1 API cannot be read: %w", u.Host, err).
 				WithHint("check the token, and that any proxy in between forwards /v1")
@@ -155,8 +156,8 @@ func (o *Organisation) DownloadModule(ctx context.Context, name, provider, versi
 
 const lockReason = "Moved by assize migrate"
 
-// HasMigrationLock reports whether a workspace has the lock of a call to Lock. Its holder does not
-// show that: the token's user may also be running an apply.
+// HasMigrationLock reports whether a workspace was locked by [Organisation.Lock]. It goes by the lock's reason instead
+// of its holder, because the token's user may also be running an apply.
 func HasMigrationLock(workspace Resource) bool {
 	return workspace.Flag("locked") && workspace.Text("locked-reason") == lockReason
 }

@@ -19,7 +19,7 @@ type Account struct {
 	Concerns       []string // differences that need a decision
 }
 
-// checkState begins the concern about a state, which goes on with its reason.
+// checkState is the prefix of a concern about a state. The reason follows it.
 const checkState = "check the state: "
 
 // Terms describe where a state is, and what its apply requires.

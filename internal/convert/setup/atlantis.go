@@ -188,8 +188,8 @@ func atlantisVariables(name, dir, workspace string) map[string]string {
 // workspaceSeparator matches what terragrunt-atlantis-config replaces to name a workspace after a directory.
 var workspaceSeparator = lazy.Regexp(`[^\w-]+`)
 
-// describeAtlantisWorkspace finds a workspace that may have been only a name: Atlantis selects
-// it in the built-in plan step, and not for run steps.
+// describeAtlantisWorkspace handles a project whose workspace may have been only a label. Atlantis selects the
+// workspace in its built-in plan step, but not for run steps.
 func (d *draft) describeAtlantisWorkspace(p *project) {
 	steps := p.workflow.stages["plan"].Steps
 	selects := slices.ContainsFunc(steps, func(s step) bool {

@@ -56,7 +56,8 @@ func parseServerFile(name string, data []byte) (*yaml.Node, error) {
 	return node, nil
 }
 
-// findChartConfig returns the text of repoConfig, or that of the values which hold it.
+// findChartConfig returns the text of a Helm chart's repoConfig key, or the text of a values key that contains
+// repoConfig, or "".
 func findChartConfig(n *yaml.Node) string {
 	for i, child := range n.Content {
 		if n.Kind == yaml.MappingNode && i%2 == 1 {
@@ -145,7 +146,7 @@ func (d *draft) chooseAtlantisServer(found []string, mayGuess bool) error {
 			break
 		}
 		used = found[0]
-		_ = d.readAtlantisServer(used, data) // as the probe did
+		_ = d.readAtlantisServer(used, data) // cannot fail: the probe has read the same data
 		d.server.authoritative = false
 		d.review.add("is assumed to configure this repository's Atlantis server; if it does not, pass --atlantis-repos FILE", used)
 	}

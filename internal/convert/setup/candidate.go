@@ -133,9 +133,9 @@ func (d *draft) findMatches(dir string, below map[string]map[string]bool) []matc
 			m := match{candidate: c, label: strings.Join(rest, "."), specific: scope == dir || len(d.stackDirs) == 1 || slices.Contains(c.words, path.Base(dir))}
 			switch {
 			case scope != dir && slices.ContainsFunc(rest, func(w string) bool { return below[scope][w] }):
-				// Named after another stack.
+				// Skip a file that is named after another stack.
 			case env >= 0 && envName().MatchString(m.label) && !strings.Contains(m.label, own[env]):
-				// For another environment than the directory's.
+				// Skip a file that is for another environment than the directory's.
 			case m.specific:
 				specific = append(specific, m)
 			default:

@@ -88,7 +88,7 @@ func mergeSettings(proposed File, present string) (string, error) {
 
 // mergeMappings adds the missing keys to own, and reports whether it changed. A value that differs becomes a comment.
 func mergeMappings(own, proposed *yaml.Node) (changed bool) {
-	var values map[string]any // with those of merge keys
+	var values map[string]any // decoded, so that it includes the keys that YAML merge keys add
 	_ = own.Decode(&values)   // parseYAML has decoded it
 
 	for pair := range slices.Chunk(proposed.Content, 2) {

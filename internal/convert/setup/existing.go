@@ -126,7 +126,8 @@ func (d *draft) findMovedStates(root []byte, directories map[string][]byte) (map
 	return moved, nil
 }
 
-// keepsStateAs reports whether next has the state of s, or only completes a backend that had no settings.
+// keepsStateAs reports whether next uses the same state as s. It is also true if next only adds settings to a backend
+// that had none.
 func (s loadedStack) keepsStateAs(next loadedStack) bool {
 	if s.address.ID != "" {
 		return s.state == next.state

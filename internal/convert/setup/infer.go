@@ -95,8 +95,8 @@ func (in *inference) chooseFiles(matches []match) {
 	}
 }
 
-// completedBy reports whether a shared backend file adds a missing setting.
-// One that names a single state is refused: every stack would write to it.
+// completedBy reports whether a shared backend file adds a missing setting. It is false for a file that names a single
+// state, because every stack would write to that state.
 func (in *inference) completedBy(m match) bool {
 	single := slices.ContainsFunc(m.names, func(name string) bool {
 		return slices.Contains([]string{"key", "prefix", "path", "address", "secret_suffix", "workspaces.name"}, name)
@@ -177,7 +177,7 @@ func (in *inference) addStacks(managed []scan.ManagedWorkspace) {
 		in.addStack("", "")
 		in.addNote("has var files per environment but only one state; add instances with a backend_config each")
 	case single && !slices.ContainsFunc(in.vars, func(m match) bool { return m.label == byVars[0] && in.needsFile(m) }):
-		in.addStack("", "") // it plans without the file, which may be for another state
+		in.addStack("", "") // the stack can plan without the var file, which may be for another state
 	case single:
 		in.addStack("", byVars[0])
 		in.addNote("has a var file for only one environment, which is assumed to use the default workspace")

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// discardFlag matches Atlantis's server flag, its configuration key and its variable, in lower case.
-// The group is a value of false, which a list of variables has under a key of its own.
+// discardFlag matches Atlantis's discard-approval-on-plan option as a server flag, a configuration key or a variable,
+// in lower case. The group captures the value false, which a list of variables puts under a separate "value" key.
 var discardFlag = lazy.Regexp(`discard[-_]approval[-_]on[-_]plan(\W+(?:value\W+)?false)?`)
 
 // keepApprovals sets apply.keep_approvals, unless the repository deploys an Atlantis that discards approvals.

@@ -22,8 +22,8 @@ type source struct {
 
 	projects  []*project
 	ignored   []string // directories that the tool is told to leave alone
-	defaults  rule     // of a project that is added later
-	branch    string   // likewise
+	defaults  rule     // the requirements of a project that is added later
+	branch    string   // the branch of a project that is added later
 	autoMerge string   // the merge method, or ""
 }
 
@@ -59,20 +59,20 @@ type workflow struct {
 	name, file    string // file is "" without custom steps
 	stages        map[string]stage
 	variables     map[string]string // that the tool sets for steps
-	varFile       string            // that the built-in plan step passes last, if it exists
+	varFile       string            // the var file that the built-in plan step passes last, if it exists
 	missing       bool              // defined in a file that was not read
 	noPolicyCheck bool
 }
 
 // A conversion is what the converter has derived from a project so far.
 type conversion struct {
-	key      string // of the stack that it becomes; "" if none
+	key      string // the key of the stack that the project becomes; "" if none
 	settings *layer
 
-	commandTool string   // that its run steps call
+	commandTool string   // the tool that the project's run steps call
 	planInputs  []string // the -var, -var-file and -backend-config arguments of its plan stage
 
-	planFiles  []string          // in which its steps save the plan's JSON
+	planFiles  []string          // the files in which the project's steps save the plan's JSON
 	lateEnv    map[string]string // set after the plan, and so only for scanners
 	tflintInit string            // the command that installs plugins, as a prefix
 	context    stepContext

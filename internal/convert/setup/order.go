@@ -60,7 +60,8 @@ func (d *draft) orderGroups(s *source) {
 		return nil
 	}
 
-	// A generated file derives the groups from the dependency blocks, which say more.
+	// A generated file derives its groups from the units' dependency blocks, which are more precise. Ignore the groups
+	// if those blocks explain them all.
 	unexplained := func(p *project) bool {
 		return previous(p) != nil && !slices.ContainsFunc(previous(p), func(other *project) bool { return d.unitDependsOn(p, other) })
 	}

@@ -100,7 +100,8 @@ func (d *draft) accountForOtherStacks(onMerge bool) {
 	}
 }
 
-// wasLeftAlone reports whether a stack without a project is known not to have been run. Settings of its own show otherwise.
+// wasLeftAlone reports whether the other tool is known not to have run a stack that no project describes. It is false
+// for a stack with its own settings file.
 func (d *draft) wasLeftAlone(dir string) bool {
 	hasSettings := d.copied[dir] != nil || d.exists(path.Join(dir, repo.DirectoryConfigName))
 	return !hasSettings && len(d.projects) > 0 && !d.server.hookMayAddProjects &&
@@ -149,8 +150,8 @@ func (d *draft) convertDirectory(dir string, projects []*project) {
 	}
 }
 
-// findDistinctProjects returns the projects of a directory that each need a stack, and for every
-// other one the project that it repeats: in a second file, or over a tree of units.
+// findDistinctProjects returns the projects of a directory that each need a stack. sameAs maps every other project to
+// the project that it duplicates, for example because it is listed in a second file or covers a tree of units.
 func (d *draft) findDistinctProjects(projects []*project) (distinct []*project, sameAs map[*project]*project) {
 	if len(projects) == 1 {
 		return projects, nil
@@ -207,7 +208,8 @@ func (d *draft) convertInputs(p *project) {
 	d.convertWorkflow(p, p.workflow.stages, p.workflow.file)
 }
 
-// completeInputs falls back on the layout where the tool must have had more than its file says.
+// completeInputs fills in a project's backend and var files from guess, the settings inferred from the layout, if the
+// other tool must have had inputs that its file does not show.
 func (d *draft) completeInputs(p *project, guess *layer) {
 	where := "outside " + p.source.file
 	if p.source.product == atlantis {

@@ -91,7 +91,8 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 // convertScanners converts a run step that consists only of scanner calls, and reports whether it does.
 func (c stepConverter) convertScanners(script string) bool {
 	var calls []scannerCall
-	exitsOnError, stopping := false, map[int]bool{} // by index of a call whose failure ends the script
+	// stopping has the indexes of the calls whose failure ends the script.
+	exitsOnError, stopping := false, map[int]bool{}
 	script = joinLines(script)
 	for _, list := range listSeparator().Split(andOperator().ReplaceAllString(script, " && "), -1) {
 		if exitOnError().MatchString(list) {
@@ -238,7 +239,7 @@ func (c stepConverter) addScanner(call scannerCall) bool {
 	if call.advisory {
 		entry.Enforcement = string(api.Advisory)
 	} else if call.program == "tflint" || call.program == "checkov" {
-		entry.MinSeverity = cmp.Or(call.minSeverity, "note") // both fail for a result of any severity
+		entry.MinSeverity = cmp.Or(call.minSeverity, "note") // tflint and checkov fail for a result of any severity
 	}
 	words := append([]string{call.program}, call.args...)
 	exports := c.exportVariables(call.program)

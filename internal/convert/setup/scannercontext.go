@@ -17,7 +17,7 @@ type stepContext struct {
 
 	// Atlantis starts each stage with a fresh environment.
 	inPolicyStage bool
-	variables     map[string]bool // whether the value is known, by the name that an env step sets
+	variables     map[string]bool // for each variable that an env step sets, whether its value is known
 	multienv      int             // the line of a step that may set any variable, or 0
 }
 

@@ -64,7 +64,7 @@ func (c stepConverter) findObstacle(call scannerCall) obstacle {
 		if call.program == "conftest" { // it may change the rules, data, namespaces and exit code
 			return obstacle{text: "the settings in " + resolved}
 		}
-		if text, err := c.readFile(resolved); inside && err == nil { // noteIgnoredFailure names the others
+		if text, err := c.readFile(resolved); inside && err == nil { // noteIgnoredFailure names the files that are not read here
 			if setting := findLostSetting(call.program, text); setting != "" {
 				return obstacle{text: setting + " in " + resolved, ignoresFailure: setting == "force" || setting == "soft-fail"}
 			}

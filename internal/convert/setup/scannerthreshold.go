@@ -35,7 +35,7 @@ func (c stepConverter) splitByRules(call scannerCall) []scannerCall {
 	}
 	call.args = rest
 	kept, obstacle := c.keptArguments(call)
-	files, _ := c.listConfigFiles(kept) // they may select rules too
+	files, _ := c.listConfigFiles(kept) // configuration files may select rules too
 	if option == "" || obstacle != "" || kept.advisory || len(files) > 0 || len(kept.optionValues("-c", "--check", "--skip-check")) > 0 {
 		return nil
 	}
@@ -58,7 +58,8 @@ func (c stepConverter) addConftestCheck(call scannerCall, enforcement string, fi
 		words[i] = planJSON
 	}
 	entry := checkEntry{Name: call.program, program: call.program, Format: "exit-code", Enforcement: enforcement, Command: strings.Join(words, " ")}
-	if slices.Contains(files, ".") || slices.Contains(files, c.project.Dir) { // files cannot hold the stack's code
+	// A check's own files must not include the stack's code.
+	if slices.Contains(files, ".") || slices.Contains(files, c.project.Dir) {
 		return false
 	}
 	for _, name := range append(files, joinRelative(c.project.Dir, "conftest.toml")) {

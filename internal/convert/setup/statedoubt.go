@@ -17,7 +17,7 @@ import (
 var (
 	// stateVariable matches the variables with which the tool or Terragrunt selects a state.
 	stateVariable = lazy.Regexp(`^TF_(WORKSPACE|CLI_ARGS|CLI_ARGS_init|CLOUD_.*|HTTP_ADDRESS)$|^PG_|^(TG|TERRAGRUNT)_(CONFIG|WORKING_DIR|FEATURE)$`)
-	// stateOption matches the options that do so.
+	// stateOption matches the options with which the tool or Terragrunt selects a state.
 	stateOption = lazy.Regexp(`(^|\s)--?(terragrunt-)?(chdir|state|config|working-dir|feature)(=|\s|$)`)
 	// stateTopic matches a script that deals with a backend, a workspace or the files that set them.
 	stateTopic = lazy.Regexp(`(?i:backend|tfstate)|\bworkspace\b|TF_WORKSPACE|TF_CLI_ARGS|\.(tf|tofu|hcl)\b`)

@@ -124,13 +124,14 @@ func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string)
 func (p *project) losesExclusion(script string) bool {
 	return slices.ContainsFunc(excludedDir().FindAllStringSubmatch(joinLines(script), -1), func(m []string) bool {
 		isComputed := strings.ContainsAny(m[1], "$`")
-		return isComputed || path.IsAbs(m[1]) || p.source.product == terrateam // it chooses a workflow after the directories
+		// Terrateam chooses the directories first and their workflow afterwards, so its exclusions are always lost.
+		return isComputed || path.IsAbs(m[1]) || p.source.product == terrateam
 	})
 }
 
 // optsOut reports whether a unit tells the generators of projects to leave it out.
 func (d *draft) optsOut(dir string) bool {
-	data, _ := d.readFile(path.Join(dir, terragrunt.ConfigName)) // other directories have none
+	data, _ := d.readFile(path.Join(dir, terragrunt.ConfigName)) // a directory that is not a unit has no such file
 	return skipLocal().Match(data)
 }
 

@@ -127,7 +127,8 @@ func (c terrateamConfig) buildStage(p *project, name string, hooks terrateamHook
 	return stage{Steps: steps}
 }
 
-// buildSteps returns the step after those that set its variables. hook is "" in a workflow.
+// buildSteps converts a Terrateam step, and returns it preceded by the steps that set its variables. hook is "" for a
+// step of a workflow.
 func (t terrateamStep) buildSteps(hook string) (steps []step) {
 	s := step{kind: t.Type, line: t.line}
 	s.options.Name, s.options.ExtraArgs, s.options.Command = t.Name, t.ExtraArgs, joinArguments(t.Cmd)

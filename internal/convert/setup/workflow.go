@@ -37,7 +37,7 @@ type step struct {
 
 	expands      bool   // its value may refer to variables
 	advice       string // set by a reader for a step that cannot be converted
-	choosesState bool   // such a step is known to affect the backend
+	choosesState bool   // the step cannot be converted, and is known to affect the backend
 }
 
 func newEnvStep(line int, name, value string) step {
@@ -307,7 +307,8 @@ func (c stepConverter) convertInput(flag, raw string) {
 	case !known || value == "" || flag == "var" && !isPair:
 		c.skipInput(flag, raw, "the value of -"+flag+" is known only at run time")
 	case flag == "var" && c.varFilesSet(name) && !settings.IsSecret(name):
-		for _, earlier := range l.VarFiles { // as var_files, they would override it
+		// Pass the earlier var files as plan options, because in var_files they would override this variable.
+		for _, earlier := range l.VarFiles {
 			c.addPlanOption("-var-file", string(earlier))
 			l.Watch = append(l.Watch, literal("/"+escapeGlob(path.Join(c.project.Dir, string(earlier)))))
 		}

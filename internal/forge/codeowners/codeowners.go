@@ -26,9 +26,9 @@ type File struct {
 	Ignored []string // further files, which are not read
 	Invalid []string // positions of the lines that cannot be parsed
 
-	lastMatch  []rule     // in GitHub's syntax
-	everyMatch []rule     // in Gitea's
-	sections   []*section // in GitLab's
+	lastMatch  []rule     // the rules in GitHub's syntax
+	everyMatch []rule     // the rules in Gitea's syntax
+	sections   []*section // the sections in GitLab's syntax
 	heading    heading    // the last one that was read
 }
 
@@ -154,8 +154,8 @@ func (f *File) addRule(rules *[]rule, r rule) {
 	}
 }
 
-// Owners returns the lists of which one owner each, or a quorum, must approve a change to the files, and the
-// position of an invalid line that may cover one of them.
+// Owners returns the lists of owners for a change to the files. From each list, one owner or the list's quorum must
+// approve. invalid is the position of an invalid line that may cover one of the files.
 func (f File) Owners(files ...string) (lists [][]string, invalid string) {
 	for _, file := range files {
 		for _, r := range f.matchRules(file) {

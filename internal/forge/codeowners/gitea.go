@@ -64,7 +64,7 @@ func compileGiteaPattern(pattern string) (covers func(string) bool, valid bool) 
 		expression = strings.TrimRight(expression, "/") + "(/.*)?"
 	}
 
-	// As in Gitea, no group surrounds it: each anchor binds only the nearest alternative.
+	// As in Gitea, the expression is not wrapped in a group, so each anchor binds only the nearest alternative.
 	compiled, err := regexp.Compile("^" + expression + "$")
 	if err != nil {
 		return matchGlobs(path.Join(".", literalDirectory(pattern), "**")), false
@@ -72,7 +72,8 @@ func compileGiteaPattern(pattern string) (covers func(string) bool, valid bool) 
 	return func(file string) bool { return compiled.MatchString(file) != negated }, true
 }
 
-// literalDirectory returns the directory that holds all that an invalid expression may mean.
+// literalDirectory returns a directory that contains every file which an invalid expression may have been meant to
+// match.
 func literalDirectory(pattern string) string {
 	if strings.Contains(pattern, "|") {
 		return "."

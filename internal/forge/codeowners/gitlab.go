@@ -20,7 +20,7 @@ var (
 // A section of GitLab's syntax has its own last match.
 type section struct {
 	name     string
-	required bool // by any of its headings
+	required bool // at least one of the section's headings is not optional
 	rules    []rule
 	excluded []string // globs
 }
@@ -30,7 +30,7 @@ type heading struct {
 	name      string
 	optional  bool
 	approvals int
-	owners    string // of the lines that have none
+	owners    string // the default owners, for lines that name none
 }
 
 func (f *File) addGitLabLine(line, position string) {

@@ -100,7 +100,7 @@ func (c client) Reviews(ctx context.Context, number int) (all []forge.Review, _ 
 	}](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", number))
 	for _, r := range found {
 		state, ok := map[string]forge.ReviewState{"APPROVED": forge.Approved, "REQUEST_CHANGES": forge.ChangesRequested, "COMMENT": forge.Commented}[r.State]
-		if r.Dismissed && state != forge.Commented { // it keeps its state
+		if r.Dismissed && state != forge.Commented { // Gitea leaves the state of a dismissed review unchanged
 			state = forge.Dismissed
 		}
 		if ok {
@@ -119,7 +119,8 @@ func (c client) CanPush(ctx context.Context, login string) (bool, error) {
 	if canWrite(access.Permission) || err != nil {
 		return err == nil, forgehttp.IgnoreNotFound(err)
 	}
-	// That permission excludes the teams' per-unit grants.
+	// The collaborator permission leaves out the access that teams have to single repository units, so check the teams
+	// too.
 	var teams []team
 	if err := c.callAPI(ctx, "GET", "/orgs/"+c.ownerName(), nil, nil); err != nil {
 		return false, forgehttp.IgnoreNotFound(err)

@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// listApprovers returns the users whose last decision approves. That of a code owner need not be official.
+// listApprovers returns the users whose last decision is an approval. It includes reviews that Gitea does not mark as
+// official, because a code owner's review need not be official.
 func listApprovers(reviews []review, ignoreStale bool) []string {
 	approvers := map[string]bool{}
 	for _, r := range reviews {

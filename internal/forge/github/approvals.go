@@ -15,8 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// restoreApprovedCommits gives an approval that is older than the head the commit that was the head then, or
-// none. After a force push that keeps the diff, GitHub reports it for the new head, whose plans can differ.
+// restoreApprovedCommits corrects each approval that is older than the head commit: it gets the commit that was the
+// head at that time, or no commit. After a force push that keeps the diff, GitHub reports the approval for the new
+// head, although the new head's plans can differ.
 func (c *Client) restoreApprovedCommits(ctx context.Context, number int, reviews []forge.Review) error {
 	if !slices.ContainsFunc(reviews, func(r forge.Review) bool { return r.State == forge.Approved }) {
 		return nil
@@ -75,7 +76,7 @@ func findHeadAt(at time.Time, head string, newestFirst []*gh.RepositoryActivity)
 	return head, len(newestFirst) > 0 && newestFirst[0].After == head
 }
 
-// readLastForcePush returns the time of the last one among a pull request's events, or zero.
+// readLastForcePush returns the time of the last force push among a pull request's events, or the zero time.
 func (c *Client) readLastForcePush(ctx context.Context, number int) (last time.Time, _ error) {
 	events, err := listAll(func(o gh.ListOptions) ([]*gh.IssueEvent, *gh.Response, error) {
 		return c.rest.Issues.ListIssueEvents(ctx, c.owner, c.name, number, &o)

@@ -36,7 +36,7 @@ func (c *Client) currentRuns(ctx context.Context, commit string, runs []*gh.Chec
 		id, suite := jobID{name: run.GetName(), app: run.GetApp().GetID()}, run.GetCheckSuite().GetID()
 		workflow := workflows[suite]
 		switch {
-		case !disputed[id.name]: // any one gives the result
+		case !disputed[id.name]: // all runs of this name have the same result, so any of them will do
 		case workflow != nil:
 			id.workflow, id.event = workflow.GetWorkflowID(), workflow.GetEvent()
 		default:

@@ -172,7 +172,8 @@ func (c *Client) SetCheck(ctx context.Context, commit string, check forge.Check)
 	o := gh.UpdateCheckRunOptions{Name: check.Name, Status: new("in_progress"), Output: &gh.CheckRunOutput{Title: &check.Title, Summary: &check.Summary}}
 	if check.State != forge.Pending {
 		o.Status, o.Conclusion = new("completed"), new(string(check.State))
-		o.Output.Annotations = convertAnnotations(check.Annotations) // only now, because every update appends them
+		// Send annotations only with the final state, because GitHub appends them on every update.
+		o.Output.Annotations = convertAnnotations(check.Annotations)
 	}
 	if check.URL != "" {
 		o.DetailsURL = &check.URL

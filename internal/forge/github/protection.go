@@ -109,8 +109,8 @@ type requiredCheck struct {
 type protection struct {
 	checks    []requiredCheck
 	allRuns   bool // workflows or code scanning are required
-	approvals int  // of rulesets, which GitHub's review decision can leave out
-	resolved  bool // conversations must be
+	approvals int  // the approvals that rulesets require, which GitHub's review decision can leave out
+	resolved  bool // conversations must be resolved
 	reviews   []reviewRule
 }
 

@@ -26,8 +26,8 @@ func (c *Client) Pushers(ctx context.Context, number int) (logins []string, _ er
 	return logins, err
 }
 
-// listPushes returns the activity of a pull request's branch, newest first, down to the last entry
-// before it was opened. That of a fork is out of the App's reach.
+// listPushes returns the activity of a pull request's branch, newest first, down to the last entry before the pull
+// request was opened. It returns nothing for a fork, whose activity the App cannot read.
 func (c *Client) listPushes(ctx context.Context, pr *gh.PullRequest) ([]*gh.RepositoryActivity, error) {
 	if pr.GetHead().GetRepo().GetID() != pr.GetBase().GetRepo().GetID() {
 		return nil, nil

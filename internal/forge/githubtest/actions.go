@@ -107,8 +107,8 @@ func (r *WorkflowRun) serveToken(w http.ResponseWriter, req *http.Request) {
 	_, _ = w.Write(r.server.encodeJSON(object{"value": r.Token(req.FormValue("audience"), object{"environment": environment})}))
 }
 
-// Token returns a new OIDC token. Changes replace its claims, or remove them if empty.
-// Like those of Enterprise Server, it has no check_run_id.
+// Token returns a new OIDC token. Each entry of changes replaces a claim, or removes the claim if the value is "". Like
+// the tokens of Enterprise Server, the token has no check_run_id.
 func (r *WorkflowRun) Token(audience string, changes map[string]any) string {
 	claims := jwt.MapClaims{"aud": audience, "jti": rand.Text(), "iat": time.Now().Unix(), "exp": time.Now().Add(5 * time.Minute).Unix()}
 	maps.Copy(claims, r.claims)

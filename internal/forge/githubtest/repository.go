@@ -16,7 +16,7 @@ type Repository struct {
 
 	server   *Server
 	roles    map[string]string
-	issues   []*Issue // and pull requests, by number
+	issues   []*Issue // issues and pull requests, by number
 	checks   []*Check
 	activity []object // newest first
 	required []string

@@ -48,7 +48,7 @@ type Server struct {
 	permissions   object // of the App
 	visitor       object
 	counts        Counts
-	created       []time.Time // of content, for the secondary rate limit
+	created       []time.Time // when content was created, for the secondary rate limit
 	traffic       []Exchange
 	hooks         hooks
 }

@@ -24,7 +24,8 @@ func (c client) Reviews(ctx context.Context, number int) ([]forge.Review, error)
 		if r.State != "requested_changes" || r.User == nil {
 			continue
 		}
-		// A request revokes its author's approval, so one that is listed came later.
+		// A request for changes revokes its author's approval, so an approval that is still listed is newer than the
+		// request.
 		if !slices.ContainsFunc(all, func(approval forge.Review) bool { return approval.AuthorID == r.User.ID }) {
 			all = append(all, forge.Review{Author: r.User.Username, AuthorID: r.User.ID, State: forge.ChangesRequested, Standing: true})
 		}

@@ -83,7 +83,7 @@ func (c client) PullRequest(ctx context.Context, number int) (forge.PullRequest,
 	if err != nil {
 		return forge.PullRequest{}, err
 	}
-	// While it is locked, the target branch may or may not have its commits.
+	// While a merge request is locked, the target branch may or may not have its commits.
 	if m.State == "locked" || m.State == "opened" && m.SHA == "" {
 		return forge.PullRequest{}, problem.New(api.Unavailable, "GitLab is still preparing or merging !%d", number)
 	}

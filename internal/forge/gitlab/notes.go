@@ -62,7 +62,7 @@ func (c client) EditComment(ctx context.Context, number int, id int64, body stri
 
 func (c client) Acknowledge(ctx context.Context, number int, comment int64) error {
 	_, res, err := c.api.AwardEmoji.CreateMergeRequestAwardEmojiOnNote(c.project, int64(number), comment, &gl.CreateAwardEmojiOptions{Name: "eyes"}, gl.WithContext(ctx))
-	return forgehttp.IgnoreNotFound(c.convertError(res, err)) // the response to a repetition
+	return forgehttp.IgnoreNotFound(c.convertError(res, err)) // GitLab answers a repeated reaction with 404
 }
 
 func (c client) SaveIssue(ctx context.Context, issue forge.Issue) (int, error) {

@@ -14,7 +14,8 @@ import (
 
 const (
 	ownPrefix = "assize/"
-	// startStatus keeps a pipeline failed that has no job to do so. The space sets it apart from named checks.
+	// startStatus is the status that keeps a pipeline failed if it has failed without any job. The space in its name
+	// sets it apart from named checks.
 	startStatus = ownPrefix + "pipeline start"
 )
 
@@ -58,8 +59,8 @@ func (p pipeline) findStatus(name string) *gl.CommitStatus {
 // isExternal reports whether the pipeline comes from a status, and not from GitLab CI.
 func (p pipeline) isExternal() bool { return p.ID == 0 || p.Source == "external" }
 
-// failedToStart reports whether the pipeline failed without a job, as for invalid YAML. The first
-// status erases that result, so [startStatus] precedes all others.
+// failedToStart reports whether the pipeline failed without a job, for example because of invalid YAML. Posting any
+// status erases that result, so [startStatus] is posted before all other statuses.
 func (p pipeline) failedToStart() bool {
 	untouched := len(p.own) == 0 && len(p.jobs) == 0
 	return untouched && isFailure(p.Status) || p.YamlErrors != "" || p.findStatus(startStatus) != nil
@@ -86,7 +87,7 @@ func listRefs(m *gl.MergeRequest) []string {
 	return append([]string{m.SourceBranch}, refs...)
 }
 
-// findPipeline returns the one that decides whether a head can be merged.
+// findPipeline returns the pipeline that decides whether a merge request's head can be merged.
 func (c client) findPipeline(ctx context.Context, m *gl.MergeRequest, head string) (pipeline, error) {
 	switch p := m.HeadPipeline; {
 	case p == nil || p.ProjectID != m.TargetProjectID:
@@ -109,7 +110,8 @@ func (c client) findPipeline(ctx context.Context, m *gl.MergeRequest, head strin
 var sideSources = []string{"container_registry_push", "duo_workflow", "ondemand_dast_scan", "ondemand_dast_validation",
 	"parent_pipeline", "pipeline_execution_policy_schedule", "security_orchestration_policy", "webide"}
 
-// findNewestPipeline returns a commit's pipeline for one of refs, or a new one for the first. "" stands for any ref.
+// findNewestPipeline returns a commit's newest pipeline for one of refs. If there is none, it returns a pipeline
+// without an ID for the first ref. The ref "" stands for any ref.
 func (c client) findNewestPipeline(ctx context.Context, commit string, refs ...string) (pipeline, error) {
 	none := pipeline{Pipeline: gl.Pipeline{SHA: commit, Ref: refs[0]}}
 	newestFirst, err := listAll(c.host, func(page gl.ListOptions) ([]*gl.PipelineInfo, *gl.Response, error) {

@@ -55,8 +55,9 @@ func (c client) findCheckedPipeline(ctx context.Context, commit string, check fo
 	return c.findPipeline(ctx, m, commit)
 }
 
-// postPending blocks the merge. Reports, failure mails and approval policies wait for the end of a
-// pipeline that GitLab runs, and canceled is the one state that blocks, ends it and is no failure.
+// postPending posts a status that blocks the merge. In a pipeline that GitLab CI runs, the status is "canceled":
+// reports, failure mails and approval policies wait for the pipeline to end, and no other state blocks the merge and
+// lets the pipeline end without failing it.
 func (c client) postPending(ctx context.Context, p pipeline, check forge.Check) error {
 	// An unfinished status can change only once, from pending to running. The comment has the progress.
 	state := gl.Running
@@ -74,7 +75,8 @@ func (c client) postPending(ctx context.Context, p pipeline, check forge.Check) 
 	return c.postStatus(ctx, p, check, gl.Canceled)
 }
 
-// postSuccess stops blocking the merge, but is never the only success where the project's own jobs should decide.
+// postSuccess posts a status that no longer blocks the merge. If the project's own jobs should decide the pipeline's
+// result and none has started, the status is not a success, so that it cannot pass the pipeline alone.
 func (c client) postSuccess(ctx context.Context, p pipeline, check forge.Check) error {
 	if p.hasStartedJob() || p.failedToStart() {
 		return c.postStatus(ctx, p, check, gl.Success)
@@ -104,7 +106,8 @@ func (c client) postSuccess(ctx context.Context, p pipeline, check forge.Check) 
 
 // postSkipped leaves the result to the other jobs, including those that start later.
 func (c client) postSkipped(ctx context.Context, p pipeline, check forge.Check) error {
-	if last := p.findStatus(check.Name); last != nil && last.Status == "running" { // it must end first
+	// A running status must end before it can be posted as skipped.
+	if last := p.findStatus(check.Name); last != nil && last.Status == "running" {
 		if err := c.postStatus(ctx, p, check, gl.Canceled); err != nil {
 			return err
 		}

@@ -23,12 +23,12 @@ type Project struct {
 	server    *Server
 	hooks     []hook
 	requests  []*mergeRequest   // by IID, from 1
-	issues    []*gl.Issue       // likewise
+	issues    []*gl.Issue       // by IID, from 1
 	pipelines []*gl.Pipeline    // newest first
-	pushes    []gl.ProjectEvent // likewise
+	pushes    []gl.ProjectEvent // newest first
 	statuses  []*gl.CommitStatus
 	states    map[string]json.RawMessage
-	locked    map[string]bool // states
+	locked    map[string]bool // whether each state is locked, by name
 }
 
 type hook struct {

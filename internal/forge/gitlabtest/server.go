@@ -28,7 +28,7 @@ type object = map[string]any
 // A Server is the fake. Tests act as people through its methods.
 type Server struct {
 	URL, Host string
-	Webhooks  *http.Client // sends them; set it before the first is due
+	Webhooks  *http.Client // the client that sends webhooks; set it before the first webhook is due
 
 	t        gittest.T
 	mux      *http.ServeMux
@@ -119,7 +119,7 @@ var (
 // handle adds an API route that needs a role in its project. do runs under the lock, and returns a document or a failure.
 func (s *Server) handle(route string, needs gl.AccessLevelValue, do func(*call) any) {
 	s.mux.HandleFunc(strings.Replace(route, " ", " /api/v4", 1), func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // a part of it is not valid JSON
+		body, _ := io.ReadAll(r.Body) // a partly read body is not valid JSON
 		defer s.lock()()
 		if r.Method != http.MethodGet {
 			s.writes++

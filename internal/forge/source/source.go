@@ -16,8 +16,8 @@ import (
 
 const lengthMax = 1000
 
-// These admit nothing that a server could decode to another path, or that a shell would
-// expand in a suggested command.
+// These expressions match no text that a server could decode to another path, or that a shell would expand in a
+// suggested command.
 var (
 	validElement = lazy.Regexp(`^[A-Za-z0-9_.~+@-]+$`)
 	validHost    = lazy.Regexp(`^([a-z0-9][a-z0-9_.-]*|\[[0-9a-f:]+\])(:[0-9]+)?$`)

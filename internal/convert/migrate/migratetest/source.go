@@ -20,7 +20,7 @@ const Token = "source-owner-token"
 
 // Options configure a Source's size and limits.
 type Options struct {
-	Workspaces int // besides those with one of everything
+	Workspaces int // the number of generic workspaces, besides those that cover each feature
 	PageSize   int // the largest; 0 is 100
 	RateLimit  int // requests per second; 0 is unlimited
 	// Intercept may handle a request itself, and then returns true.
