@@ -49,7 +49,7 @@ func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
 	if dirs == nil { // only an unreadable module list is fatal; after a scan error, the inputs that were found still count
 		return err
 	}
-	// No resource has written a file in this sandbox.
+	// findOutputFiles gets no plan, because no resource has written a file in this sandbox yet.
 	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(nil, inputs) })
 	for _, in := range inputs {
 		namesOneFile := !in.Guessed && in.Pattern == ""

@@ -232,7 +232,7 @@ func (bd *Binder) watchedReads(l listing, w scan.WatchedPath, written []string, 
 	}
 	maps.DeleteFunc(files, bd.unboundFilter(written))
 
-	// Users save reports in the stack's directory.
+	// An untracked file in the stack's own directory may be a report that a user has saved, and not an input.
 	holdsStack := w.Pattern == "**" && disk.IsInside(w.Path, disk.RealPath(bd.work.Own()))
 	byFile := w.Pattern == "" || holdsStack
 	hasSource := false

@@ -94,7 +94,7 @@ func (c Check) runOnce(ctx context.Context, scratch string) checkspec.Result {
 	script := checkScript{command: c.Command, format: c.Format, scratch: scratch}
 	var stamps map[string]fileStamp
 	if (c.ServerStack != "" || c.onBase) && c.Format == check.SARIF {
-		// A checkout can be large, so only the copy of its base commit is stamped.
+		// A user's checkout can be large, so files are stamped only in a remote run and in the copy of a base commit.
 		stamps = stampFiles(c.Root)
 	}
 	inputs := c.watchInputs()
@@ -162,7 +162,7 @@ func (c Check) prepareEnvironment(scratch string, planJSON []byte) (env []string
 		env = append(env, name+"="+filepath.Join(scratch, "no-credentials"))
 	}
 	env = append(env, search, "AWS_EC2_METADATA_DISABLED=true", "CKV_PARSE_ERROR_FAIL=true", "ASSIZE_STACK="+c.Key,
-		// A check from an outer assize.yaml has a name that leads to that file's directory.
+		// The name of a check from an outer assize.yaml starts with the path to that file's directory.
 		"ASSIZE_ROOT="+filepath.Join(c.Root, filepath.Dir(c.Name)),
 		"ASSIZE_REPORT="+reportFile(scratch))
 	return env, secret.Given(values...).ForLog(), nil
@@ -175,7 +175,8 @@ func (c Check) readSensitiveTexts() []string {
 	if c.BeforePlan {
 		return texts
 	}
-	return slices.DeleteFunc(texts, secret.IsCommon) // the plan knows which of the common words to mask
+	// Common words are left to the plan's own masking, which knows which of them are secrets.
+	return slices.DeleteFunc(texts, secret.IsCommon)
 }
 
 // readCheckSecrets returns the value of each environment variable ASSIZE_CHECK_NAME_SECRET,
@@ -315,7 +316,7 @@ var sarifRuns = lazy.Regexp(`"runs"\s*:`)
 // If standard output already includes the file's report, that report is not added twice.
 func addPrintedReport(file, printed []byte) []byte {
 	switch {
-	case len(printed) == 0, !sarifRuns().Match(file): // a file without a report stays an error
+	case len(printed) == 0, !sarifRuns().Match(file): // the printed report must not hide that the file holds no report
 		return file
 	case len(printed) > check.MaxReportSize: // the printed report was truncated, and must stay above the limit
 		return printed

@@ -17,8 +17,8 @@ type Wait struct {
 	URL         string // of the run; may be empty
 }
 
-// waitLine matches the line that Assize's server puts before the log of a run that waits. The tools' only channel
-// for that fact is their output, and the line decides nothing but what a rollout displays.
+// waitLine matches the line that Assize's server puts before the log of a waiting run. The tools report a wait only in
+// their output. The line affects only what a rollout displays.
 var waitLine = lazy.Regexp(`^(?:(Waiting for approval)\.|Waiting(?: for an agent)?: )`)
 
 // watchedLineMax is more than the length of any line about a wait, in bytes.

@@ -107,7 +107,7 @@ func (s *Secrets) readStateContents(ctx context.Context, session tofu.Session) (
 	// The read prints no error, because it is expected to fail before init.
 	state, raw, err := s.work.ReadState(ctx, session.WithoutDiagnostics())
 	if err != nil || *state == (api.State{}) {
-		// Without a readable state, no plan or hook has seen its secrets.
+		// An unreadable state counts as empty, because no plan or hook can have seen its secrets either.
 		raw = nil
 	}
 	return statediff.Read(raw)

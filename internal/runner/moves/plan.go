@@ -169,7 +169,8 @@ func (m *movePlan) planStaged() (bool, error) {
 		return false, r.Explain(err)
 	}
 
-	// Only a refresh shows that the destination's provider reaches the objects.
+	// The plan must refresh, because only a refresh shows that the destination stack's provider can reach the moved
+	// objects.
 	args := append(tofu.Options(m.args).Without(tofu.MinimalRefresh, "-refresh"), more...)
 	changes, err := m.planner(m.ctx, staged, m.file, args)
 	if err == nil {

@@ -196,7 +196,8 @@ func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 		if hookFollows && b.Values[name].Hook {
 			continue
 		}
-		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
+		// OpenTofu uses the default of an ephemeral variable that has no value. An env setting that sets the variable
+		// in only one mode may rely on that.
 		usesDefault := !v.Required && s.work.Tool().Name != "terraform" && b.Values[name].Source == api.FromEnvironment
 		if v.Ephemeral && !set && !usesDefault {
 			missing = append(missing, v)

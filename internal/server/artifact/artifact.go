@@ -98,7 +98,7 @@ func Digest(data []byte) string {
 	return digestPrefix + hex.EncodeToString(sum[:])
 }
 
-// damagedError keeps a %w of its format in the tree.
+// damagedError returns an [ErrDamaged] error for an artifact. The result also wraps an error that format names with %w.
 func damagedError(n Name, format string, args ...any) error {
 	what := fmt.Errorf(format, args...)
 	return problem.New(api.Internal, "artifact %s %w", n, damage{what}).

@@ -33,7 +33,7 @@ type header struct {
 const (
 	magic             = "ASSIZE\x00"
 	bodySeparate byte = 1                                  // the body is an object of its own
-	bodyInline   byte = 2                                  // it follows the wrapped key
+	bodyInline   byte = 2                                  // the body follows the wrapped key in the header
 	fixed             = len(magic) + 1 + len(bodyID{}) + 8 // bytes before the key ID
 	headerMax         = fixed + 1 + 255 + 2 + 65535        // without a body
 )
@@ -92,10 +92,9 @@ func decodeHeader(data []byte) (header, error) {
 	return h, nil
 }
 
-// keyContext returns the data that a data key is bound to: the name of the artifact, and all of the
-// header. Under another name, or in another header, it does not unwrap
-// (docs/operations/artifacts.md#storage-format). The prefix encodes its own length, so the boundary
-// is unambiguous.
+// keyContext returns the data that a data key is bound to: the artifact's name and the header's fields. The key cannot
+// be unwrapped under another name or in another header (docs/operations/artifacts.md#storage-format). The header's
+// prefix encodes its own length, so the boundary between it and the name is unambiguous.
 func (h header) keyContext(n Name) []byte {
 	return append(h.encodePrefix(), n.String()...)
 }

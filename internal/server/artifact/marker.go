@@ -34,7 +34,7 @@ func (s *Store) CheckInstallation(ctx context.Context, installation string) erro
 		if err != nil {
 			return err
 		}
-		// Another replica may have marked it meanwhile.
+		// Another replica may have written the marker since the first check.
 		if found, err := s.Has(ctx, name); found || err != nil {
 			return err
 		}

@@ -21,8 +21,8 @@ import (
 type Store struct {
 	bucket *blob.Bucket
 	keys   Keys
-	dir    string      // of a file tree; empty in a bucket
-	root   os.FileInfo // of that directory, as it was opened
+	dir    string      // the directory of a file tree; empty for a bucket
+	root   os.FileInfo // describes dir as it was when the store was opened
 	dirs   *directories
 	small  int64 // the size up to which a body is in its header, in bytes
 
@@ -83,7 +83,8 @@ func (s *Store) Open(ctx context.Context, name Name) (*Reader, error) {
 	}
 	r, err := s.openArtifact(ctx, name)
 	if errors.Is(err, errNoBody) {
-		r, err = s.openArtifact(ctx, name) // its header was replaced meanwhile, and the body swept
+		// The artifact's header may have been replaced, and its old body swept, during the first attempt.
+		r, err = s.openArtifact(ctx, name)
 	}
 	return r, err
 }
@@ -210,13 +211,14 @@ func bodyReadError(name Name, err error) error {
 	return withCause(problem.New(api.Unavailable, "artifact %s could not be read", name), err)
 }
 
-// withCause is p with a cause that only operators see: it names directories, or hosts.
+// withCause attaches cause to p. Only operators see the cause, because it names directories or hosts.
 func withCause(p *problem.Error, cause error) error {
 	p.Cause = cause
 	return p
 }
 
-// writeError keeps a problem that the reader of the bytes has, such as too_large.
+// writeError reports a failed write as an unavailable store. An error that already has a problem code, such as
+// too_large from the content's reader, is returned unchanged.
 func writeError(err error) error {
 	var known *problem.Error
 	if err == nil || errors.As(err, &known) {

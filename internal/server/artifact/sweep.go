@@ -54,7 +54,7 @@ func (s *Store) Sweep(ctx context.Context, now time.Time, grace time.Duration, r
 		}
 	}
 	if unclear != nil {
-		return swept, unclear // that header might name any body
+		return swept, unclear // remove no body, because an unreadable header might name any of them
 	}
 	for key := range orphans {
 		if err := s.removeObject(ctx, key); err != nil {
@@ -86,7 +86,8 @@ func (s *Store) sweepArtifact(ctx context.Context, entry Entry, before time.Time
 	return true, s.Delete(ctx, name)
 }
 
-// oldBodies lists the bodies too old to belong to a running write, including unfinished ones in a file tree.
+// oldBodies returns the keys of the bodies that are too old to belong to a write in progress. In a file tree, it
+// includes old unfinished files.
 func (s *Store) oldBodies(ctx context.Context, before time.Time) (map[string]bool, error) {
 	old := map[string]bool{}
 	for o, err := range s.listObjects(ctx, "") {
@@ -101,7 +102,7 @@ func (s *Store) oldBodies(ctx context.Context, before time.Time) (map[string]boo
 	return old, nil
 }
 
-// claimBody removes the body of an artifact from the unreferenced ones.
+// claimBody removes an artifact's body from orphans, the set of bodies that no header names.
 func (s *Store) claimBody(ctx context.Context, name Name, orphans map[string]bool) error {
 	data, err := s.headerBytes(ctx, name)
 	if problem.Code(err) == api.NotFound {

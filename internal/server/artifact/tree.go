@@ -28,7 +28,8 @@ func OpenTree(dir string, keys Keys) (*Store, error) {
 
 // CreateTree opens a file tree, creating it if necessary.
 func CreateTree(dir string, keys Keys) (*Store, error) {
-	for _, part := range []string{headerPrefix, bodyPrefix} { // so that a copy of the tree has both
+	// Both directories are created now, so that a copy of the tree always has both.
+	for _, part := range []string{headerPrefix, bodyPrefix} {
 		if err := os.MkdirAll(filepath.Join(dir, part), 0o700); err != nil {
 			return nil, problem.New(api.Unavailable, "cannot store artifacts in %s: %w", dir, err)
 		}
@@ -72,8 +73,8 @@ func (s *Store) checkMounted() error {
 		WithHint("check that its disk is mounted, then restart the server")
 }
 
-// durable is a writer whose bytes are on the disk once it is closed. S3 promises that by itself; in
-// a file tree, a crash could leave a name without its bytes, or lose it.
+// durable is a writer whose bytes are on disk once it is closed. S3 guarantees that by itself. A file tree needs a
+// sync, because a crash could otherwise leave a file without its content, or lose the file.
 type durable struct {
 	*blob.Writer
 	cancel context.CancelFunc // makes Close discard the write

@@ -30,9 +30,9 @@ var bodies = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^body/[a-z][a-z0-9_]{0,31}/[A-Za-z0-9_-]{1,64}/[0-9a-f]{32}$`)
 })
 
-// Verify reads every artifact to its end and calls found with the error for each damaged one. It
-// cannot detect missing artifacts; only the holder of the references can
-// (docs/operations/artifacts.md#verification). Its own error means that the check is incomplete.
+// Verify reads every artifact to its end and calls found with the error for each damaged artifact. It cannot detect a
+// missing artifact, because it does not know the references (docs/operations/artifacts.md#verification). If Verify
+// itself returns an error, the check is incomplete.
 func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error) {
 	var v Verified
 	orphans := map[string]bool{}

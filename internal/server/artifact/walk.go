@@ -23,8 +23,8 @@ type Entry struct {
 	Modified time.Time // when it was last put or rotated, by the clock of the store
 }
 
-// List yields all artifacts in name order. An error, which has no Entry, reports a foreign object
-// or ends the listing.
+// List yields all artifacts in name order. An error is yielded without an Entry. It either reports an object that is
+// not an artifact, or ends the listing.
 func (s *Store) List(ctx context.Context) iter.Seq2[Entry, error] {
 	return s.listHeaders(ctx, headerPrefix)
 }

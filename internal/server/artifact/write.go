@@ -68,8 +68,8 @@ func (s *Store) writeBody(ctx context.Context, d *draft, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	// The key is random, so no condition is needed. S3 could answer one with a 409 that
-	// requires the whole upload again, and a stream cannot be replayed.
+	// The object's key is random, so the write need not be conditional. S3 could answer a conditional write with a 409
+	// that requires the whole upload again, and a stream cannot be replayed.
 	w, err := s.createObject(ctx, key, false)
 	if err != nil {
 		return writeError(err)
@@ -106,8 +106,8 @@ func (s *Store) measureBody(ctx context.Context, key string, size int64) (time.T
 	return attrs.ModTime, nil
 }
 
-// commitDraft publishes a draft under this name by writing its header atomically. If the outcome is
-// unknown the body is kept: an orphaned body is harmless, but a header without one is damage.
+// commitDraft publishes a draft under name by writing its header atomically. If the outcome of that write is unknown,
+// the body is kept: an orphaned body is harmless, but a header without a body is a damaged artifact.
 func (s *Store) commitDraft(ctx context.Context, name Name, d draft) error {
 	if s.dir != "" && s.hasFreshFile(ctx, name, d) {
 		s.dropDraft(ctx, d)
@@ -126,11 +126,11 @@ func (s *Store) commitDraft(ctx context.Context, name Name, d draft) error {
 	return writeError(err)
 }
 
-// mayKeep reports whether an artifact that was written at a time is safe from the next sweeps.
+// mayKeep reports whether an existing artifact, written at since, is recent enough to be safe from the next sweeps.
 func (d draft) mayKeep(since time.Time) bool { return d.written.Sub(since) < Grace/4 }
 
-// hasFreshFile reports whether [Store.joinExisting] would keep the directory's artifact. The runs of a stack
-// repeat their dependencies, and looking costs far less than a synced write.
+// hasFreshFile reports whether the file tree already has a copy of the artifact that [Store.joinExisting] would keep.
+// The runs of a stack store the same dependencies repeatedly, and this check costs far less than a synced write.
 func (s *Store) hasFreshFile(ctx context.Context, name Name, d draft) bool {
 	_, since, err := s.statHeader(ctx, name)
 	return err == nil && d.mayKeep(since)
@@ -140,8 +140,8 @@ func (s *Store) hasFreshFile(ctx context.Context, name Name, d draft) bool {
 // first wins (docs/operations/artifacts.md#writes). An artifact that cannot be opened, or is old
 // enough to be swept, is replaced.
 //
-// A header is only ever replaced by one that names a body just written: rewriting an old one could
-// restore one whose body is being removed.
+// A replacement header always names a newly written body. Writing the old header again could bring
+// back an artifact whose body is being removed.
 func (s *Store) joinExisting(ctx context.Context, name Name, d draft, h header) error {
 	existing, since, err := s.statHeader(ctx, name)
 	switch {
@@ -186,7 +186,7 @@ func (s *Store) modifiedTime(ctx context.Context, name Name) (time.Time, error) 
 
 func (s *Store) checkBodySize(ctx context.Context, name Name, h header) error {
 	if h.inside != nil {
-		return nil // it could not be decoded otherwise
+		return nil // a header with an inline body of the wrong size would not have been decoded
 	}
 	attrs, err := s.bucket.Attributes(ctx, bodyKey(name.Kind, name.Owner, h.body))
 	if err != nil {
@@ -224,7 +224,7 @@ func (s *Store) createObject(ctx context.Context, key string, onlyNew bool) (*du
 	w, err := s.bucket.NewWriter(ctx, key, &blob.WriterOptions{
 		ContentType:    "application/octet-stream", // disables content sniffing
 		IfNotExist:     onlyNew,
-		BufferSize:     partSize, // of a bucket; the default takes four times the memory
+		BufferSize:     partSize, // for a bucket; the default size takes four times the memory
 		MaxConcurrency: 2,
 		BeforeWrite: func(as func(any) bool) error {
 			as(&d.file)

@@ -67,7 +67,8 @@ func (in Installation) Backup(ctx context.Context, to *artifact.Store) (*Report,
 	r := in.newReport()
 	store, err := postgres.Open(ctx, in.Database)
 	if problem.Code(err) == api.Conflict {
-		return r, in.writeBackup(ctx, to, r) // an older schema, which may have no lease; its secrets may need any key
+		// The database has an older schema, which may lack the maintenance lease. Its secrets may need any of the keys.
+		return r, in.writeBackup(ctx, to, r)
 	}
 	if err != nil {
 		return nil, err

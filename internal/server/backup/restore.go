@@ -52,7 +52,8 @@ func (in Installation) Restore(ctx context.Context, from *artifact.Store) (*Repo
 	return r, in.checkReport(r, "the backup was restored, but verification failed")
 }
 
-// reportSurvivors holds and names the stacks that have a newer state in the artifact store.
+// reportSurvivors puts a hold on each stack that has a newer state in the artifact store than in the restored database,
+// and adds a warning that names the stack.
 func (in Installation) reportSurvivors(ctx context.Context, r *Report) error {
 	store, err := postgres.Open(ctx, in.Database)
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 // parallel bounds memory: each upload to S3 can buffer 40 MB.
 const parallel = 8
 
-// listArtifacts returns the stored and the referenced artifacts, and whether each must exist.
-// Unreferenced ones are included, because they hold the history of deleted stacks.
+// listArtifacts returns the artifacts that are stored or referenced, each mapped to whether it must exist. Unreferenced
+// artifacts are included, because they hold the history of deleted stacks.
 func listArtifacts(ctx context.Context, store *artifact.Store, references []postgres.Reference, r *Report) (map[artifact.Name]bool, error) {
 	required := map[artifact.Name]bool{}
 	for entry, err := range store.List(ctx) {
@@ -40,8 +40,9 @@ func listArtifacts(ctx context.Context, store *artifact.Store, references []post
 	return required, nil
 }
 
-// transferArtifacts reads artifacts completely, and copies them unless to is nil. It returns the intact
-// ones and reports the missing and damaged ones. Any other error, such as an outage, stops it.
+// transferArtifacts reads artifacts completely, and copies them to the store to unless that is nil. It returns the
+// intact artifacts, and records the missing and damaged artifacts in r. Any other error, such as an outage, stops the
+// transfer.
 func (in Installation) transferArtifacts(ctx context.Context, from, to *artifact.Store, required map[artifact.Name]bool, r *Report) ([]artifact.Name, error) {
 	var intact []artifact.Name
 	var mu sync.Mutex
@@ -86,7 +87,8 @@ func describeError(name artifact.Name, err error) string {
 }
 
 func copyArtifact(ctx context.Context, from, to *artifact.Store, name artifact.Name) (int64, error) {
-	// An intact state keeps its time of writing, by which a restore orders the surviving ones.
+	// A state that is already intact in the destination is not copied again. It thus keeps its modification time, by
+	// which a restore orders the surviving states.
 	if to != nil && name.Kind == "state" {
 		if size, err := copyArtifact(ctx, to, nil, name); err == nil {
 			return size, nil

@@ -21,7 +21,8 @@ func (in Installation) Verify(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return r, err
 	}
-	in.AllowMissing = false // it may be set in the server's environment
+	// A verification ignores AllowMissing, which may be set in the server's environment.
+	in.AllowMissing = false
 	return r, in.checkReport(r, "verification failed")
 }
 
@@ -68,7 +69,8 @@ func (in Installation) readArtifacts(ctx context.Context, store *postgres.Store,
 	return err
 }
 
-// openSecrets visits every secret through a rotation that changes none.
+// openSecrets checks that every secret in the database can be decrypted. To visit them all, it runs a key rotation that
+// changes no secret.
 func openSecrets(ctx context.Context, store *postgres.Store, keys artifact.Keys, r *Report) error {
 	_, err := store.RotateSecrets(ctx, func(id, field string, text []byte) ([]byte, bool, error) {
 		if _, err := sealed.Open(ctx, keys, sealed.Location{ID: id, Field: field}, text); err != nil {
@@ -81,7 +83,8 @@ func openSecrets(ctx context.Context, store *postgres.Store, keys artifact.Keys,
 	return err
 }
 
-// listWithheld lists the access that reports more than it gives, with the role that completes it.
+// listWithheld adds to r each team access that reports more permissions than it gives, with the role that would give
+// the missing permissions.
 func listWithheld(ctx context.Context, store *postgres.Store, r *Report) error {
 	return store.RoundedAccesses(ctx, func(name string, a postgres.Access) error {
 		lacking, err := tfc.Withheld(a)

@@ -22,7 +22,7 @@ type branchSettings struct {
 	// mayBeBroken lets the last readable settings of a stack count, so that a pull request can repair them.
 	mayBeBroken bool
 
-	// For the stacks that the branch lacks.
+	// last and lastOwners hold the last settings and code owners of the stacks that the branch does not have.
 	last       map[stack.Key]repo.Declaration
 	lastOwners map[string]codeowners.File // by commit
 }
@@ -44,7 +44,8 @@ func (r *selector) readBranches(ctx context.Context, keys []string) (trusted, en
 	}
 
 	environment = &branchSettings{config: r.former.Config, graph: r.former.Graph, mayBeBroken: true}
-	environment.config.Root = r.BranchDir // its stacks' files count even if its root settings cannot be read
+	// The settings files of the branch's stacks count even if its root settings cannot be read.
+	environment.config.Root = r.BranchDir
 	if environment.needsOwners() {
 		environment.owners = codeowners.Read(os.DirFS(r.BranchDir), r.Forge)
 	}
@@ -92,7 +93,7 @@ func (b *branchSettings) declared(key string) (settings.Effective, error) {
 // describeBranch returns the settings in the form that [require.Choose] reads.
 func (r *selector) describeBranch(b *branchSettings) require.Branch {
 	tip := func(key string) (require.Set, bool, error) {
-		k, _ := stack.ParseKey(key) // declared reports the error
+		k, _ := stack.ParseKey(key) // b.declared reports an invalid key
 		e, err := b.declared(key)
 		if b.mayBeBroken {
 			err = nil

@@ -22,11 +22,11 @@ import (
 // Limits of the changed code that a rollout stores.
 const (
 	changedFilesMax = 1000
-	changedBytesMax = 16 << 20 // of the code in the changed directories, in each commit
+	changedBytesMax = 16 << 20 // limits the code in the changed directories, for each commit
 )
 
-// changedCode returns what a selection changes, for checks. If that is unknown or too much,
-// no ignore comment counts.
+// changedCode returns the files and the ignore comments that a selection changes, which checks need. If the changes are
+// unknown or exceed the limits, no ignore comment takes effect.
 func (m *mirror) changedCode(ctx context.Context, s hosted.Selection) (check.ChangedFiles, check.Ignores) {
 	if !s.Diff { // the commit is merged, so only what its plans change is new
 		return check.ChangedFiles{}, check.Ignores{}
@@ -55,8 +55,8 @@ func (m *mirror) changedCode(ctx context.Context, s hosted.Selection) (check.Cha
 	return changed, ignores
 }
 
-// storeBase stores the files of the base branch, if a check may need them. A base that can
-// never be archived must not block the pull request that repairs it, so its checks go without.
+// storeBase stores the files of the base branch, if a check may need them. If the base can never be archived, the
+// checks run without it, so that the pull request that repairs the base is not blocked.
 func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout) error {
 	s := rd.request.Selection
 	if !s.Diff {
@@ -126,8 +126,8 @@ func (m *mirror) readFormerCode(ctx context.Context, s hosted.Selection, changed
 	return former, err
 }
 
-// findOtherIgnores returns the new ignore comments in files that are not code, such as a
-// Dockerfile. A large one, such as an archive, must not disable the comments in the code.
+// findOtherIgnores returns the new ignore comments in files that are not code, such as a Dockerfile. These files are
+// read separately, so that a large file, such as an archive, does not disable the ignore comments in the code.
 func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files []string) check.Ignores {
 	isListed := map[string]bool{}
 	for _, name := range files {
@@ -153,14 +153,15 @@ func checkWarnings(base repo.Config, r *hosted.Rollout) []string {
 	}
 	var keys []stack.Key
 	for _, member := range r.Members {
-		if key, err := stack.ParseKey(member.Key); err == nil { // the others have no run
+		if key, err := stack.ParseKey(member.Key); err == nil { // a member with an invalid key has no run
 			keys = append(keys, key)
 		}
 	}
 	return append(base.CheckFileWarnings(slices.Collect(maps.Keys(r.Changed)), keys), r.Ignores.Warnings()...)
 }
 
-// readDirectories returns the files that keep accepts in the directories of some files, in both commits.
+// readDirectories reads, in both commits, the directories that contain the given files. It returns the content of each
+// file in those directories that keep accepts.
 func (m *mirror) readDirectories(ctx context.Context, base, head string, files []string, keep func(string) bool) (before, after map[string][]byte, err error) {
 	var dirs []string
 	for _, name := range files {
@@ -176,8 +177,8 @@ func (m *mirror) readDirectories(ctx context.Context, base, head string, files [
 	return before, after, err
 }
 
-// RunWarnings names the comments that have no effect on a run's checks, and the files that may
-// steer those of policy sets, which are only known once the run exists.
+// RunWarnings warns of the ignore comments that have no effect on a run's checks, and of the changed files that may
+// influence the checks of policy sets. The checks of policy sets are known only once the run exists.
 func RunWarnings(r *hosted.Rollout, policies []run.Policy) []string {
 	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
 		return nil

@@ -28,7 +28,7 @@ func (c Claims) coversStack(key string, state stack.State) bool {
 	return c.hasDirectory(dir) || slices.Contains(c.Names, strings.ToLower(WorkspaceName(c.Host, state)))
 }
 
-// dropClaimed deselects the stacks that belong to linked ones.
+// dropClaimed deselects the stacks whose directory or state belongs to a linked stack.
 func (r *selector) dropClaimed() {
 	for _, key := range slices.Sorted(maps.Keys(r.via)) {
 		k, _ := stack.ParseKey(key) // keys from the scan are valid
@@ -65,7 +65,8 @@ func (r *selector) ignoreClaimed() *repo.Repository {
 	return &base
 }
 
-// dropClaimedResults removes what a scan says about linked stacks as if they were the repository's.
+// dropClaimedResults removes the states, removals and warnings in which the scan has treated a linked stack as one of
+// the repository's own stacks.
 func (r *selector) dropClaimedResults() {
 	maps.DeleteFunc(r.out.States, r.Claims.coversStack)
 	r.out.Removed = slices.DeleteFunc(r.out.Removed, func(s api.RemovedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) })

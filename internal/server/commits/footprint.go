@@ -8,7 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// findFootprint returns nil for a change that can matter to any other: one to the gate, or to the set of stacks and states.
+// findFootprint returns the footprint of the change. It returns nil if the change can matter to every other change,
+// because it alters the gate or the set of stacks and states.
 func (r *selector) findFootprint(selected []stack.Key) *stack.Footprint {
 	changed := r.head.ChangedPaths()
 	isGlobal := func(name string) bool { return path.Base(name) == "CODEOWNERS" || name == ".gitmodules" }

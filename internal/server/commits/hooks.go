@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// trustedHooks returns the default branch's hooks if they replace those of a commit, or nil.
+// trustedHooks returns the default branch's hooks if the hooks.source setting makes them replace a commit's own hooks.
+// Otherwise it returns nil.
 func (m *mirror) trustedHooks() (*git.Overlay, error) {
 	if m.base.Settings.HooksSource.Value != "default_branch" {
 		return nil, nil
@@ -25,12 +26,12 @@ func (m *mirror) trustedHooks() (*git.Overlay, error) {
 	return hooks, nil
 }
 
-// hookWarnings warns if the hooks in a work tree are not those that run.
+// hookWarnings warns if the hooks in a work tree differ from the trusted hooks, which run in their place.
 func hookWarnings(trusted *git.Overlay, tree string) []string {
 	if trusted == nil {
 		return nil
 	}
-	if own, _ := git.ReadOverlay(tree, stack.HooksDir); reflect.DeepEqual(own, trusted) { // unreadable ones differ too
+	if own, _ := git.ReadOverlay(tree, stack.HooksDir); reflect.DeepEqual(own, trusted) { // unreadable hooks count as different
 		return nil
 	}
 	return []string{stack.HooksDir + " differs from the default branch, whose hooks are used (hooks.source)"}

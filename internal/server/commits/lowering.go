@@ -30,7 +30,9 @@ func (r *selector) listOtherBranches() (members []*hosted.Member) {
 	for _, key := range r.elsewhere {
 		if s, found := findStack(r.head.Graph, key); found && r.mayChangeSettings(key) {
 			_, unreadable := r.head.Unreadable(s.Key.Path)
-			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil // this may be its repair
+			// Settings that are unreadable on the default branch count too, because this pull request may be their
+			// repair.
+			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil
 			members = append(members, &hosted.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
 		}
 	}
@@ -49,8 +51,8 @@ func (r *selector) noteLowering(key string, choice require.Choice) {
 	}
 }
 
-// noteRootLowering covers the unaffected stacks that lose a requirement of assize.yaml, which is no reason to
-// plan them. The owners of that file stand in for theirs.
+// noteRootLowering records a lowering for each unaffected stack that loses a requirement of assize.yaml. Losing a
+// requirement is no reason to plan the stack. The code owners of assize.yaml take the place of the stack's owners.
 func (r *selector) noteRootLowering() {
 	if !r.Open || r.EnvBranch.Name != "" || !r.head.Changed(repo.ConfigName) {
 		return
@@ -81,7 +83,8 @@ func (r *selector) listSettingsOwners() (owners [][]string) {
 	return owners
 }
 
-// noteNewRules covers the stacks that get an approval rule: a new or edited rule, or one that did not select them before.
+// noteNewRules records a lowering for each stack that gets an approval rule. The rule may be new or edited, or may not
+// have selected the stack before.
 func (r *selector) noteNewRules() {
 	before := r.base.Config.Settings.ApprovalRules.Value
 	after := before
@@ -135,7 +138,8 @@ func (r *selector) noteNewRules() {
 	}
 }
 
-// readRequirements gives a stack with unreadable settings those of the root.
+// readRequirements returns a stack's requirements. If the stack's settings cannot be read, it returns the requirements
+// of the root settings.
 func readRequirements(config repo.Config, k stack.Key) require.Set {
 	declared, err := config.Declared(k)
 	if err != nil {
@@ -144,8 +148,8 @@ func readRequirements(config repo.Config, k stack.Key) require.Set {
 	return require.From(config.Settings, declared)
 }
 
-// listUntraceable returns the removed stacks that the server would not recognise if they came back: those
-// with an unknown state, and those in a submodule, whose history it does not read.
+// listUntraceable returns the removed stacks that the server would not recognise if they came back. Such a stack has an
+// unknown state address, or is in a submodule, whose history the server does not read.
 func (r *selector) listUntraceable(ctx context.Context) (keys []string, _ error) {
 	if !r.Open {
 		return nil, nil

@@ -21,8 +21,8 @@ type mirror struct {
 	base       repo.Config
 	baseDir    string
 	baseCommit string
-	// baseMissing explains the submodules and LFS files that base lacks. They do not fail
-	// every pull request, because it takes one to repair the default branch.
+	// baseMissing explains the submodules and LFS files that the base work tree lacks. Their absence does not fail
+	// every pull request, because repairing the default branch takes a pull request.
 	baseMissing error
 	baseVersion int // counts checkouts
 }

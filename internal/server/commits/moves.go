@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
-// addMoves gives each member the entries that concern it, and a way to the states that they name.
+// addMoves gives each member the entries of the moved setting that concern it, and the locations of the states that
+// those entries name.
 func (r *selector) addMoves(ctx context.Context) error {
 	history, err := r.head.ReadMoveHistory(ctx, r.EnvBranch.Base, r.Trusted)
 	if err != nil {
@@ -42,12 +43,14 @@ func (r *selector) addMoves(ctx context.Context) error {
 	return nil
 }
 
-// isExternal reports whether a state cannot be one that the server holds. A run can write only its own of those.
+// isExternal reports whether a state is certainly not stored by the server. Of the states that the server stores, a run
+// can write only the state of its own stack.
 func isExternal(s stack.State) bool { return s.Type != "local" && s.Type != "remote" }
 
 func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *hosted.Member, e statemove.Entry, side statemove.Side) error {
 	s, exists := findStack(r.head.Graph, side.Key)
-	if !exists && e.From != "" { // a whole state goes to its successor instead
+	// If an entry moves a whole state, that state goes to the stack's successor, so the former stack is not looked up.
+	if !exists && e.From != "" {
 		s, exists = findStack(r.former.Graph, side.Key)
 	}
 	if exists {
@@ -81,7 +84,7 @@ func (r *selector) addSuccessors() error {
 			if _, existed := findStack(r.former.Graph, e.Source); !existed || !e.TakesFormerState() || e.Source == m.Key {
 				continue
 			}
-			if e.Settled && !m.Added { // the change removes a stack that an earlier one has emptied
+			if e.Settled && !m.Added { // this change only removes a stack that an earlier change has emptied
 				continue
 			}
 			succeedsAnother := m.MovedFrom != "" && m.MovedFrom != e.Source
@@ -102,13 +105,14 @@ func (r *selector) addSuccessors() error {
 			continue
 		}
 		if slices.Contains(r.behind, k) && !slices.ContainsFunc(r.out.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.MovedFrom) }) {
-			continue // the base has renamed it, and a merge keeps that key
+			continue // the base branch has renamed the stack, and a merge keeps the base's key
 		}
 		m.Renames = true
 		successors[m.MovedFrom] = m
 		r.out.Renamed[m.Key] = m.MovedFrom
 		if r.Open {
-			r.out.States[m.MovedFrom] = former.State.Address() // the lock needs its stack
+			// The former key needs a stack on the server, so that it can be locked.
+			r.out.States[m.MovedFrom] = former.State.Address()
 		}
 	}
 	if r.Open {

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A change can add the key, or use the state, of a stack that only another environment branch has. That is
-// rare, so the scan asks for such a branch, and is repeated once it is fetched.
+// A change can add the key, or use the state, of a stack that only another environment branch has. Because that is
+// rare, such a branch is fetched only when the scan asks for it, and the scan is then repeated.
 
 // missingBranches is the error of a scan that needs the tips of these environment branches.
 type missingBranches []string
@@ -44,7 +44,7 @@ func (rd *reader) withBranches(ctx context.Context, fn func(*mirror) error) erro
 	return rd.withMirror(ctx, fn)
 }
 
-// otherBranches holds the settings of the other environment branches, by the keys that they have or have had.
+// otherBranches maps a stack key to the settings of the other environment branch that has the stack, or once had it.
 type otherBranches map[string]*branchSettings
 
 // readOtherBranches looks for the keys that the default branch lacks.
@@ -80,7 +80,7 @@ func (r *selector) readOtherBranches(ctx context.Context, keys []string) (otherB
 	return found, nil
 }
 
-// readRoot returns a commit's root settings, or the default branch's if it has no readable ones.
+// readRoot returns a commit's root settings. If they cannot be read, it returns the default branch's root settings.
 func (r *selector) readRoot(ctx context.Context, commit string) *settings.Root {
 	if data, err := git.MirrorCheckout(r.BaseDir).ReadThroughLinks(ctx, commit, repo.ConfigName); err == nil {
 		if root, err := settings.ParseRoot(repo.ConfigName, data); err == nil {
@@ -99,7 +99,8 @@ func (r *selector) describeOtherBranches(others otherBranches) require.Lookup {
 	}
 }
 
-// addSharersElsewhere adds those of a member's other keys that their own branch still has.
+// addSharersElsewhere records each of otherKeys as sharing the member's state, if the tip of that key's own environment
+// branch still has the stack.
 func (r *selector) addSharersElsewhere(m *hosted.Member, others otherBranches, otherKeys []string) {
 	for _, key := range otherKeys {
 		k, _ := stack.ParseKey(key)

@@ -9,9 +9,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// checkPatterns refuses a commit whose policies or exceptions miss the stacks below a
-// folder. If only the default branch has such a policy pattern, it is widened instead:
-// the pull request that corrects it must be both checked and mergeable.
+// checkPatterns refuses a commit if a pattern of its policies or exceptions misses the stacks below a folder. If only
+// the default branch has such a policy pattern, the pattern is widened instead, so that the pull request that corrects
+// it is both checked and mergeable.
 func (r *selector) checkPatterns() error {
 	if r.Drift {
 		return nil

@@ -26,7 +26,7 @@ const (
 	policyCheckTime     = 5 * time.Minute
 	replayTime          = time.Minute
 	replayedMax         = 20
-	replayedFindingsMax = 5 // added, and removed, per plan
+	replayedFindingsMax = 5 // limits the added and the removed findings separately, per plan
 )
 
 // checkPolicyChange compiles and tests the policies of the work tree in headDir, and
@@ -129,7 +129,9 @@ func (p policyReplay) replayPlan(ctx context.Context, plan postgres.RecentPlan) 
 	// The server's policy sets stay as they are, but a plan that they deny is denied either way.
 	attached := slices.DeleteFunc(slices.Clone(x.Policies), func(policy run.Policy) bool { return policy.SetName == repo.ConfigName })
 	present = slices.Concat(attached, present)
-	if errBase != nil { // the change repairs them, so compare with those that checked the plan
+	// The base's policies are broken and the change repairs them, so compare with the policies that originally checked
+	// the plan.
+	if errBase != nil {
 		present = x.Policies
 	}
 	replayed, err := p.Control.ReplayProposedPolicies(ctx, x, present, slices.Concat(attached, proposed))

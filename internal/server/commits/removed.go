@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// addReplacedStacks lists the stacks that are gone although their directory remains, such as
-// one that has gained a workspace or instances. Only the states tell that from a new name.
+// addReplacedStacks lists the stacks that are gone although their directory remains, such as a stack that has gained a
+// workspace or instances. Only the state addresses distinguish such a replacement from a rename.
 func (r *selector) addReplacedStacks() {
 	for _, old := range r.former.Scan.Stacks {
 		key := old.Key.String()
@@ -42,8 +42,8 @@ func (r *selector) forgetSharedLocalStates() {
 	}
 }
 
-// dropRemovedElsewhere leaves the removed stacks of other branches to the pull requests into
-// those, which alone can destroy them.
+// dropRemovedElsewhere drops the removed stacks that are applied from another branch, with a warning. Only a pull
+// request into a stack's own branch can destroy that stack.
 func (r *selector) dropRemovedElsewhere() {
 	var own []api.RemovedStack
 	elsewhere := map[string][]string{}

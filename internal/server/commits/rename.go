@@ -29,7 +29,8 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 	return ""
 }
 
-// listRenamedKeys returns the key whose state a new stack takes over. If an address is unknown, that can be any removed one.
+// listRenamedKeys returns the former keys whose state a new stack may take over. If the state address of the new stack
+// or of a removed stack is unknown, that removed stack is a candidate.
 func (r *selector) listRenamedKeys(m *hosted.Member) (keys []string) {
 	s, _ := findStack(r.head.Graph, m.Key)
 	if from := cmp.Or(r.out.Renamed[m.Key], r.renamedFrom(s)); from != "" {

@@ -62,9 +62,9 @@ func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s hosted.Selec
 	return unreadable.error, err
 }
 
-// acceptRepair lets a change pass although the default branch's settings or policies are
-// broken, if it corrects them and does nothing else. Without them no plan could be checked,
-// so it gets none (docs/reference/pull-requests.md#repairing-the-default-branch).
+// acceptRepair lets a change pass although the default branch's settings or policies are broken, if the change corrects
+// them and does nothing else. No stack is planned for such a change, because no plan could be checked
+// (docs/reference/pull-requests.md#repairing-the-default-branch).
 func (rd *reader) acceptRepair(r *hosted.Rollout, found Result, broken error) error {
 	if !found.ChangesGate {
 		return needsRepair(broken, "")

@@ -102,9 +102,9 @@ func indexStates(r *repo.Repository) hosted.States {
 	return states
 }
 
-// addPlanSettings gives a member the settings that are no requirements.
+// addPlanSettings gives a member its settings other than the requirements.
 func (r *selector) addPlanSettings(m *hosted.Member, defaultBranch *branchSettings, otherKeys []string) error {
-	k, _ := stack.ParseKey(m.Key) // declared reports the error
+	k, _ := stack.ParseKey(m.Key) // defaultBranch.declared reports an invalid key
 	trusted, errBase := defaultBranch.declared(m.Key)
 	own, errHead := r.head.Config.Declared(k)
 	if err := cmp.Or(errBase, errHead); err != nil {

@@ -119,8 +119,8 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	return rd.checkPolicyChange(ctx, r, m.base, head.Dir(), *found.Graph)
 }
 
-// startArchive returns the function that makes the commit's archive, and calls it in the
-// background unless the last rollout has the same one.
+// startArchive returns a function that creates the commit's archive once. It also calls that function in the
+// background, unless the last rollout's archive can be reused.
 func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, snapshot *git.Snapshot, hooks *git.Overlay) func() ([]byte, error) {
 	if hooks != nil {
 		r.Hooks = rollout.ShortDigest(hooks.Entries)
@@ -141,7 +141,8 @@ func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, snapshot 
 func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout, found Result, archive func() ([]byte, error)) (broken, err error) {
 	trusted := widenPolicies(m.base, found)
 	r.Warnings = append(r.Warnings, checkWarnings(trusted, r)...)
-	if m.baseMissing != nil && len(m.base.Settings.Policies)+len(m.base.Settings.Checks) > 0 { // some of them may be missing
+	// The default branch's policies or checks may be among the files that its checkout lacks.
+	if m.baseMissing != nil && len(m.base.Settings.Policies)+len(m.base.Settings.Checks) > 0 {
 		return nil, m.baseMissing
 	}
 	if err := rd.request.Link(r, found); err != nil {

@@ -73,7 +73,7 @@ type Result struct {
 
 	ExtendedChecks map[string][]string // further patterns, by name of the default branch's check
 
-	MissingBranches missingBranches // without which the result is incomplete
+	MissingBranches missingBranches // the branches that must be fetched before the result can be complete
 
 	ChangesPolicies bool           // assize.yaml, or a file that it lists for a policy
 	ChangesHooks    bool           // a hook, or a file that one may run

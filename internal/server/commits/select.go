@@ -77,7 +77,9 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		return err
 	}
 	r.addTies()
-	if !r.Diff || r.out.ChangesPolicies { // otherwise the commit is only behind
+	// If the change edits no policy, the commit's policies can differ from the default branch's only because the commit
+	// is behind.
+	if !r.Diff || r.out.ChangesPolicies {
 		r.extendPolicies(keys)
 		r.extendChecks(keys)
 	}
@@ -89,7 +91,8 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	return r.addSettings(ctx)
 }
 
-// compareWithBase finds the stacks that the commit affects, and those for which it is behind.
+// compareWithBase finds the stacks that the commit affects, and the stacks that the base branch has changed since the
+// commit branched off.
 func (r *selector) compareWithBase(ctx context.Context) (err error) {
 	if r.Diff {
 		if err := r.findAffected(ctx); err != nil {
@@ -119,7 +122,8 @@ func (r *selector) findAffected(ctx context.Context) error {
 		r.out.Report = diagnostic.Report{Diagnostics: r.head.Diagnose(problems)}.Limit(diagnostic.RunBytes)
 		return problems[0]
 	}
-	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) }) // nothing orders them
+	// Linked stacks are not part of the rollout's order, so they cannot be blocked.
+	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) })
 	if len(a.Blocked) > 0 && !r.Repair {
 		if err := r.head.Graph.CheckDeclaredCycles(r.head.Keys()); err != nil {
 			return err
@@ -183,8 +187,8 @@ func (r *selector) checkAbsent() error {
 	return nil
 }
 
-// checkNames refuses a directory whose key would be read as an instance of another one.
-// In a drift check, only that stack fails.
+// checkNames refuses a directory with a colon in its path, because its key would be read as an instance of another
+// directory. A drift check is not refused, and only that stack fails.
 func (r *selector) checkNames(keys []stack.Key) error {
 	for _, k := range keys {
 		if strings.Contains(k.Path, ":") && !r.Drift {
@@ -220,7 +224,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 		}
 	}
 	for _, k := range slices.Concat(keys, g.Dependencies(keys...)) {
-		_, unreadable := r.head.Unreadable(k.Path) // it may be no stack
+		_, unreadable := r.head.Unreadable(k.Path) // an unreadable directory may not be a stack at all
 		if state, own := states[k.String()]; own && !unreadable {
 			r.out.States[k.String()] = state
 		}
@@ -262,7 +266,8 @@ func (r *selector) addMembers(keys []stack.Key) {
 	r.addOrder(edges)
 }
 
-// addOrder gives each member the stacks that only after settings put before it. It extends edges.
+// addOrder gives each member the stacks that must precede it only because of after settings. It also adds the order
+// from those settings to edges.
 func (r *selector) addOrder(edges map[string][]api.Edge) {
 	for _, k := range r.head.Keys() {
 		for _, earlier := range r.head.Graph.Follows(k) {
@@ -274,8 +279,8 @@ func (r *selector) addOrder(edges map[string][]api.Edge) {
 	}
 }
 
-// passedUpstreams returns the stacks whose outputs may become the variables of a stack. Terragrunt can
-// evaluate an upstream in order to read it, so indirect ones count for a unit.
+// passedUpstreams returns the stacks whose outputs may become the variables of a stack. For a Terragrunt unit, indirect
+// upstreams count too, because Terragrunt may evaluate an upstream in order to read its outputs.
 func passedUpstreams(g stack.Graph, s stack.Stack) map[string]bool {
 	keys := map[string]bool{}
 	for _, key := range g.InputSources(s.Key) {
@@ -301,7 +306,8 @@ func (r *selector) describeMove(m *hosted.Member, s stack.Stack) {
 	r.noteMove(m, s)
 }
 
-// nearestDependencies returns the selected stacks that key depends on through no other selected one.
+// nearestDependencies returns the selected stacks that key depends on, either directly or only through unselected
+// stacks.
 func (r *selector) nearestDependencies(edges map[string][]api.Edge, key string) []string {
 	seen := map[string]bool{}
 	for queue := slices.Clone(edges[key]); len(queue) > 0; queue = queue[1:] {

@@ -16,8 +16,9 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// addSharersByVariables finds the stacks that the server's variables give a member's state, as with one
-// TF_HTTP_ADDRESS for a stack and its copy. It repeats the scan q, because a new stack has variables only once it is linked.
+// addSharersByVariables finds the stacks that share a member's state because of the server's variables, as when a stack
+// and its copy get the same TF_HTTP_ADDRESS. It repeats the scan q with those variables, because a new stack has
+// variables only once it is linked.
 func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRequest, r *hosted.Rollout, unlocated []string) error {
 	if q.Drift || !slices.ContainsFunc(unlocated, func(key string) bool { return r.Member(key) != nil }) {
 		return nil
@@ -33,7 +34,8 @@ func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRe
 			continue
 		}
 		member.Ties.StateSharers = rollout.Union(member.Ties.StateSharers, located.Ties.StateSharers)
-		// In the files alone, all stacks with an empty pg or kubernetes backend have one address.
+		// Without the variables, all stacks with an empty pg or kubernetes backend seem to have the same address, so
+		// the first scan's MovedFrom may be wrong.
 		if from := member.MovedFrom; q.External.Env[from] != nil && !slices.Contains(member.Ties.StateSharers, from) {
 			member.MovedFrom = located.MovedFrom
 		}
@@ -109,7 +111,7 @@ func digestVariable(salt, name, value string) string {
 	var options []string
 	for _, match := range backendConfig().FindAllStringSubmatch(value, -1) {
 		entry := strings.NewReplacer(`"`, "", "'", "").Replace(match[1])
-		if attribute, text, assigns := strings.Cut(entry, "="); assigns { // otherwise it names a file
+		if attribute, text, assigns := strings.Cut(entry, "="); assigns { // an entry without "=" names a file
 			entry = attribute + "=" + digest(attribute, text)
 		}
 		options = append(options, "-backend-config="+strconv.Quote(entry))

@@ -26,7 +26,7 @@ type Source interface {
 	// MergeGroups returns the commits of the merge queue's branches, by full ref.
 	MergeGroups(ctx context.Context) (map[string]string, error)
 
-	// These are as in [git.Mirror].
+	// The following methods behave like the methods of [git.Mirror] with the same names.
 	ListRefs(ctx context.Context) (defaultBranch string, refs git.Refs, err error)
 	Tips(ctx context.Context, branches []string) (map[string]string, error)
 	Parent(ctx context.Context, commit string) (string, error)
@@ -41,9 +41,9 @@ type Source interface {
 	CommitsSince(ctx context.Context, from, to string, limit int) ([]string, error)
 	Archive(ctx context.Context, commit string, skipSubmodules bool) ([]byte, error)
 
-	// Rules returns those of the last assize.yaml up to a commit that can be read.
+	// Rules returns the rules of a commit's assize.yaml. If that file is broken, its last readable version is used.
 	Rules(ctx context.Context, commit string) (hosted.Rules, error)
-	// FindAlias returns those of the keys that have an alias.
+	// FindAlias returns the keys, out of the given list, of the stacks that declare alias.
 	FindAlias(ctx context.Context, commit, alias string, keys []string) ([]string, error)
 	// Settings returns the settings of each directory. It fails if the commit's assize.yaml is broken.
 	Settings(ctx context.Context, commit string, directories ...string) ([]settings.Effective, error)
@@ -81,8 +81,8 @@ type reader struct {
 	otherTips  map[string]string // as in [scanRequest]
 }
 
-// Open returns the source of a repository. failures counts the caller's failed attempts, after
-// enough of which a submodule that cannot be fetched is a fault of its commit.
+// Open returns the source of a repository. failures is the number of the caller's failed attempts so far. After
+// [fetchRetries] failures, a submodule that cannot be fetched counts as a fault of its commit, and is not retried.
 func (all *Mirrors) Open(repository forge.Repository, client forge.Client, failures int) Source {
 	return &reader{Mirrors: all, repository: repository, client: client, failures: failures}
 }

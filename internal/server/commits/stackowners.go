@@ -32,8 +32,8 @@ func (r *selector) readCodeOwners() codeowners.File {
 	return owners
 }
 
-// noteReplacedOwners counts other owners of a stack as a lowering. An owner of the CODEOWNERS file itself can
-// approve that too, as on the forges, so that a colleague who has left can be replaced.
+// noteReplacedOwners records a lowering for each stack whose code owners the change replaces. As on the forges, an
+// owner of the CODEOWNERS file itself can also approve that lowering, so that an owner who has left can be replaced.
 func (r *selector) noteReplacedOwners() {
 	edited := slices.ContainsFunc(r.head.ChangedPaths(), func(name string) bool { return filepath.Base(name) == "CODEOWNERS" })
 	governs := r.base.Config.Settings.Apply.RequireCodeownerReview.Value && r.EnvBranch.Name == ""

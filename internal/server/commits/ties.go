@@ -47,7 +47,7 @@ func (r *selector) addTies() {
 	}
 }
 
-// isUnlocated reports whether the repository's files leave a stack's state open.
+// isUnlocated reports whether the repository's files do not determine the address of a stack's state.
 func isUnlocated(s stack.Stack) bool {
 	return s.State.ID == "" || s.State.Store == stack.UnknownStore(s.Key)
 }
@@ -63,7 +63,7 @@ func sharersOnServer(m *hosted.Member, k stack.Key, sharers []stack.Key) (keys [
 	return keys
 }
 
-// readsOtherState reports whether a stack reads a state, or has a dependency that lets it.
+// readsOtherState reports whether a stack reads another state, or has a dependency through which it could read one.
 func readsOtherState(g stack.Graph, k stack.Key) bool {
 	s, found := g.Stack(k)
 	return found && (len(s.Reads) > 0 || len(g.Dependencies(k)) > 0)

@@ -19,8 +19,8 @@ func (r *selector) newlyUnreadable() []string {
 	})
 }
 
-// selectUnreadable adds the stacks with errors that the graph cannot link to the change:
-// those that it broke from outside, and those that may read an affected stack.
+// selectUnreadable selects the stacks with errors that the graph cannot link to the change. These are the stacks that
+// the change has broken from outside their directories, and the broken stacks that may read an affected stack.
 func (r *selector) selectUnreadable() {
 	for _, dir := range r.newlyUnreadable() {
 		for _, k := range r.head.Graph.In(dir) {

@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// describeInputs gives the manifest of a plan or an apply its inputs. Apply-only variables leave
-// the server only through [Control.GrantApply].
+// describeInputs adds a run's inputs to the manifest of a plan or an apply. Apply-only variables leave the server only
+// through [Control.GrantApply].
 func (c *Control) describeInputs(ctx context.Context, a postgres.Attempt, r *postgres.Run, s attempt.Session, m *attempt.Manifest) error {
 	inputs, err := c.toolInputs(ctx, r)
 	if err != nil {

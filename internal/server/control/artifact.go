@@ -48,8 +48,8 @@ func (c *Control) checkNotCollected(ctx context.Context, name artifact.Name) err
 	return problem.New(api.Unavailable, "the upload collided with garbage collection; nothing was changed").WithHint("retry the upload")
 }
 
-// openArtifact opens an artifact that the database references. A missing one is not reported as "not
-// found", which a client would take for "no state".
+// openArtifact opens an artifact that the database references. A missing artifact is reported as unavailable, because a
+// client would take "not found" to mean that there is no state.
 func (c *Control) openArtifact(ctx context.Context, name artifact.Name) (*artifact.Reader, error) {
 	r, err := c.artifacts.Open(ctx, name)
 	if problem.Code(err) != api.NotFound {
@@ -81,9 +81,9 @@ func (c *Control) Sweep(ctx context.Context, grace time.Duration) (artifact.Swep
 	return swept, errors.Join(err, errReleased)
 }
 
-// DeleteReleased deletes artifacts that have lost their last row in artifact_references,
-// without waiting for [SweepGrace], and returns their number. Those written within
-// [artifact.Grace] are left for a later call, as are all during other maintenance.
+// DeleteReleased deletes artifacts that have lost their last row in artifact_references, without waiting for
+// [SweepGrace], and returns their number. An artifact that was written within [artifact.Grace] is left for a later
+// call. Nothing is deleted while other maintenance is running.
 func (c *Control) DeleteReleased(ctx context.Context) (int, error) {
 	deleted := map[postgres.Reference]bool{}
 	err := c.store.Maintain(ctx, func(ctx context.Context, m *postgres.Maintenance) error {

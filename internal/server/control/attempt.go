@@ -182,8 +182,8 @@ func (c *Control) GrantApply(ctx context.Context, a postgres.Attempt) (attempt.G
 	return attempt.Grant{Facts: r.Facts(r.Now, time.Time{}), Variables: inputs.ApplyVariables}, nil
 }
 
-// EndAttempt records a runner's result. After the last attempt before the review it evaluates the policies
-// first: the runner repeats its request until some replica has done that.
+// EndAttempt records a runner's result. If the attempt is the last before the run's review, EndAttempt first evaluates
+// the policies. The runner repeats its request until a replica has finished that evaluation.
 func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result attempt.Result) error {
 	report, err := c.cleanReport(ctx, a, result)
 	if err != nil {
@@ -193,7 +193,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 	switch {
 	case result.Deferred && a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
-			r.RecordReport(report) // a warning may have the cause
+			r.RecordReport(report) // a warning in the report may say why the plan was deferred
 			r.EndAttempt(by, run.OutcomeFailed, result.Failure())
 			if r.Rollout != nil {
 				r.Rollout.Deferred = true
@@ -272,7 +272,8 @@ func describeMembership(m *run.Membership) *attempt.Repository {
 		if u.Path != "" {
 			r.LocalStacks[u.Key] = u.Name
 		}
-		if u.Path != "" && u.Path != m.StateFile { // a new instance must not start from another one's state
+		// A new instance must not start from the state of another instance.
+		if u.Path != "" && u.Path != m.StateFile {
 			r.LocalStates[u.Path] = u.Name
 		}
 	}

@@ -82,8 +82,8 @@ func (q Queue) Poll(ctx context.Context, p attempt.Poll) (attempt.Assignments, e
 	return q.awaitAssignments(ctx, w, p, interval, q.c.runs.Stopping)
 }
 
-// awaitAssignments is the long poll. Of a queue's idle workers on this replica, only the
-// one at the front watches the queue, so a new attempt wakes one worker.
+// awaitAssignments is a worker's long poll for attempts. A queue's idle workers on this replica form a line, and only
+// the first worker in that line watches the queue, so a new attempt wakes only one worker.
 func (q Queue) awaitAssignments(ctx context.Context, w postgres.Worker, p attempt.Poll, interval time.Duration, stopping <-chan struct{}) (attempt.Assignments, error) {
 	topics := []string{w.HostKey()}
 	for _, known := range p.Known {

@@ -79,8 +79,8 @@ func (c *Control) RedeemSignInLink(ctx context.Context, link string) (string, er
 	return secret, err
 }
 
-// BrowserSession authenticates a browser. Only requests that the user made, as opposed to
-// live updates, are active and postpone the idle timeout.
+// BrowserSession authenticates a browser. active is true for a request that the user made, as opposed to a live update.
+// Only such a request postpones the idle timeout.
 func (c *Control) BrowserSession(ctx context.Context, secret string, active bool) (postgres.BrowserSession, error) {
 	ended := problem.New(api.Unauthenticated, "your session has ended").WithHint("sign in again")
 	digest := artifact.Digest([]byte(secret))

@@ -26,7 +26,7 @@ type Control struct {
 	store     *postgres.Store
 	artifacts *artifact.Store
 	keys      artifact.Keys // of secrets in the database
-	heavy     chan struct{} // one for each large request that is in memory
+	heavy     chan struct{} // a semaphore for the large requests that are in memory
 	runs      RunOptions
 	issuer    IssuerOptions
 	checks    singleflight.Group // policy evaluations, by attempt

@@ -26,7 +26,8 @@ func (c *Control) listDriftFindings(ctx context.Context, r *postgres.Run) ([]run
 	return run.ListDriftFindings(p, reviewOptions(r, p).Scrub), nil
 }
 
-// IgnoreDrift ignores a kind of drift in the stacks of all of the checks, or of none.
+// IgnoreDrift ignores a kind of drift in the stack of each given drift check. If that fails for any stack, nothing is
+// changed.
 func (c *Control) IgnoreDrift(ctx context.Context, who identity.Principal, organisation string, checks []string, d postgres.DriftIgnore) error {
 	return c.changeDriftChecks(ctx, who, organisation, checks, func(u *postgres.Update, check string) error {
 		return u.IgnoreDrift(ctx, who, check, d)
@@ -67,9 +68,9 @@ type DriftRevert struct {
 	Rollout string // ID; "" if it has not begun yet
 }
 
-// RevertDrift plans the configuration that a stack's last drift check used, or the default branch
-// of its repository, for whose rollout it waits up to wait. Neither is applied automatically. If the
-// configuration ignores the drift, the apply only records it.
+// RevertDrift plans the configuration that a stack's last drift check used. For a repository's stack, it plans the
+// default branch instead, and waits up to wait for that rollout to begin. Neither plan is applied automatically. If the
+// configuration ignores the drift, the apply only records the drift.
 func (c *Control) RevertDrift(ctx context.Context, who identity.Principal, check *postgres.Run, wait time.Duration) (out DriftRevert, err error) {
 	if err := c.View(ctx, func(v *postgres.View) error { return checkRevertible(ctx, v, who, check) }); err != nil {
 		return out, err
@@ -91,7 +92,7 @@ func checkRevertible(ctx context.Context, v *postgres.View, who identity.Princip
 	if err != nil {
 		return err
 	}
-	// After an apply, the check's configuration would undo that too.
+	// If the stack has been applied since the check, the check's configuration would revert that apply too.
 	if len(found) == 0 || found[0].LastCheck == nil || found[0].LastCheck.ID != check.ID {
 		return problem.New(api.Conflict, "stack %s has been applied or checked again", check.Stack.Name).WithHint("review its current drift")
 	}

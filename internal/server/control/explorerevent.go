@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// One pass indexes this many events, or for this long, so that a long history delays no other stack.
+// These constants limit the events and the time of one indexing pass, so that a stack with a long history does not
+// delay other stacks.
 const (
 	eventsPerPass = 10
 	eventsTime    = 2 * time.Second

@@ -17,7 +17,7 @@ import (
 // indexedStateMax is the size of the largest state that is indexed, in memory.
 const indexedStateMax = 64 << 20
 
-// admitIndexing limits how many large plans and states are in memory at once. Any may be nil.
+// admitIndexing limits how many large plans and states are in memory at once. r and each of the versions may be nil.
 func (c *Control) admitIndexing(ctx context.Context, r *postgres.Run, versions ...*postgres.StateVersion) (release func(), err error) {
 	for _, v := range versions {
 		if v != nil && v.Size >= 4<<20 {
@@ -114,8 +114,8 @@ func (c *Control) resourcesOfState(ctx context.Context, from postgres.IndexSourc
 	return postgres.StackIndex{Resources: d.Resources(filter.With(d.shown)), Observed: observeState(from.State), Gap: d.gap}, nil
 }
 
-// resourcesOfRun returns the resources in a stack's own backend as r saw them. It keeps the
-// indexed ones if r is nil, older, or has lost its plan.
+// resourcesOfRun returns the resources in a stack's own backend, as the run r saw them. It returns the resources that
+// are already indexed if r is nil, is older than the index, or has lost its plan.
 func (c *Control) resourcesOfRun(ctx context.Context, stack string, r *postgres.Run, filter inventory.Filter) (postgres.StackIndex, error) {
 	indexed, observed, err := c.store.IndexedResources(ctx, stack)
 	if err != nil {
@@ -164,7 +164,8 @@ func (c *Control) readApply(ctx context.Context, r *postgres.Run) (*inventory.Ap
 	}
 }
 
-// versionsOfRun returns none if the run's dependencies have expired or are damaged.
+// versionsOfRun returns the versions of the tool and the dependencies that a run used. It returns nil if the run's
+// stored dependencies have expired or are damaged.
 func (c *Control) versionsOfRun(ctx context.Context, r *postgres.Run) ([]inventory.Version, error) {
 	if r.Expired {
 		return nil, nil

@@ -16,8 +16,8 @@ import (
 // This file applies the forge and the repositories in a server's settings. Unlike the API's requests, these functions
 // write nothing and do not contact the forge if the database already matches.
 
-// EnsureForge adds a forge or replaces its credentials, and returns its name. It takes a stored forge with the
-// same kind, URL and App for the same one, and otherwise names the forge after its kind. in.URL must come from [ForgeURL].
+// EnsureForge adds a forge or replaces its credentials, and returns its name. A stored forge with the same kind, URL
+// and App counts as the same forge. A new forge is named after its kind. in.URL must come from [ForgeURL].
 func (c *Control) EnsureForge(ctx context.Context, who identity.Principal, in v1.SaveForge) (name string, _ error) {
 	all, err := c.Connections(ctx, who, in.Organisation)
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// inheritedSecrets returns the sensitive variables of earlier applies, which reach a run through its state, and
-// those of its dependencies, through their outputs. Its runner must not be sent them, so the server masks them.
+// inheritedSecrets returns the sensitive variables of the earlier applies whose values can reach a run: through its own
+// stack's state, or through the outputs of its dependencies. The run's runner must not receive these values, so the
+// server masks them itself.
 func (c *Control) inheritedSecrets(ctx context.Context, r *postgres.Run) (secrets secret.Catalog, _ error) {
 	ids, err := c.store.SourceRuns(ctx, r)
 	if err != nil {
@@ -43,8 +44,8 @@ func (c *Control) inheritedSecrets(ctx context.Context, r *postgres.Run) (secret
 	return secrets, nil
 }
 
-// inheritedCredentials returns those to mask in a run's log and report, without the run's own.
-// It keeps the result for a minute, because a live log is read many times.
+// inheritedCredentials returns the inherited secrets to mask in a run's log and report, except the run's own secrets.
+// It caches the result for a minute, because a live log is read many times.
 func (c *Control) inheritedCredentials(ctx context.Context, id string) (secret.Catalog, error) {
 	if known, ok := c.inherited.Load(id); ok {
 		return known.(secret.Catalog), nil

@@ -20,7 +20,7 @@ func (c *Control) lateSecrets(ctx context.Context, r *postgres.Run) (late attemp
 	if err != nil || len(now) == 0 {
 		return late, err
 	}
-	if r.Expired { // its own values are gone
+	if r.Expired { // the run's own values were deleted, so the current values are masked
 		return c.openSecrets(ctx, now)
 	}
 	inputs, err := c.runInputs(ctx, r)
@@ -80,8 +80,8 @@ func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error 
 // lateSecretMargin is read on both sides of a part of a log, to find a secret that crosses its edge.
 const lateSecretMargin = 64 << 10
 
-// readMaskedChunks returns the text of found, the result of q. If the run has late or inherited secrets,
-// it masks them, and returns the wider range that it read for that.
+// readMaskedChunks returns the text of found, which is the log range that q selected. If the run has late or inherited
+// secrets, it reads a wider range in order to mask them, and returns that range with its masked text.
 func (c *Control) readMaskedChunks(ctx context.Context, id string, q LogQuery, found postgres.LogRange) (postgres.LogRange, []byte, error) {
 	if len(found.Chunks) == 0 {
 		return found, nil, nil

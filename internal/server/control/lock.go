@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// UnlockKey releases the lock with this key. The http backend sends a force-unlock like any other
-// unlock, so releasing another principal's lock counts as one (docs/reference/state.md#http-backend).
+// UnlockKey releases the lock with this key. The http backend sends a force-unlock like any other unlock, so releasing
+// another principal's lock counts as a force-unlock (docs/reference/state.md#http-backend).
 func (c *Control) UnlockKey(ctx context.Context, who identity.Principal, stack, key string) error {
 	return c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
 		l, err := u.StackLock(ctx, who, stack)

@@ -34,8 +34,8 @@ func (c *Control) BreakLock(ctx context.Context, who identity.Principal, stack, 
 // A StateRestorer is [Control.RollbackState] or [Control.ImportQuarantined].
 type StateRestorer func(ctx context.Context, who identity.Principal, id, key string) (postgres.StateVersion, error)
 
-// RestoreState calls restore under a new lock, if current is still the ID of the stack's
-// state. It never reuses a lock of who's, which may belong to a running apply.
+// RestoreState calls restore under a new lock, if current is still the ID of the stack's state. It never reuses a lock
+// that the caller already holds, because that lock may belong to a running apply.
 func (c *Control) RestoreState(ctx context.Context, who identity.Principal, stack, current, id string, restore StateRestorer) error {
 	if err := c.View(ctx, func(v *postgres.View) error { return v.MayRecoverState(ctx, who, stack) }); err != nil {
 		return err

@@ -93,8 +93,8 @@ func (c *Control) FetchModule(ctx context.Context, a postgres.Attempt, name stri
 	return fetch.Send(ctx, c.Outbound(), remote)
 }
 
-// SourceRemote returns credentials only for a repository that a forge lists, and with the
-// forge's own URL for it. Any other is read anonymously.
+// SourceRemote returns the remote for a repository's URL. If one of the forges lists the repository, the remote has
+// that forge's credentials and the forge's own URL for it. Any other repository is read anonymously.
 func SourceRemote(ctx context.Context, forges []OpenForge, url string) (forge.Remote, error) {
 	for _, f := range forges {
 		if !strings.HasPrefix(strings.ToLower(url), strings.ToLower(f.URL)+"/") {

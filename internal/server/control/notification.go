@@ -70,7 +70,8 @@ func (c *Control) notificationDestination(ctx context.Context, d postgres.Resour
 	return to, err
 }
 
-// NotificationURL decrypts a configuration's URL, or returns plain if it has no encrypted one.
+// NotificationURL decrypts the URL of a notification configuration. It returns plain if the configuration has no
+// encrypted URL.
 func (c *Control) NotificationURL(ctx context.Context, d postgres.Resource, plain string) (string, error) {
 	if d.Secrets["url"] == nil {
 		return plain, nil

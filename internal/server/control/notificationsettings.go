@@ -90,7 +90,7 @@ func (c *Control) Notifications(ctx context.Context, who identity.Principal, sco
 	})
 }
 
-// CreateNotification creates one for a stack or project.
+// CreateNotification creates a notification configuration for a stack or project.
 func (c *Control) CreateNotification(ctx context.Context, who identity.Principal, scope string, n v1.NewNotification) (v1.Notification, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (v1.Notification, error) {
 		if _, err := u.Resources(ctx, who, postgres.Notification, scope); err != nil { // permission before validation
@@ -112,7 +112,7 @@ func (c *Control) CreateNotification(ctx context.Context, who identity.Principal
 	})
 }
 
-// ChangeNotification changes the settings that change names.
+// ChangeNotification updates a notification configuration. Settings that the request omits keep their values.
 func (c *Control) ChangeNotification(ctx context.Context, who identity.Principal, change v1.ChangeNotification) (v1.Notification, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (v1.Notification, error) {
 		d, err := u.ChangeResource(ctx, who, postgres.Notification, change.Notification, func(d *postgres.Resource) error {

@@ -38,7 +38,8 @@ func (c *Control) PlanJSON(ctx context.Context, who identity.Principal, id strin
 	}
 	var plans []*plan.Plan
 	if len(inputs.Secrets().Texts()) > 0 {
-		if p, _, err := c.runPlan(ctx, r); err == nil { // without it, no text counts as clear
+		// If the plan cannot be read, no text is exempt from masking for being in clear in the configuration.
+		if p, _, err := c.runPlan(ctx, r); err == nil {
 			plans = append(plans, p)
 		}
 	}
@@ -98,10 +99,10 @@ func newClientScrubber(secrets secret.Catalog, p *plan.Plan) planScrubber {
 }
 
 var (
-	// Clients fail if these change, and no variable can reach them.
+	// The values of these keys are not scrubbed: clients fail if they change, and no variable can reach them.
 	planKeywords = []string{"format_version", "terraform_version", "mode", "type", "name", "provider_name", "actions", "action_reason",
 		"schema_version", "identity_schema_version"}
-	// Below these, object keys are the user's data too.
+	// In the values of these keys, nested object keys are the user's data too, and so are scrubbed.
 	planValues = []string{"before", "after", "value", "type", "constant_value", "default", "before_sensitive", "after_sensitive",
 		"after_unknown", "sensitive_values", "identity", "before_identity", "after_identity", "config_values", "config_sensitive", "config_unknown"}
 )

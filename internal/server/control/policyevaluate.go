@@ -54,8 +54,8 @@ func (c *Control) evaluatePolicies(ctx context.Context, r *postgres.Run, policie
 	return e.Verdicts(ctx, policies)
 }
 
-// describeStack returns the key and environment that policies see. A run that no rollout started takes
-// them from the stack's last one that a rollout did. A stack without a repository has its name as its key.
+// describeStack returns the key and environment that policies see. A run outside a rollout takes them from the stack's
+// last run that belonged to a rollout. A stack without a repository has its name as its key.
 func (c *Control) describeStack(ctx context.Context, r *postgres.Run) (policy.Stack, error) {
 	membership := r.Rollout
 	if !r.OfRepositoryStack() {

@@ -53,8 +53,8 @@ func (c *Control) managedPolicyVersion(ctx context.Context, who identity.Princip
 	return p, err
 }
 
-// OpenPolicyArtifact opens a version's "source" or "tests". Readers of policies cannot,
-// because fixtures may hold secrets.
+// OpenPolicyArtifact opens a version's "source" or "tests" artifact. The caller must be allowed to manage the policy
+// set, and not only to read it, because test fixtures may hold secrets.
 func (c *Control) OpenPolicyArtifact(ctx context.Context, who identity.Principal, version, name string) (io.ReadCloser, error) {
 	p, err := c.managedPolicyVersion(ctx, who, version)
 	switch {

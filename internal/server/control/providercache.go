@@ -22,8 +22,9 @@ type ProviderCache interface {
 
 // UseProviderCache lets runners hand their providers over. It must be called before the first request.
 //
-// unstored must be nil if another machine could execute the later phases of a run. Otherwise plans do not wait until their
-// providers are stored: unstored receives when [Control.StoreCachedProviders] has work, and must have a buffer.
+// unstored must be nil if another machine could execute the later phases of a run. If it is not nil, plans do not
+// wait until their providers are stored. It must then be a buffered channel, and is signalled when
+// [Control.StoreCachedProviders] has work.
 func (c *Control) UseProviderCache(cache ProviderCache, unstored chan<- struct{}) {
 	c.providers, c.unstored = cache, unstored
 }
@@ -53,7 +54,8 @@ func (c *Control) HandOverProvider(ctx context.Context, a postgres.Attempt, dige
 	return err
 }
 
-// notHandedOver keeps the cause from the runner, because it names the server's files.
+// notHandedOver returns the error for a failed handover. It hides the cause from the runner, because the cause names
+// the server's files.
 func notHandedOver(cause error) error {
 	p := problem.New(api.NotFound, "the server cannot take the provider package from the sandbox")
 	p.Cause = cause

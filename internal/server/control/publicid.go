@@ -6,8 +6,8 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// ShortenOldIDs gives the objects of earlier releases a public ID too. No more of them are
-// created, so every replica reads the same list. Call it before the first request.
+// ShortenOldIDs gives a public ID to each object whose ID has the format of earlier releases. New objects never get
+// such an ID, so every replica reads the same list. Call it before the first request.
 func (c *Control) ShortenOldIDs(ctx context.Context) error {
 	all, err := c.store.ShortenableIDs(ctx)
 	if err != nil {

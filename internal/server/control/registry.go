@@ -25,7 +25,7 @@ const PrivateRegistry = "private"
 // ModuleSettings are the stored settings of a registry module, named as in the Terraform Cloud API.
 type ModuleSettings struct {
 	Registry  string `json:"registry-name"`
-	Namespace string `json:"namespace,omitempty"` // of public modules; that of private ones is the organisation's name
+	Namespace string `json:"namespace,omitempty"` // a private module uses the organisation's name instead
 	Name      string `json:"name"`
 	Provider  string `json:"provider"`
 	NoCode    bool   `json:"no-code"`
@@ -143,7 +143,7 @@ func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at 
 	if err != nil {
 		return v1.RegistryModule{}, err
 	}
-	id := version.ID // owns the artifact
+	id := version.ID // the stored archive belongs to this ID, so the second reservation must keep it
 	version, err = updateResult(ctx, c, func(u *postgres.Update) (postgres.Resource, error) {
 		if _, err := reserveModuleVersion(ctx, u, who, at, number, id); err != nil {
 			return postgres.Resource{}, err
@@ -162,7 +162,8 @@ func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at 
 	})
 }
 
-// reserveModuleVersion finds or creates a version without an archive. Unless id is "", the version must have it.
+// reserveModuleVersion finds or creates a module version that has no archive. If id is not "", the version must have
+// that ID.
 func reserveModuleVersion(ctx context.Context, u *postgres.Update, who identity.Principal, at v1.ModuleAddress, number, id string) (version postgres.Resource, _ error) {
 	module, err := findModule(ctx, &u.View, who, at)
 	if err != nil {

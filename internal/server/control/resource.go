@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// EncryptSecret encrypts a secret and adds it to a resource (docs/guides/secrets.md). An empty one removes
-// it.
+// EncryptSecret encrypts a secret and adds it to a resource under name (docs/guides/secrets.md). An empty secret
+// removes the stored secret with that name.
 func (c *Control) EncryptSecret(ctx context.Context, d *postgres.Resource, name, secret string) error {
 	if secret == "" {
 		delete(d.Secrets, name)

@@ -60,7 +60,8 @@ func (c *Control) HasReportsFor(ctx context.Context, r *postgres.Run, policies [
 		if err != nil {
 			return false, err
 		}
-		wanted.BlockUnchanged, wanted.MinSeverity = ran.BlockUnchanged, ran.MinSeverity // they apply to a finished report
+		// These two settings may differ, because they are applied only after the check has produced its report.
+		wanted.BlockUnchanged, wanted.MinSeverity = ran.BlockUnchanged, ran.MinSeverity
 		if !reflect.DeepEqual(ran, wanted) {
 			return false, nil
 		}

@@ -28,12 +28,12 @@ type NewRun struct {
 
 	// Only for the server's own rollouts.
 	Rollout   *postgres.RolloutInputs
-	Upstream  json.RawMessage            // as in [attempt.Inputs]
-	Reviewed  map[string]json.RawMessage // likewise
-	Changed   check.ChangedFiles         // likewise
-	Deleted   bool                       // likewise
-	FormerDir string                     // likewise
-	Ignores   check.Ignores              // likewise
+	Upstream  json.RawMessage            // see [attempt.Inputs.Upstream]
+	Reviewed  map[string]json.RawMessage // see [attempt.Inputs.Reviewed]
+	Changed   check.ChangedFiles         // see [attempt.Inputs.Changed]
+	Deleted   bool                       // see [attempt.Inputs.Deleted]
+	FormerDir string                     // see [attempt.Inputs.FormerDir]
+	Ignores   check.Ignores              // see [attempt.Inputs.Ignores]
 	// WithholdSecrets refuses a run whose plan would get a secret, with [ErrSecretsWithheld].
 	WithholdSecrets bool
 }

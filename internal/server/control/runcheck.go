@@ -72,8 +72,8 @@ func (c *Control) toolInputs(ctx context.Context, r *postgres.Run) (attempt.Inpu
 	return inputs, nil
 }
 
-// endStep ends a successful attempt of the policy or check phase. The run's last one also
-// evaluates the plan.
+// endStep ends a successful attempt of the policy or check phase. After the run's last such attempt, it also evaluates
+// the plan.
 func (c *Control) endStep(ctx context.Context, a postgres.Attempt, runner *api.Timings, unusedOutputs []string) error {
 	record := func(r *postgres.Run) error {
 		if r.Rollout != nil && a.Phase == run.PhasePolicy {

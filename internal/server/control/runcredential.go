@@ -68,7 +68,8 @@ func (c *Control) IssueCredentials(ctx context.Context, a postgres.Attempt) (cre
 	for _, s := range sources {
 		credential := c.issuer.Credential(s, holder.Phase)
 		if _, entitled := s.Identities[holder.Phase]; entitled {
-			// The tool needs it after the deadline to save its state and unlock.
+			// The token outlasts the attempt's deadline, because the tool then still has to save its state and unlock
+			// it.
 			if credential.Token, err = signer.Sign(s.Claims(holder), a.Deadline.Add(attempt.KillDelay)); err != nil {
 				return nil, err
 			}

@@ -19,8 +19,8 @@ import (
 // ErrSecretsWithheld refuses a whole run, because a plan that lacks a variable can be wrong without failing.
 var ErrSecretsWithheld = problem.New(api.Refused, "its sensitive variables are withheld until the pull request is approved")
 
-// collectInputs decrypts a stack's variables and merges the run's own into them. These
-// replace all but the variables of priority sets, as in Terraform Cloud.
+// collectInputs decrypts a stack's variables and merges the run's own variables into them. As in Terraform Cloud, a
+// run's variable replaces a stored variable unless that belongs to a priority variable set.
 func (c *Control) collectInputs(ctx context.Context, who identity.Principal, stack string, n NewRun) (attempt.Inputs, error) {
 	inputs := attempt.Inputs{Salt: rand.Text()}
 	key := ""

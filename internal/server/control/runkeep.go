@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// HasSameInputs reports whether a rollout's new run would get the variables, credentials, settings,
-// policies and states that r got. Of a state in another backend, it knows only this server's applies.
+// HasSameInputs reports whether a rollout's new run would get the variables, credentials, settings, policies and states
+// that r got. For a state in another backend, it notices only the changes that this server has applied.
 func (c *Control) HasSameInputs(ctx context.Context, r *postgres.Run, n NewRun) (bool, error) {
 	now, err := c.snapshotInputs(ctx, postgres.Server(), r.Stack.ID, n)
 	if err != nil || slices.ContainsFunc(now.Variables, namesFile) {

@@ -18,13 +18,13 @@ import (
 // RunOptions configure remote runs.
 type RunOptions struct {
 	URL                  string // of the server, without a trailing slash
-	Authority            string // the file of the local certificate authority, if clients see a certificate of it
+	Authority            string // the file of the local certificate authority, if clients must trust it
 	Engines              []policy.Engine
 	DefaultExecutionMode string            // of new stacks that inherit none
 	ProviderHost         string            // auto, on or off
 	Stopping             <-chan struct{}   // closed at shutdown, to end long polls
 	Outbound             http.RoundTripper // for notifications
-	ReviewLinks          time.Duration     // for which a link to a whole review works; 0 turns those links off
+	ReviewLinks          time.Duration     // how long a link to a whole review works; 0 turns those links off
 	Forges               *Forges
 	Observe              func(postgres.Attempt) // called when a sandbox has stopped
 	CheckStorage         func() error           // fails while the server's disk is too full to start an attempt

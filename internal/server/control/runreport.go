@@ -28,14 +28,14 @@ func (c *Control) cleanReport(ctx context.Context, a postgres.Attempt, result at
 	inherited, errInherited := c.inheritedCredentials(ctx, r.ID)
 	if err = cmp.Or(err, errInherited); err != nil && Retryable(err) {
 		return diagnostic.Report{}, err
-	} else if err != nil { // the outcome matters more
+	} else if err != nil { // drop the diagnostics, because recording the outcome matters more
 		return diagnostic.Report{Omitted: len(report.Diagnostics), Timings: report.Timings}, nil
 	}
 	return report.Redact(credentialsOf(inputs.Secrets()).With(inherited).ForLog().Text), nil
 }
 
-// credentialsOf returns the secrets that are never shown. The runner decides about the
-// others, such as the port in a sensitive object: only it reads the configuration.
+// credentialsOf returns the secrets that are never shown. The runner decides whether to mask the other sensitive
+// values, such as the port in a sensitive object, because only the runner reads the configuration.
 func credentialsOf(secrets secret.Catalog) secret.Catalog {
 	return secrets.ExceptLiterals(secrets.Texts())
 }

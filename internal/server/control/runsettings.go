@@ -67,7 +67,8 @@ func (c *Control) ChangeRunSettings(ctx context.Context, who identity.Principal,
 		if err != nil {
 			return err
 		}
-		// Each write is an audit entry. One is always performed, because it checks the permission.
+		// Each write adds an audit entry, so an unchanged part is not written. At least one write is always made,
+		// because the write checks the caller's permission.
 		sameRule := rule == nil || rule.Equal(current)
 		if sameRule || len(postgres.ChangedSettings(stored, s.Settings)) > 0 {
 			if _, err := c.SaveStack(ctx, u, who, s); err != nil || sameRule {

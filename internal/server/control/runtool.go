@@ -113,8 +113,8 @@ func (c *Control) stateWriter(ctx context.Context, r *postgres.Run) (selection.S
 	return s, err
 }
 
-// executorTool returns a run's tool for an executor. One from before choices existed
-// reads only this, and must not fall back to a default after a refusal.
+// executorTool returns a run's tool for an executor. An executor that predates tool choices reads only this value.
+// After a refused choice the name is "none", so that such an executor does not fall back to a default tool.
 func executorTool(r *postgres.Run) api.Tool {
 	tool := r.Tool
 	switch choice := r.ToolChoice; {

@@ -50,7 +50,8 @@ func waitsFor(r *postgres.Run, who identity.Principal) bool {
 		approved := slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == who.ID && !a.Automatic })
 		return !approved && review.Ineligible(who) == "" || !r.IsRequested()
 	case r.Rollout != nil:
-		return r.Rollout.PullRequest == 0 && r.Stage == run.StageNeedsApproval // a pull request's is applied on the forge
+		// A pull request's run is applied from the forge, so it does not wait for the user on the server.
+		return r.Rollout.PullRequest == 0 && r.Stage == run.StageNeedsApproval
 	}
 	return !confirmed
 }

@@ -14,7 +14,8 @@ func (c *Control) StateIsEmpty(ctx context.Context, stack string) (empty, seen b
 	if err != nil || from.State == nil && from.OwnBackend == nil && from.Applied == nil {
 		return false, false, err
 	}
-	if last := from.Applied; last != nil && last.Stage != run.StageApplied { // it may be creating some, or have lost track
+	// An apply that has not succeeded may still be creating resources, or may have lost track of some.
+	if last := from.Applied; last != nil && last.Stage != run.StageApplied {
 		return false, true, nil
 	}
 

@@ -61,7 +61,8 @@ func (c *Control) AdoptSurvivingState(ctx context.Context, who identity.Principa
 	return v, err
 }
 
-// chooseAdopter returns the ID of the stack that gets x. Only a lost stack's state can go to another.
+// chooseAdopter returns the ID of the stack that gets the surviving state x. The state can go to another stack only if
+// its own stack is missing from the restored database.
 func chooseAdopter(x postgres.Survivor, wanted string) (string, error) {
 	ownerExists := x.Project != ""
 	switch {

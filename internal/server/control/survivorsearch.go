@@ -51,8 +51,8 @@ func (c *Control) relabelStack(ctx context.Context, job postgres.LabelStack) err
 // searchParallel is the number of stacks whose states are read at once.
 const searchParallel = 8
 
-// FindSurvivingStates searches the artifact store for states that are newer than the database, and
-// holds their stacks. It returns the latest undecided ones. It does nothing unless a restore has
+// FindSurvivingStates searches the artifact store for states that are newer than the database, and puts a hold on their
+// stacks. It returns the latest surviving states that still await a decision. It does nothing unless a restore has
 // paused the server.
 func (c *Control) FindSurvivingStates(ctx context.Context) ([]v1.SurvivingState, error) {
 	if err := c.store.CheckResumed(ctx); err == nil || problem.Code(err) != api.Refused {
@@ -137,8 +137,8 @@ func (c *Control) searchStack(ctx context.Context, stack string, states, labels 
 	return c.store.RecordSurvivors(ctx, found)
 }
 
-// listCandidates returns the states that the database lacks. A rename or a rollback stores no new content, so it
-// adds the state that the stack had then.
+// listCandidates returns the states that the database lacks. A rename or a rollback stores no new content, so for
+// either event the result includes the state that was current after the event.
 func listCandidates(owner, label postgres.StateOwner, states writeTimes, unknown []string) (candidates []postgres.Survivor) {
 	written := writeTimes{}
 	for _, digest := range unknown {

@@ -19,7 +19,7 @@ type Variable struct {
 	Shown string // the plaintext value; "" if sensitive
 }
 
-// decryptVariables opens the values that are not sensitive. The others it does not even open.
+// decryptVariables returns variables for display. It decrypts only the values that are not sensitive.
 func (c *Control) decryptVariables(ctx context.Context, all ...postgres.Variable) ([]Variable, error) {
 	shown := make([]Variable, 0, len(all))
 	for _, x := range all {

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// VariableSets returns all sets of an organisation or, to a caller who may not read those,
-// the sets that the caller's projects own.
+// VariableSets returns all variable sets of an organisation. A caller who may not read them all gets the sets that the
+// caller's projects own.
 func (c *Control) VariableSets(ctx context.Context, who identity.Principal, organisation string) ([]postgres.VariableSet, error) {
 	return viewResult(ctx, c, func(v *postgres.View) ([]postgres.VariableSet, error) {
 		all, refusal := v.VariableSets(postgres.AsProbe(ctx), who, organisation)

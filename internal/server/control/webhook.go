@@ -33,7 +33,7 @@ func (c *Control) saveWebhook(ctx context.Context, f OpenForge, r forge.Reposito
 	return nil
 }
 
-// A WebhookReport says when a repository's last webhook arrived, and why later ones do not.
+// A WebhookReport says when a repository's last webhook arrived and, if webhooks are failing, why.
 type WebhookReport struct {
 	forge.WebhookStatus
 	Problem *problem.Notice // nil if webhooks arrive

@@ -40,7 +40,7 @@ func (s *Server) setUpAdministrator(ctx context.Context) error {
 		return err
 	}
 	if !first {
-		issued = "" // by an attempt that was rolled back
+		issued = "" // forget a token from a transaction attempt that was rolled back
 	}
 	valid, err := s.holdsToken(ctx, path, who)
 	switch {
@@ -48,7 +48,7 @@ func (s *Server) setUpAdministrator(ctx context.Context) error {
 		return err
 	case first, valid && !s.settings.NewAdminToken:
 	case s.settings.Database != "" && !s.settings.NewAdminToken:
-		return nil // another replica has it
+		return nil // another replica has the admin token
 	default:
 		err = s.store.Update(ctx, issue)
 	}

@@ -69,8 +69,8 @@ func readAuthority(path, keyPath string) (*authority, error) {
 	return &authority{certificate: pair.Leaf, key: key}, nil
 }
 
-// newAuthority writes the key first: a certificate without one would be an error
-// at every later start.
+// newAuthority creates a certificate authority. It writes the key first, because a certificate without its key would be
+// an error at every later start.
 func newAuthority(path, keyPath string, now time.Time) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -187,7 +187,7 @@ func newFilePresenter(certificate, key string) *certificateSource {
 		}
 		pair, err := tls.LoadX509KeyPair(certificate, key)
 		if err != nil {
-			return nil, err // one of them may be new already and the other not yet
+			return nil, err // one of the two files may have been replaced and the other not yet
 		}
 		read = changed
 		return &pair, nil

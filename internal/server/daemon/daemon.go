@@ -248,8 +248,8 @@ func (s *Server) Stop(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-time.After(s.settings.Drain):
 	}
-	// Runs stop first, because their tools need the API to save state and unlock. They share
-	// the grace with requests, which keep a little of it.
+	// Runs stop first, because their tools need the API to save state and unlock. Runs and requests share the grace
+	// period, and its last part is reserved for requests.
 	deadline := time.Now().Add(s.settings.Grace)
 	runs, cancel := context.WithDeadline(ctx, deadline.Add(-min(s.settings.Grace/4, 5*time.Second)))
 	defer cancel()

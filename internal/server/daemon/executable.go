@@ -17,7 +17,8 @@ var attemptID = lazy.Regexp(`^\w{1,64}$`)
 func (s *Server) serveExecutable(w http.ResponseWriter, r *http.Request) {
 	if err := s.sendExecutable(w, r); err != nil {
 		s.logFailure(r, err)
-		http.Error(w, "this replica cannot serve that executable", http.StatusServiceUnavailable) // curl tries another
+		// curl retries after this status, and may then reach another replica.
+		http.Error(w, "this replica cannot serve that executable", http.StatusServiceUnavailable)
 	}
 }
 

@@ -25,8 +25,8 @@ import (
 // SandboxDir returns the directory of a server's or an agent's sandboxes.
 func SandboxDir(data string) string { return filepath.Join(data, "runs", "sandboxes") }
 
-// ProviderCache returns the providers in a server's or an agent's data directory. It has
-// no size limit, which only that process knows.
+// ProviderCache returns the provider cache in a server's or an agent's data directory. The result has no size limit,
+// because only the server or agent process knows the configured limit.
 func ProviderCache(data string) providerhost.PackageCache {
 	return executor.ProviderCache(filepath.Dir(SandboxDir(data)), math.MaxInt64)
 }
@@ -39,7 +39,7 @@ type executorProcess struct {
 	hide    []string // other paths that runs must not see
 	url, ca string   // of the server
 	address string   // where the server listens, if not at url
-	agent   bool     // it reaches the server through its proxy, if it has one
+	agent   bool     // an agent reaches the server through the agent's proxy, if it has one
 }
 
 func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (e *executor.Executor, err error) {

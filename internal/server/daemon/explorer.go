@@ -10,12 +10,12 @@ import (
 const (
 	// indexDelay lets the writes of one apply share a pass.
 	indexDelay = time.Second
-	// While writes are frequent, the indexer pauses this many times as long as it has worked.
+	// While writes are frequent, the indexer pauses after a pass for indexPauseFactor times the duration of that pass.
 	indexPauseFactor = 19
 	indexPauseMax    = 10 * time.Second
 )
 
-// runIndexer keeps the Explorer's index current until ctx ends. Every replica does.
+// runIndexer keeps the Explorer's index current until ctx ends. Every replica runs it.
 func (s *Server) runIndexer(ctx context.Context) {
 	for ctx.Err() == nil {
 		started := time.Now()

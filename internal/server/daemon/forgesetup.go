@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	firstSetupTime = 20 * time.Second // for which the start waits for the forge
+	firstSetupTime = 20 * time.Second // how long the server's start waits for the forge
 	laterSetupTime = 10 * time.Minute
 )
 
@@ -85,7 +85,8 @@ func (s *Server) applyForgeSettings(ctx context.Context, request v1.SaveForge, l
 			setup.connected = append(setup.connected, r)
 		}
 	}
-	setup.webhooks, _ = s.control.WebhookReports(ctx, setup.connected) // without them, the welcome only says less
+	// After an error, the welcome message merely omits the status of the webhooks.
+	setup.webhooks, _ = s.control.WebhookReports(ctx, setup.connected)
 	return setup
 }
 

@@ -33,7 +33,8 @@ type rejections struct {
 // observeConnection is an [http.Server.ConnState] function.
 func (r *rejections) observeConnection(conn net.Conn, state http.ConnState) {
 	secure, ok := conn.(*tls.Conn)
-	if !ok || state != http.StateClosed || !isRejection(secure.Handshake()) { // on a closed connection, it repeats its result
+	// On a closed connection, Handshake only returns the result of the earlier handshake.
+	if !ok || state != http.StateClosed || !isRejection(secure.Handshake()) {
 		return
 	}
 	peer := parseIP(conn.RemoteAddr().String())

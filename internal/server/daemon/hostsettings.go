@@ -60,7 +60,7 @@ func (v reserveValue) Set(text string) error {
 		return nil
 	}
 	err := numberValue(v).Set(text)
-	if err == nil && *v.to == 0 { // it would read as "no reserve"
+	if err == nil && *v.to == 0 { // a user would take 0 to mean "no reserve", but it stands for "auto"
 		return strconv.ErrRange
 	}
 	return err

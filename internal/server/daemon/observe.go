@@ -73,8 +73,8 @@ func (s *Server) handlePanic(w *responseRecorder, r *http.Request, caught any) {
 	fmt.Fprintf(w, `{"errors":[{"status":"500","title":%q,"detail":"internal server error; see the server log for request %s"}]}`+"\n", api.Internal, requestIDOf(r))
 }
 
-// logRequest is the line about a request. It has no query, no header and no body, and
-// of the path nothing that could be a secret (docs/operations/server.md#logs).
+// logRequest logs one line about a request. The line omits the query, the headers, the body, and any part of the path
+// that could be a secret (docs/operations/server.md#logs).
 func (s *Server) logRequest(w *responseRecorder, r *http.Request, received int64, took time.Duration) {
 	attrs := []slog.Attr{
 		slog.String("id", requestIDOf(r)), slog.String("method", methodLabel(r)), slog.String("path", shownPath(r)), slog.Int("status", w.statusCode()),

@@ -41,7 +41,7 @@ func Rotate(ctx context.Context, settings Settings, progress func(scanned, rewra
 	return s.rotationResult(done, err), rotationError(err)
 }
 
-// checkArtifactOwner refuses artifacts that are not those of the database.
+// checkArtifactOwner refuses an artifact store that does not belong to the database.
 func (s *Server) checkArtifactOwner(ctx context.Context) error {
 	administrator, err := s.store.Installed(ctx)
 	if err != nil {

@@ -38,7 +38,7 @@ func (s *Server) observeRuns() func(postgres.Attempt) {
 	return func(a postgres.Attempt) {
 		queued.WithLabelValues(string(a.Phase)).Observe(a.Started.Sub(a.Queued).Seconds())
 		took.WithLabelValues(string(a.Phase)).Observe(time.Since(a.Started).Seconds())
-		id, _ := trace.TraceIDFromHex(strings.TrimPrefix(a.Run, "run_")) // a deleted run gets a random one
+		id, _ := trace.TraceIDFromHex(strings.TrimPrefix(a.Run, "run_")) // the attempt of a deleted run gets a random trace ID
 		ctx := trace.ContextWithSpanContext(context.Background(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: id}))
 		_, span := s.tracer.Start(ctx, "attempt "+string(a.Phase), trace.WithTimestamp(a.Started),
 			trace.WithAttributes(attribute.String("assize.run", a.Run), attribute.String("assize.attempt", a.ID)))

@@ -102,7 +102,8 @@ func (e *Executor) advanceDispatch(ctx context.Context, d postgres.Dispatch) err
 	return nil
 }
 
-// sendDispatch may repeat a request that GitHub has processed. Only one of the workflow runs is bound.
+// sendDispatch asks GitHub to start a workflow run. It may repeat a request that GitHub has already processed, but only
+// one of the resulting workflow runs is bound to the dispatch.
 func (e *Executor) sendDispatch(ctx context.Context, client forge.Workflows, d postgres.Dispatch) error {
 	remote, err := client.Remote(ctx)
 	if err != nil {

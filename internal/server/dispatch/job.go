@@ -21,8 +21,8 @@ import (
 // jobReportBytes limits the diagnostics that a job turns into annotations.
 const jobReportBytes = 20 << 10
 
-// Resolve returns a dispatch's matrix. If GitHub did not name the workflow run, the first
-// one to ask is bound.
+// Resolve returns a dispatch's job matrix. If GitHub's response to the dispatch did not name the workflow run, the
+// first workflow run that calls Resolve is bound to the dispatch.
 func (e *Executor) Resolve(ctx context.Context, token string, in attempt.Resolve) ([]attempt.Job, error) {
 	j, err := e.authenticateJob(ctx, token, in.Dispatch)
 	if err := cmp.Or(err, e.checkWorkflowRef(j)); err != nil {

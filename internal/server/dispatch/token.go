@@ -45,8 +45,8 @@ type job struct {
 	dispatch postgres.Dispatch
 }
 
-// authenticateJob uses up a token and checks it against a dispatch, given its ID or that of
-// one of its runs. The caller still has to check the workflow run.
+// authenticateJob uses up an OIDC token and checks it against a dispatch. id is the ID of the dispatch or of one of its
+// runs. The caller still has to check the workflow run.
 func (e *Executor) authenticateJob(ctx context.Context, token, id string) (j job, err error) {
 	all, err := e.Store.FindDispatches(ctx, id)
 	if err != nil || len(all) == 0 {
@@ -125,7 +125,8 @@ type cachedVerifier struct {
 	created time.Time
 }
 
-// verifierFor is replaced hourly, because go-oidc would keep trusting a withdrawn key.
+// verifierFor returns the cached token verifier for an issuer. It replaces the verifier hourly, because go-oidc would
+// otherwise keep trusting a withdrawn key.
 func (e *Executor) verifierFor(ctx context.Context, issuer string) (*oidc.IDTokenVerifier, error) {
 	value, _ := e.verifiers.Load(issuer)
 	if cached, ok := value.(cachedVerifier); ok && time.Since(cached.created) < time.Hour {

@@ -96,7 +96,8 @@ func postForToken(ctx context.Context, address string, header http.Header, body,
 		return token, nil
 	}
 	if json.Unmarshal(r.Error, &r.Code) != nil {
-		_ = json.Unmarshal(slices.Clone(r.Error), &r) // without a code, it is no denial
+		// If this fails too, the response has no error code and does not count as a denial.
+		_ = json.Unmarshal(slices.Clone(r.Error), &r)
 	}
 	reason := strings.ReplaceAll(cmp.Or(r.Code, res.Status)+": "+cmp.Or(r.Message, r.Description, "no credentials in the response"), secret, "(token)")
 	err = fmt.Errorf("%.400s", strings.Join(strings.FieldsFunc(reason, unicode.IsControl), " "))

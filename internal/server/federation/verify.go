@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
-// Verify checks that each of a profile's identities accepts its own token, and denies
-// those of less trusted phases and from outside its scope. The error's code is Refused
-// if a trust policy is wrong, and Conflict if the cloud did not decide.
+// Verify checks that each of a profile's identities accepts its own token, and denies the tokens of less trusted phases
+// and tokens from outside the profile's scope. The error's code is Refused if a trust policy is wrong, and Conflict if
+// the cloud neither accepted nor denied a token.
 func (e Endpoints) Verify(ctx context.Context, signer Signer, p workload.Profile) error {
 	var weaker []probe
 	for _, phase := range []workload.Phase{workload.Speculative, workload.Plan, workload.Apply} {

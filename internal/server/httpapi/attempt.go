@@ -118,7 +118,7 @@ func protocolHandler(failed func(*http.Request, error), do func(*http.Request) (
 			defer out.Close()
 			_, err = io.Copy(w, out)
 		default:
-			// writeDocument turns nil slices into [], which would break a warrant's checksum.
+			// writeDocument is not used, because it turns nil slices into [], which would break a warrant's checksum.
 			w.Header().Set("Content-Type", "application/json")
 			err = json.NewEncoder(w).Encode(out)
 		}

@@ -76,7 +76,7 @@ func (s *server) showCaller(ctx context.Context, who identity.Principal, _ v1.Wh
 // A scopePath is a scope as a request names it.
 type scopePath struct{ organisation, project, stack string }
 
-// resolveScope resolves the place. Resources of another organisation are not found.
+// resolveScope returns the scope that p names. A project or stack of another organisation is reported as not found.
 func (p scopePath) resolveScope(ctx context.Context, v *postgres.View, who identity.Principal) (identity.Scope, error) {
 	o, err := v.Home(ctx, who, p.organisation)
 	if err != nil {

@@ -50,7 +50,8 @@ func (b backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusLocked)
 		_, _ = w.Write(lockDocument(held.Lock))
 		return
-	case errors.Is(err, postgres.ErrRunsPaused): // of a refusal, the tools print only the ID of the lock
+	case errors.Is(err, postgres.ErrRunsPaused):
+		// When a lock is refused, the tools print only the ID of the held lock, so the explanation is sent as that ID.
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusLocked)
 		_, _ = w.Write(lockDocument(postgres.Lock{ID: "none; " + err.Error() + "; " + problem.Hint(err)}))
@@ -149,7 +150,7 @@ func (s *server) deleteState(w http.ResponseWriter, r *http.Request, who identit
 	})
 	switch {
 	case problem.Code(err) == api.NotFound:
-		w.WriteHeader(http.StatusOK) // there is none
+		w.WriteHeader(http.StatusOK) // there is no state to delete
 		return nil
 	case err != nil:
 		return err
@@ -202,7 +203,7 @@ func lockPurpose(operation string) postgres.LockPurpose {
 	case "OperationTypeApply", "OperationTypeRefresh", "taint", "untaint", "state-mv", "state-rm", "state-push", "state-replace-provider",
 		"migration destination state":
 		return postgres.LockToWrite
-	case "OperationTypeInvalid": // import, but also console
+	case "OperationTypeInvalid": // the tools send this for import, but also for console
 		return postgres.LockForAnyCommand
 	}
 	return postgres.LockToHold

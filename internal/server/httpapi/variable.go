@@ -38,7 +38,8 @@ func variablePage(p v1.Paging, list func() ([]control.Variable, error)) (v1.Page
 	}
 	all, err := list()
 	key := func(v control.Variable) string {
-		if v.ApplyOnly { // after the value for plans, whatever their IDs
+		// An apply-only variable sorts after the ordinary variable with the same name, whatever their IDs.
+		if v.ApplyOnly {
 			return v.Category + "/" + v.Key + " ~" + v.ID
 		}
 		return v.Category + "/" + v.Key + " " + v.ID

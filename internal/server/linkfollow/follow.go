@@ -24,15 +24,15 @@ import (
 )
 
 const (
-	tagsMax         = 10_000 // that match one link
+	tagsMax         = 10_000 // the most tags that may match one link
 	versionsPerPass = 20     // of one module, so that its history does not hold up runs
 )
 
 // A Record is the stored state of the subject for a repository's links.
 type Record struct {
-	Digest string        `json:"digest,omitempty"` // that the open pull requests have been told of
+	Digest string        `json:"digest,omitempty"` // the digest of the links when open pull requests were last told of them
 	Next   time.Time     `json:"next,omitzero"`    // when to read the refs again; zero without links
-	Pushes []*linkedPush `json:"pushes,omitempty"` // whose commit status can still change
+	Pushes []*linkedPush `json:"pushes,omitempty"` // the pushes whose commit status can still change
 }
 
 // Store is the part of [postgres.Store] that links need.
@@ -65,7 +65,7 @@ type Follower struct {
 	// Most links share their commits.
 	fetched  map[string]string      // commits by ref
 	changes  map[[2]string][]string // paths by pair of commits
-	archived map[bool]commitArchive // the last one, by SkipSubmodules
+	archived map[bool]commitArchive // the last archive that was created, for each value of SkipSubmodules
 }
 
 // FollowLinks acts on the changed refs, and sets the time to read them again.
@@ -101,7 +101,8 @@ func (f *Follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
 	switch {
 	case l.Obstacle() != "" && l.Progress.Commit == "":
 		return nil
-	case l.Obstacle() != "": // what is pushed meanwhile must not be applied later
+	case l.Obstacle() != "":
+		// Reset the progress, so that commits pushed while the link has no effect are not applied later.
 		return f.Store.SaveLinkProgress(ctx, l, vcslink.Progress{})
 	case l.Kind() == vcslink.Module:
 		return f.followVersions(ctx, l)
@@ -156,7 +157,8 @@ func (f *Follower) branchRef(l *postgres.VCSLink) string {
 	return "refs/heads/" + cmp.Or(l.Spec.Branch, f.defaultBranch)
 }
 
-// followBranch takes a new tip. The first one that a link sees is no push, so it starts no run.
+// followBranch handles a new tip of a link's branch. The first tip that a link sees does not count as a push, so it
+// starts no run.
 func (f *Follower) followBranch(ctx context.Context, l *postgres.VCSLink) error {
 	ref, next := f.branchRef(l), l.Progress
 	switch f.refs.Commits[ref] {
@@ -177,7 +179,8 @@ func (f *Follower) followBranch(ctx context.Context, l *postgres.VCSLink) error 
 	return f.storeCommit(ctx, l, next, ref, !first)
 }
 
-// pushTriggers is true in doubt, as after a force push that has dropped the last commit.
+// pushTriggers reports whether the paths that a push has changed trigger the link. It returns true if they cannot be
+// determined, as after a force push that has dropped the link's last commit.
 func (f *Follower) pushTriggers(ctx context.Context, l *postgres.VCSLink, tip string) bool {
 	pair := [2]string{l.Progress.Commit, tip}
 	if _, known := f.changes[pair]; !known {
@@ -190,7 +193,7 @@ func (f *Follower) pushTriggers(ctx context.Context, l *postgres.VCSLink, tip st
 	return pair[0] != tip && l.Spec.Triggers(l.Kind(), f.changes[pair])
 }
 
-// followTags runs the highest of a stack's new tags. Those that precede the link start no run.
+// followTags starts a run for the highest of a stack's new tags. Tags that are older than the link start no run.
 func (f *Follower) followTags(ctx context.Context, l *postgres.VCSLink) error {
 	tags, err := l.Spec.MatchTags(f.refs.Tags)
 	if err != nil {
@@ -213,7 +216,7 @@ func (f *Follower) followTags(ctx context.Context, l *postgres.VCSLink) error {
 	return nil
 }
 
-// UnseenTags returns those of the tags that a link has not handled.
+// UnseenTags returns the tags, out of the given list, that a link has not handled yet.
 func UnseenTags(l *postgres.VCSLink, tags []string) ([]string, error) {
 	if len(tags) > tagsMax {
 		return nil, problem.New(api.TooLarge, "%d tags match; the limit is %d", len(tags), tagsMax).WithHint("delete old tags")

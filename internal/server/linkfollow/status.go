@@ -46,8 +46,9 @@ func (f *Follower) noteLinkedRun(commit string, l *postgres.VCSLink, x linkedRun
 	}
 }
 
-// PublishPushes writes one status for all runs of a commit, and forgets the commit
-// once they have succeeded. A failure stays, or the runs of another branch with that commit would hide it.
+// PublishPushes writes one commit status for all runs of a commit, and forgets the commit once they have succeeded. A
+// commit with a failed run is kept, because the runs of another branch with the same commit would otherwise hide the
+// failure.
 func (f *Follower) PublishPushes(ctx context.Context, write func(commit string, c forge.Check) error) error {
 	var ids []string
 	for _, push := range f.Pushes {

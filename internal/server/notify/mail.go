@@ -30,8 +30,8 @@ func IsEmailAddress(text string) bool {
 	return err == nil && parsed.Address == text && len(text) <= 254 && !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
-// sendMail makes one attempt. Recipients that the mail server rejects for good do not keep
-// the message from the others, and the attempt is then not repeated.
+// sendMail makes one delivery attempt. If the mail server permanently rejects some recipients, the others still get the
+// message, and the attempt is not repeated.
 func (s Sender) sendMail(ctx context.Context, d Destination, e Event, r Response) Response {
 	r.Email = true
 	to := slices.Compact(slices.Sorted(slices.Values(d.Emails)))

@@ -57,7 +57,7 @@ type Response struct {
 	URL        string              `json:"url"`             // never stored
 	Email      bool                `json:"email,omitempty"` // Code is an SMTP status, and Body has the reason
 
-	final bool // of an email: a retry would fail too, or repeat the message
+	final bool // set for an email if a retry would fail too, or would repeat the message
 }
 
 // Retryable reports whether a later attempt could succeed.

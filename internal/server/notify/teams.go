@@ -8,7 +8,7 @@ import (
 // teamsLinesMax and teamsTextMax keep a card below the 28 KB that Teams accepts.
 const (
 	teamsLinesMax = 60
-	teamsTextMax  = 3000 // bytes; JSON can make each six
+	teamsTextMax  = 3000 // in bytes; JSON escaping can turn each byte into six
 )
 
 // teamsPayload returns an Adaptive Card for a Workflows webhook. It uses text runs, because

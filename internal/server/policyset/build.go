@@ -158,7 +158,7 @@ func (b *builder) testPolicy(linked policy.Source, t *api.TestedPolicy) error {
 		for _, f := range tests.fixtures {
 			result := b.testFixture(part.Source, f)
 			if result.Outcome != api.Passed && part.Source.Path != linked.Path {
-				result = b.testFixture(linked, f) // the part may need the others
+				result = b.testFixture(linked, f) // the part may need the policy's other parts
 			}
 			t.Plans = append(t.Plans, result)
 		}

@@ -69,8 +69,8 @@ func (e Evaluation) Verdicts(ctx context.Context, policies []run.Policy) (out []
 
 func erroredVerdict(err error) api.Verdict { return policy.Errored(policy.Source{}, err) }
 
-// evaluatePublished evaluates the policies that share the first one's bundle. It returns nil for an unknown
-// format.
+// evaluatePublished evaluates the policies that are in the same bundle as policies[0]. It returns nil if the bundle's
+// format is unknown.
 func (e Evaluation) evaluatePublished(ctx context.Context, policies []run.Policy, content []byte) []api.Verdict {
 	p, wanted := policies[0], map[string]run.Policy{}
 	for _, other := range slices.Backward(policies) {
@@ -103,7 +103,7 @@ func (e Evaluation) evaluatePublished(ctx context.Context, policies []run.Policy
 		if m.Language == api.Checks { // its enforcement decides whether a failure is an error
 			src.Enforcement, checks.ByName[m.Path] = wanted[m.Path].Enforcement, e.Checks.ByName[wanted[m.Path].Name]
 		}
-		// The build has linked them already.
+		// The policies are not linked here, because the build has already linked them.
 		s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: s.Exceptions, Origin: i})
 	}
 	verdicts := e.evaluateSet(ctx, s.WithChecks(checks))
@@ -133,8 +133,8 @@ func (e Evaluation) evaluateSet(ctx context.Context, s set.Set) []api.Verdict {
 	return s.WithRun(policy.Run{From: from, Stack: e.Stack}).EvaluatePlan(ctx, e.Plan)
 }
 
-// finishVerdict binds a verdict to its snapshot entry. Secrets are masked even in the
-// policy's own text, and a verdict that holds an encoded one is withheld.
+// finishVerdict binds a verdict to its policy's entry in the run's snapshot. Secrets are masked even in the policy's
+// own text, and a verdict that contains an encoded secret is withheld.
 func (e Evaluation) finishVerdict(p run.Policy, v api.Verdict) api.Verdict {
 	v.Path, v.Enforcement, v.Input, v.Bundle = p.Name, p.Enforcement, e.Plan.Digest, p.Digest
 	for i := range v.Findings {

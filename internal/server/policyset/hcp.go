@@ -118,7 +118,8 @@ func (e Evaluation) evaluateOPA(ctx context.Context, src policy.Source, declared
 			return v
 		}
 		for _, f := range v.Findings {
-			f.Rule, f.RuleID, f.Positions = d.name, "", nil // the definition is that of the query
+			// The rule's ID and positions are dropped, because they refer to the generated query module.
+			f.Rule, f.RuleID, f.Positions = d.name, "", nil
 			out.Findings = append(out.Findings, f)
 		}
 		out.Evaluator, out.Matched = v.Evaluator, v.Matched

@@ -38,7 +38,8 @@ func CheckRepository(ctx context.Context, engines []policy.Engine, cfg repo.Conf
 	return c.Checked, nil
 }
 
-// withUnbound returns cfg as a future stack will see the policy at index i, which matches none yet.
+// withUnbound returns cfg as it would apply to a future stack that the policy at index i matches. That policy matches
+// no stack yet.
 func withUnbound(cfg repo.Config, i int) repo.Config {
 	root := *cfg.Settings
 	root.Policies = nil
@@ -75,7 +76,7 @@ func (c *repositoryCheck) checkDirectory(ctx context.Context, cfg repo.Config, d
 	}
 	var linked []set.Policy
 	var built []v1.BuiltPolicy
-	for i, p := range b.out.Policies[:len(b.linked)] { // the checks follow
+	for i, p := range b.out.Policies[:len(b.linked)] { // the remaining entries are checks
 		if !c.tested[p.Path+p.Digest] {
 			c.tested[p.Path+p.Digest] = true
 			linked, built = append(linked, b.linked[i]), append(built, p)

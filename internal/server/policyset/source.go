@@ -125,7 +125,7 @@ func checkPaths(cfg repo.Config) error {
 		if name == "" {
 			continue
 		}
-		// A comma would split the path into others.
+		// A path with a comma would be read as several paths.
 		if !filepath.IsLocal(name) || strings.Contains(name, ",") {
 			return problem.New(api.Invalid, "invalid path %.100q in %s: must be inside the archive or repository and have no comma", name, repo.ConfigName)
 		}
@@ -140,7 +140,7 @@ func checkPaths(cfg repo.Config) error {
 // treeSize estimates the memory needed to read a file or directory.
 func treeSize(root string) (size int64) {
 	_ = filepath.Walk(root, func(name string, info os.FileInfo, err error) error {
-		if err == nil { // reading reports the error
+		if err == nil { // an error is reported later, when the file is read
 			size += info.Size() + int64(len(name))
 		}
 		return nil

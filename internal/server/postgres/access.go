@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An Access is a team's access to a scope, in the terms in which it was granted. Only its grant
-// takes effect. The role is "" if the flags include none.
+// An Access is a team's access to a scope, with the level and flags that were requested. Only the grant in Holding
+// takes effect. That grant's role is "" if the flags do not amount to any role.
 type Access struct {
 	ID string
 	Holding

@@ -45,7 +45,8 @@ func agentPoolCall(who identity.Principal, action string, needs identity.Permiss
 		detail: map[string]string{"name": p.Name}}
 }
 
-// sqlPoolTargets lists the stacks and projects that a pool's scope names, and the organisation if it is for all.
+// sqlPoolTargets lists the stacks and projects that a pool's scope names. It also lists the organisation if the pool
+// serves all stacks.
 const sqlPoolTargets = `
 	SELECT array(SELECT stack FROM agent_pool_stacks WHERE pool = @pool AND NOT excluded
 		UNION ALL SELECT project FROM agent_pool_projects WHERE pool = @pool
@@ -87,7 +88,8 @@ const sqlPoolProjects = `
 	INSERT INTO agent_pool_projects (organisation, pool, project)
 	SELECT DISTINCT @organisation, @pool, unnest(@ids::text[])`
 
-// setPoolScope stores a pool's stacks and projects. Those of other organisations are treated as not found.
+// setPoolScope stores a pool's stacks and projects. A stack or project of another organisation is reported as not
+// found.
 func (u *Update) setPoolScope(ctx context.Context, p AgentPool) error {
 	for _, id := range append(append([]string{}, p.Allowed...), p.Excluded...) {
 		stack, err := u.readStack(ctx, id)

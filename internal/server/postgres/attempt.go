@@ -32,7 +32,8 @@ type Attempt struct {
 	Queued       time.Time
 	Started      time.Time
 	Deadline     time.Time
-	// Outcome is what the runner reports. The next change stores it.
+	// Outcome is the outcome that the runner reports. It is stored with the next change that the attempt makes to its
+	// run.
 	Outcome run.Outcome `db:"-"`
 }
 
@@ -67,7 +68,8 @@ func (s *Store) runningAttempt(ctx context.Context, query string, args pgx.Named
 
 var serverBuild = sync.OnceValue(executable.Build)
 
-// With status = 'running', the planner can prefer a scan of that partial index to the key.
+// sqlOpenAttempt compares the status with IS NOT DISTINCT FROM. With status = 'running', the planner could scan the
+// partial index of running attempts instead of looking up the key.
 const sqlOpenAttempt = `
 	UPDATE run_attempts SET session_digest = @session, tool_digest = CASE WHEN phase IN ('plan', 'apply') THEN @tool END,
 		opened_at = coalesce(opened_at, now()), runner_version = @version, server_version = @build
@@ -129,7 +131,8 @@ const sqlLockAttempt = `
 const sqlEndAttempt = `
 	UPDATE run_attempts SET status = 'ended' WHERE id = @id`
 
-// It locks like sqlLockAttempt. An attempt that is over rolls it back.
+// sqlRecordOutcome locks the attempt as sqlLockAttempt does. If the attempt is over, the transaction is rolled back, so
+// the outcome is not stored.
 const sqlRecordOutcome = `
 	WITH a AS (UPDATE run_attempts SET outcome = left(@outcome, 20) WHERE id = @id RETURNING status = 'running' AND run IS NOT NULL AS running)
 	SELECT coalesce((SELECT running FROM a), false)`
@@ -193,7 +196,8 @@ func (s *Store) ChangeAttempt(ctx context.Context, a Attempt, change RunChange) 
 	return s.inAttempt(ctx, a, func(_ *Update, r *Run, by run.Actor) error { return change(r, by) })
 }
 
-// AdvanceAttempt ends an attempt with a change, and queues the next, even of the same phase.
+// AdvanceAttempt ends an attempt, applies change to its run, and queues the run's next attempt, even if the phase stays
+// the same.
 func (s *Store) AdvanceAttempt(ctx context.Context, a Attempt, change func(*Run) error) error {
 	_, err := s.inAttempt(ctx, a, func(u *Update, r *Run, _ run.Actor) error {
 		u.endAttempt(r, a)
@@ -205,8 +209,8 @@ func (s *Store) AdvanceAttempt(ctx context.Context, a Attempt, change func(*Run)
 const sqlRecordGrant = `
 	UPDATE run_attempts SET granted_at = now() WHERE id = @id`
 
-// GrantApply checks the gate and the launch controls. If either refuses, the attempt ends and the run's Granted
-// stays nil. No later attempt exists once it is set.
+// GrantApply checks the gate and the launch controls. If either refuses, the attempt ends and the run's Granted stays
+// nil. Once Granted is set, the run gets no further attempt.
 func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 	return s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 		if r.Granted != nil {

@@ -43,8 +43,8 @@ func QueueTopic(queue string) string { return "queue " + queue }
 // AttemptTopic is notified when a run's attempt ends or is canceled, and when the run ends.
 func AttemptTopic(run string) string { return "attempt " + run }
 
-// PollInterval is how often a listener must check for changes that it was not notified of.
-// Behind a pooler, those are all changes on other replicas.
+// PollInterval is how often a listener must check for changes that it was not notified of. Behind a connection pooler,
+// a listener is not notified of any change on another replica.
 func (s *Store) PollInterval() time.Duration {
 	if s.pooled {
 		return time.Second
@@ -52,9 +52,9 @@ func (s *Store) PollInterval() time.Duration {
 	return 5 * time.Second
 }
 
-// The organisation with the fewest sandboxes goes first, and within it the runs that have
-// started. The recursion reads one index entry per organisation, however long the queue is.
-// A stack waits while a run of a rollout is stopping, as that may hold a backend's lock.
+// sqlClaimAttempt prefers the organisation with the fewest sandboxes, and within that organisation the runs that have
+// already started. The recursion reads one index entry per organisation, however long the queue is. A stack's attempts
+// wait while one of its rollout runs is stopping, because that run may still hold the backend's lock.
 const sqlClaimAttempt = `
 	WITH RECURSIVE waiting (id) AS (
 		(SELECT organisation FROM run_attempts WHERE status = 'queued' AND queue = @queue ORDER BY 1 LIMIT 1)
@@ -77,8 +77,8 @@ const sqlClaimAttempt = `
 			ORDER BY phase = 'plan', created_at LIMIT 1 FOR UPDATE SKIP LOCKED) next LIMIT 1)
 	RETURNING id, run, organisation, stack, phase, false, canceled, true, created_at, started_at, deadline`
 
-// Claim leases one of a host's slots to the next queued attempt, which the bootstrap token
-// with the digest then identifies. The ID is "" if there is no attempt or no slot.
+// Claim leases one of a host's slots to the next queued attempt. digest is the digest of the bootstrap token that
+// identifies the attempt from then on. The result's ID is "" if there is no attempt or no free slot.
 func (s *Store) Claim(ctx context.Context, w Worker, digest string) (Attempt, error) {
 	for {
 		found, err := s.queryAttempts(ctx, sqlClaimAttempt, w.args(digest))
@@ -104,7 +104,9 @@ const sqlAssignments = `
 		CASE WHEN owner = @owner THEN owned_at < now() - interval '5 seconds' ELSE @adopt AND (owner IS NULL OR owned_at < now() - make_interval(secs => @ownership)) END
 	FROM run_attempts a WHERE host = @host ORDER BY started_at, id`
 
-// A shared host's node can die unnoticed, so there a connected plan lives by its own heartbeats.
+// sqlOwnAttempts renews a worker's ownership of its attempts, which normally also counts as their heartbeat. On a host
+// that several workers share, a node can die unnoticed. An attempt on such a host must therefore send its own
+// heartbeats once its runner has connected, unless its apply has been granted.
 const sqlOwnAttempts = `
 	UPDATE run_attempts SET owner = @owner, owned_at = now(),
 		seen_at = CASE WHEN @owner <> ran_on AND opened_at IS NOT NULL AND granted_at IS NULL THEN seen_at ELSE now() END WHERE id = ANY (array(
@@ -175,8 +177,8 @@ const sqlReleaseAttempt = `
 	WHERE id = @id AND queue = @queue AND @owner IN ('', owner) AND coalesce(a.host, '') <> '' AND (status = 'ended' OR run IS NULL)
 	RETURNING was.host, NOT was.stopped, coalesce(run, ''), phase, created_at, started_at`
 
-// Release records that the sandbox of an ended attempt is stopped, vacated or deleted.
-// The attempt has Leased set only for the first such report.
+// Release records that the sandbox of an ended attempt is stopped, vacated or deleted. The returned attempt has Leased
+// set only for the first such report.
 func (s *Store) Release(ctx context.Context, queue string, r attempt.Report) (Attempt, error) {
 	a, host := Attempt{ID: r.Attempt}, ""
 	err := s.pool.QueryRow(ctx, sqlReleaseAttempt, cachedArgs{"id": r.Attempt, "queue": queue, "owner": r.Process, "event": string(r.Event)}).

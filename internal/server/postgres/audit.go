@@ -9,13 +9,14 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// The head's row lock would suffice, but this queue is fair and wakes one waiter at a time.
+// sqlLockHead takes an advisory lock on an audit chain. The row lock of the chain's head would suffice, but the
+// advisory lock's queue is fair and wakes one waiter at a time.
 const sqlLockHead = `
 	SELECT pg_advisory_xact_lock(hashtextextended('assize append ' || @chain, 0))`
 
-// The digest is computed here so that the append and the commit need one round trip. Entries
-// about an organisation that never existed go to the server's chain. If even that is missing,
-// the insert fails on a NULL chain.
+// sqlAppend computes the entry's digest in SQL, so that the append and the commit need only one round trip. Entries
+// about an organisation that never existed go to the server's chain. If the server's chain is missing too, the insert
+// fails on a NULL chain.
 const sqlAppend = `
 	WITH moved AS (
 		UPDATE audit_heads SET sequence = coalesce(sequence, 0) + 1, previous = coalesce(digest, ''),

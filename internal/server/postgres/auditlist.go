@@ -17,7 +17,7 @@ type AuditQuery struct {
 	Organisation string    // ID
 	Stack        string    // ID of a stack that the entries are in or mention; "" for all
 	From, To     time.Time // zero for no limit; To is exclusive
-	Routine      bool      // include the steps and locks of runs, and those that the server starts or stops
+	Routine      bool      // include the steps and locks of runs, and the server's own starts and stops of runs
 	Before       int64     // sequence
 	Limit        int
 }
@@ -25,7 +25,7 @@ type AuditQuery struct {
 // An AuditPage is a part of the log, newest first.
 type AuditPage struct {
 	Entries []identity.Entry
-	Names   map[string]string // by ID, of the objects in the entries; a deleted one has its last name
+	Names   map[string]string // the names of the entries' objects, by ID; a deleted object has its last name
 }
 
 const sqlListAudit = `

@@ -25,7 +25,7 @@ type BrowserSession struct {
 	Organisations   []Organisation
 	Grants          []identity.Grant
 	Created, Active time.Time
-	RestorePaused   bool // every page says so
+	RestorePaused   bool // a restore has paused the server, which every page shows
 	Pauses          []v1.Pause
 }
 

@@ -34,7 +34,7 @@ type Configuration struct {
 	ID            string
 	Stack         Stack
 	Speculative   bool // for a plan that is never applied
-	Provisional   bool // not the stack's current one until a run adopts it, or its saved plan is applied
+	Provisional   bool // the version becomes current only when a run adopts it or its saved plan is applied
 	AutoQueueRuns bool
 	Source        string // "tfe-api", or "terraform" for a command line
 	Status        string
@@ -192,7 +192,8 @@ func (u *Update) adoptConfiguration(q run.Request) {
 	}
 }
 
-// sqlPromoteConfiguration also restores an ordinary version that a saved plan overtook.
+// sqlPromoteConfiguration makes a provisional version current. It also makes an ordinary version current again if the
+// provisional version of a saved plan was promoted after the ordinary version was created.
 const sqlPromoteConfiguration = `
 	UPDATE configurations c SET promoted_at = @at WHERE id = @id AND (provisional
 		OR EXISTS (SELECT FROM configurations p WHERE p.stack = c.stack AND p.provisional AND p.promoted_at > c.created_at))`

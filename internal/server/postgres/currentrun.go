@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// A CurrentRun holds its stack's lock, or is next in the queue, or was the last that could apply.
+// A CurrentRun is the run that holds its stack's lock, or that is next in the stack's queue, or the stack's last run
+// that could apply.
 type CurrentRun struct {
 	*Run
 	Total int // runs of the stack

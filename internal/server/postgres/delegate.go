@@ -15,8 +15,8 @@ const sqlProtectedHolders = `
 		EXISTS (SELECT FROM teams t WHERE id = ANY(@holders) AND created_at <> @at AND settings->>'visibility' IS DISTINCT FROM 'organization'
 			AND NOT EXISTS (SELECT FROM team_memberships x JOIN memberships m ON m.id = x.membership WHERE x.team_id = t.id AND m.user_id = @caller))`
 
-// permitDelegate keeps those who manage members or teams away from owners and from secret teams,
-// whose permissions they could otherwise take. holders are the teams and users that c changes.
+// permitDelegate stops a manager of members or teams, unless also an owner, from changing owners and secret teams. The
+// manager could otherwise take their permissions. holders are the teams and users that c changes.
 func (v *View) permitDelegate(ctx context.Context, c call, holders ...string) error {
 	if owner, err := v.isAllowed(ctx, c.who, identity.OrganisationAdmin, c.at); err != nil || owner {
 		return err

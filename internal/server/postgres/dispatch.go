@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// A Dispatch assigns attempts to one GitHub Actions workflow run. Like those of an
-// [Attempt], its methods take no principal.
+// A Dispatch assigns attempts to one GitHub Actions workflow run. As for an [Attempt], the methods of [Store] that
+// handle a dispatch take no principal.
 type Dispatch struct {
 	ID          string
 	Repository  string
@@ -32,10 +32,10 @@ func (s *Store) executeStatement(ctx context.Context, query string, args pgx.Nam
 	return tag.RowsAffected() > 0, translateError(err)
 }
 
-// A group waits until no attempt has joined it for a second. A policy attempt, and a plan or
-// check that follows a successful attempt, belongs to the job that planned, unless that job does
-// not claim it. A matrix holds 256 jobs.
-// As in sqlClaimAttempt, a stack waits for its run that is stopping.
+// sqlCreateDispatch dispatches a group of attempts once no attempt has joined the group for a second. A dispatch has at
+// most 256 attempts, the limit of a job matrix. A policy attempt, and a plan or check that follows a successful
+// attempt, is left to the job that planned, unless that job does not claim it within a minute. As in sqlClaimAttempt, a
+// stack's attempts wait while one of its runs is stopping.
 const sqlCreateDispatch = `
 	WITH queued AS (
 		SELECT a.id, a.created_at, r.rollout, record #>> '{request,repository}' AS repository, record #>> '{request,commit}' AS commit, mode,
@@ -101,7 +101,7 @@ const sqlFindDispatches = `
 	SELECT id, repository, commit, mode, wave, environment, ref, sent, coalesce(workflow_run, 0), created_at FROM dispatches
 	WHERE id = ANY (array(SELECT dispatch FROM run_attempts WHERE run = @id) || @id::text) ORDER BY created_at DESC`
 
-// FindDispatches returns the dispatch with an ID, or those of the run with that ID,
+// FindDispatches returns the dispatch with the given ID. If id is the ID of a run, it returns that run's dispatches,
 // newest first.
 func (s *Store) FindDispatches(ctx context.Context, id string) ([]Dispatch, error) {
 	return queryRows(ctx, s, sqlFindDispatches, pgx.NamedArgs{"id": id}, pgx.RowToStructByPos[Dispatch])
@@ -129,8 +129,8 @@ func (s *Store) ClaimForJob(ctx context.Context, dispatch, checkRun string, clai
 	return s.executeStatement(ctx, sqlClaimForJob, pgx.NamedArgs{"dispatch": dispatch, "job": checkRun, "run": claim.Run, "digest": claim.Digest, "timeout": timeout.Seconds()})
 }
 
-// Paused attempts return to the queue. The others count as running from here on, so no
-// job can claim them and a crash leaves them to AbandonSilentAttempts.
+// sqlFailDispatch returns a dispatch's paused attempts to the queue. It marks the attempts that are about to be failed
+// as running, so that no job can claim them, and AbandonSilentAttempts ends them if the server crashes first.
 const sqlFailDispatch = `
 	WITH paused AS (UPDATE run_attempts SET dispatch = NULL WHERE dispatch = @id AND status = 'queued' AND launch_blocked(organisation, stack, phase))
 	UPDATE run_attempts SET status = 'running', seen_at = now(), started_at = coalesce(started_at, now()), deadline = coalesce(deadline, now())

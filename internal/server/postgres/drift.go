@@ -61,8 +61,8 @@ const sqlDrift = `
 		LEFT JOIN repository_stacks l ON l.stack = c.id LEFT JOIN repositories p ON p.id = l.repository AND p.id = ANY (@repositories)
 	ORDER BY lower(coalesce(l.key, c.name)), lower(c.name), f.cause DESC, f.type, f.attribute, f.action, f.ignored LIMIT @limit`
 
-// Drift returns the current drift of the stacks whose runs who may read, by stack name.
-// Of q it takes the IDs, the selection and the limit.
+// Drift returns the current drift of the stacks whose runs the caller may read, ordered by stack name. It uses only the
+// IDs, the selection and the limit of q.
 func (v *View) Drift(ctx context.Context, who identity.Principal, q ListQuery) ([]StackDrift, error) {
 	if _, err := v.HomeOf(ctx, who, q.Organisation); err != nil {
 		return nil, err
@@ -103,8 +103,8 @@ const sqlIgnoreDrift = `
 	ON CONFLICT (stack, cause, type, attribute, action) DO UPDATE SET addresses = excluded.addresses, reason = excluded.reason,
 		created_by = excluded.created_by, created_at = excluded.created_at, expires_at = excluded.expires_at`
 
-// IgnoreDrift ignores drift that a check found, and replaces an earlier ignore of that kind in its stack.
-// Naming the check keeps drift that appeared after the user looked from being ignored unseen.
+// IgnoreDrift ignores drift that a check found, and replaces an earlier ignore of that kind in the check's stack. The
+// caller names the check, so that drift which appeared after that check is not ignored unseen.
 func (u *Update) IgnoreDrift(ctx context.Context, who identity.Principal, check string, d DriftIgnore) error {
 	r, err := u.loadRun(ctx, who, check)
 	if err != nil {
@@ -164,8 +164,8 @@ const sqlUnignoredDrift = `
 	SELECT count(*), count(DISTINCT address) FILTER (WHERE cause = 'outside'), count(*) FILTER (WHERE type = '')
 	FROM drift_findings WHERE run = @run AND NOT ignored`
 
-// countUnignoredDrift reports whether a saved check found drift that is not ignored, and in how
-// many resources that was an outside change.
+// countUnignoredDrift reports whether a saved drift check found drift that is not ignored. outside is the number of
+// resources whose drift is an outside change that is not ignored.
 func (u *Update) countUnignoredDrift(ctx context.Context, r *Run) (found bool, outside int, err error) {
 	var all, unlisted int
 	err = u.tx.QueryRow(ctx, sqlUnignoredDrift, pgx.NamedArgs{"run": r.ID}).Scan(&all, &outside, &unlisted)

@@ -87,7 +87,7 @@ const sqlFinishIndex = `
 		continued AS (INSERT INTO explorer_queue (stack, backlog) SELECT @stack, true WHERE @more)
 	UPDATE explorer_stacks SET lease = NULL, leased_until = '-infinity', failures = 0 WHERE stack = @stack`
 
-// FinishIndex ends a claim. With more, the stack joins the end of the backlog.
+// FinishIndex ends a claim. If more is true, the stack has more to index and joins the end of the backlog.
 func (s *Store) FinishIndex(ctx context.Context, c *IndexClaim, more bool) error {
 	return s.underClaim(ctx, c, func(u *Update, _ string) error {
 		u.tx.queueStatement(sqlFinishIndex, pgx.NamedArgs{"stack": c.Stack, "queued": c.queued, "more": more})
@@ -100,8 +100,8 @@ const sqlAbandonIndex = `
 		leased_until = now() + @failures * make_interval(secs => 5 * 2 ^ least(failures, 7))
 	WHERE stack = @stack AND lease = @lease`
 
-// AbandonIndex ends a claim and leaves the stack queued. After a failure it waits from five
-// seconds to ten minutes.
+// AbandonIndex ends a claim and leaves the stack queued. After a failure, the stack cannot be claimed for a delay that
+// doubles from five seconds up to about ten minutes.
 func (s *Store) AbandonIndex(ctx context.Context, c *IndexClaim, failed bool) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTime)
 	defer cancel()

@@ -88,7 +88,8 @@ const sqlInsertResources = `
 	SELECT @stack, position, nullif(object, ''), search, resource::json
 	FROM unnest(@objects::text[], @texts::text[], @documents::text[]) WITH ORDINALITY AS r (object, search, resource, position)`
 
-// Held until the commit, so that of two stacks that gain an object at once, one sees the other.
+// sqlLockDuplicates takes a lock that is held until the commit. If two stacks gain the same object at once, the second
+// transaction therefore sees the duplicate.
 const sqlLockDuplicates = `
 	SELECT pg_advisory_xact_lock(hashtextextended('assize explorer ' || @organisation, 0))`
 

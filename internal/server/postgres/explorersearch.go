@@ -39,12 +39,14 @@ type Found[T any] struct {
 	Cursor string
 }
 
-// The keys are stored out of line, so the planner takes a scan of them for cheap.
+// sqlAvoidScans turns sequential scans off. The search keys are stored out of line, so the planner underestimates the
+// cost of scanning them.
 const sqlAvoidScans = `
 	SELECT set_config('enable_seqscan', 'off', true)`
 
-// permitExplorer admits the organisation's members, and returns the arguments of q. Among them are the stacks that
-// the caller can see (whole, projects, stacks) and those whose state the caller may read (state_whole and so on).
+// permitExplorer admits the organisation's members, and returns the SQL arguments for q. The arguments whole, projects
+// and stacks select the stacks that the caller can see. The same names with the prefix state_ select the stacks whose
+// state the caller may read.
 func (v *View) permitExplorer(ctx context.Context, who identity.Principal, q ExplorerQuery) (pgx.NamedArgs, error) {
 	if _, err := v.HomeOf(ctx, who, q.Organisation); err != nil {
 		return nil, err
@@ -235,8 +237,8 @@ func (v *View) CountVersions(ctx context.Context, who identity.Principal, q Expl
 const sqlEventsWithKeys = `
 	SELECT id FROM explorer_events WHERE changes > 0 AND keys @> @keys LIMIT @limit`
 
-// candidateEvents returns the events that may match, or nil if they are so many that reading
-// from the newest fills a page sooner than sorting them.
+// candidateEvents returns the IDs of the events that may match. It returns nil if there are so many that reading all
+// events, newest first, fills a page sooner than sorting the candidates.
 func (v *View) candidateEvents(ctx context.Context, keys []int32) ([]string, error) {
 	const many = 2000
 	if len(keys) == 0 {
@@ -249,7 +251,8 @@ func (v *View) candidateEvents(ctx context.Context, keys []int32) ([]string, err
 	return ids, err
 }
 
-// Without state:read, neither the result nor the matching uses more than the address.
+// If the caller lacks state:read on a stack, sqlSearchChanges matches only the addresses of its changes, and omits the
+// objects' IDs from the result.
 const sqlSearchChanges = `
 	SELECT e.record, e.stack, e.name, coalesce(e.key, (SELECT key FROM repository_stacks WHERE stack = e.stack), ''), e.deleted,
 		c.address, c.moved_from, c.action, c.imported, c.forgotten, c.result, CASE WHEN e.state THEN c.id ELSE '' END, c.position, e.at

@@ -11,14 +11,15 @@ import (
 // IndexSources are the inputs to a stack's Explorer entries. A missing one is nil.
 type IndexSources struct {
 	State      *StateVersion
-	OwnBackend *Run // the last one to see a state outside the server
-	Applied    *Run // the last one that began an apply
-	Current    *Run // the last one of the stack's accepted configuration, or else any that planned
+	OwnBackend *Run // the last run that saw a state outside the server
+	Applied    *Run // the last run that began an apply
+	Current    *Run // the last run of the stack's accepted configuration, or else the last run that planned
 	Secrets    []Variable
 }
 
-// A run saw the state when it was planned, or when its apply ended. A stack with many
-// later plans still finds its last apply.
+// sqlIndexRuns orders runs by when they saw the state: at the end of the apply, or else when the run was created.
+// Besides the newest runs it always considers the last applied or accepted run, which many later plans could otherwise
+// hide.
 const sqlIndexRuns = `
 	WITH candidates AS (
 		(SELECT id FROM runs WHERE stack = @stack ORDER BY position DESC LIMIT 20)

@@ -21,7 +21,8 @@ const sqlListDuplicates = `
 	WHERE d.organisation = @organisation AND d.object > @after AND m.stacks > 1 AND m.selected
 	ORDER BY d.object LIMIT @limit`
 
-// Duplicates lists the cloud objects that several stacks manage, if the caller may read the state of a selected one.
+// Duplicates lists the cloud objects that several stacks manage. An object is listed only if one of those stacks is
+// selected by q and has a state that the caller may read.
 func (v *View) Duplicates(ctx context.Context, who identity.Principal, q ExplorerQuery) ([]Found[v1.Duplicate], error) {
 	args, err := v.permitExplorer(ctx, who, q)
 	if err != nil {

@@ -154,8 +154,8 @@ const sqlPreferredEmail = `
 		EXISTS (SELECT FROM sign_ins s JOIN users u ON u.id = s.user_id WHERE issuer = @issuer AND subject = @subject AND lower(email) = lower(address)) DESC, position
 	LIMIT 1`
 
-// PreferredEmail chooses among a user's verified addresses: an invited one, else the one
-// on record, else the first.
+// PreferredEmail chooses among a user's verified email addresses. It prefers an invited address, then the address on
+// record, and otherwise takes the first.
 func (s *Store) PreferredEmail(ctx context.Context, v ExternalIdentity, emails []string) (email string, err error) {
 	err = s.pool.QueryRow(ctx, sqlPreferredEmail, pgx.NamedArgs{"emails": emails, "issuer": v.Issuer, "subject": v.Subject}).Scan(&email)
 	return email, translateError(err)

@@ -140,7 +140,8 @@ func (u *Update) guardChange(ctx context.Context, c call, do func() error) error
 	if err := u.permitCall(ctx, c); err != nil {
 		return err
 	}
-	// Taken before any row lock, and ends an attempt whose snapshot is already stale.
+	// The organisation's lock is taken before any row lock. Taking it also ends a transaction attempt whose snapshot is
+	// already stale.
 	if err := u.lockOrganisation(ctx, c.at.Organisation); err != nil {
 		return err
 	}
@@ -201,7 +202,8 @@ func (u *Update) recordChange(ctx context.Context, c call, do func() error) erro
 	return u.lockOrganisation(ctx, c.at.Organisation)
 }
 
-// forbiddenEntries returns the entries that stay when the rest of a transaction does not.
+// forbiddenEntries returns the audit entries of denied calls, which are kept even if the rest of the transaction is
+// rolled back.
 func (v *View) forbiddenEntries() []identity.Entry {
 	return slices.DeleteFunc(slices.Clone(v.entries), func(e identity.Entry) bool { return e.Outcome != forbidden })
 }

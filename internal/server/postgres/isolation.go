@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// Each organisation has an advisory lock. Stack updates share it, and other updates take
-// it exclusively, which orders the two although they use different isolation levels
+// Each organisation has an advisory lock. Stack updates take it in shared mode, and other updates take it exclusively.
+// That orders the two kinds of update, although they use different isolation levels
 // (docs/operations/database.md#transactions). The key "" stands for the server itself.
 
 // errOrganisationBusy ends an attempt that would fail anyway once the lock's holder

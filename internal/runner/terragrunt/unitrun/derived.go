@@ -93,7 +93,8 @@ func (u *Unit) GeneratesSecrets(given Outputs) bool {
 func (u *Unit) usesSecret(e hclsyntax.Expression, given Outputs) bool {
 	return slices.ContainsFunc(e.Variables(), func(t hcl.Traversal) bool {
 		names := partial.Names(t)
-		if len(names) > 4 && names[3] == "outputs" && names[2] != "outputs" { // a copy of an expanded block
+		// The reference names one copy of an expanded dependency block: dependency.NAME.KEY.outputs.
+		if len(names) > 4 && names[3] == "outputs" && names[2] != "outputs" {
 			names = slices.Replace(names, 1, 3, names[1]+"["+strconv.Quote(names[2])+"]")
 		}
 		return len(names) > 3 && names[0] == "dependency" && u.isSensitive(terragrunt.Ref{Dependency: names[1], Key: names[3]}, given)

@@ -59,7 +59,7 @@ func (u *Unit) chooseStandIn(exclusion terragrunt.Exclusion) (string, error) {
 	for _, command := range []string{"destroy", "refresh", "console"} { // Terragrunt passes the unit's variables to these commands
 		lacks := func(argument string) bool { return !slices.Contains(u.Evaluated.Arguments[command], argument) }
 		if slices.ContainsFunc(u.Evaluated.Arguments["destroy"], lacks) {
-			// The command lacks an argument of the destroy, such as a target.
+			// Skip a command that would not get every argument that destroy gets, such as a target.
 			continue
 		}
 		if !exclusion.Names(command) && !u.MayHaveHookFor(command) && (command != "destroy" || !u.HasErrorHooks()) {

@@ -51,7 +51,8 @@ func (u *Unit) Forecast(planned map[string]map[string]plan.Output) (*Forecast, e
 		}
 	}
 	for _, block := range slices.Sorted(maps.Keys(u.Blocks)) {
-		// No apply can make an output usable in exclude; see [Run.checkExclusion].
+		// An unknown output in the exclude block does not defer the unit, because that block could not use the output
+		// after an apply either; see [Run.checkExclusion].
 		if i := slices.IndexFunc(u.Blocks[block], f.isUnknown); i >= 0 && block != "hooks" && block != "exclude" {
 			ref := u.Blocks[block][i]
 			return nil, &DeferError{block + " uses " + strings.TrimSuffix(outputReference(ref.Dependency, ref.Key), ".") + ", which is known only after the apply"}

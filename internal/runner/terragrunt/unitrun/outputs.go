@@ -214,7 +214,7 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 	case name == "*" && len(outputs) > 0:
 		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
 	case len(outputs) > 0 && !slices.Contains(u.commands, "destroy"):
-		// This advice does not fit a destroy, for which an earlier destroy may have removed the output.
+		// The following advice is not given for a destroy, because an earlier destroy may have removed the output.
 		reason += ", or it is null"
 		next = "remove the mock and use try, or remove the reference, which counts even in an input that the module does not declare; a new output needs " + d.Dir + " in the same plan"
 	case len(outputs) == 0 && u.upstreamUnits()[d.Dir] != nil && u.upstreamUnits()[d.Dir].Exclusion.Covers(false) == terragrunt.Yes:

@@ -76,7 +76,7 @@ type Run struct {
 
 	mu      sync.Mutex
 	given   Outputs
-	marked  Outputs // given with its inherited sensitivity; nil until [Run.Outputs] computes it
+	marked  Outputs // the outputs in given, with inherited sensitivity; nil until [Run.Outputs] runs
 	secrets []any
 	refusal error // the first reason for which a call of the tool was refused
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 )
 
-// A Cloud is an HTTP handler for all three. Its access tokens are the identity's name.
+// A Cloud is an HTTP handler that fakes AWS, Azure and Google Cloud. Each access token that it issues is the name of
+// the identity.
 type Cloud struct {
 	Emulator http.Handler // if set, gets the AWS requests that are not denied
 
