@@ -16,7 +16,8 @@ func ReadRequiredProviders(files map[string][]byte) map[string]string {
 		if !strings.Contains(string(files[file]), "required_providers") {
 			continue
 		}
-		body, _ := ParseUnbounded(files[file], file) // the graph has parsed the file already
+		// No limit on nesting is needed, because the file was already parsed when the reference graph was built.
+		body, _ := ParseUnbounded(files[file], file)
 		for _, settings := range FindBlocks(body, "terraform") {
 			for _, required := range FindBlocks(settings.Body, "required_providers") {
 				attributes, _ := required.Body.JustAttributes()

@@ -16,7 +16,7 @@ type Reference struct {
 	passed   bool   // the referenced value becomes the declaration's value, unchanged
 	iterator string // the name to which a for expression binds the referenced value, or ""
 	splat    bool
-	single   bool // the reference is an extra reading of a splat, for the case that its source is a single object
+	single   bool // single marks the extra reference that is recorded for a splat: a[*].b means a.b if a is a single object.
 	bare     bool // a JSON string that looks like a reference, but counts as one only in a meta-argument
 }
 
@@ -90,7 +90,8 @@ func findReferences(root hclsyntax.Expression) (found []Reference) {
 		}
 		seen[start] = true
 		found = append(found, Reference{Steps: steps, passed: passed[expr] && !isSplat(expr), splat: isSplat(expr)})
-		// A splat may also be applied to a single object, where it adds no step, so record that reading too.
+		// A splat such as a[*].b may also be applied to a single object, where it means a.b, so record that reference
+		// too.
 		if splat, ok := expr.(*hclsyntax.SplatExpr); ok {
 			source, _ := flattenTraversal(splat.Source)
 			found = append(found, Reference{Steps: slices.Concat(source, steps[len(source)+1:]), splat: true, single: true})
@@ -100,8 +101,8 @@ func findReferences(root hclsyntax.Expression) (found []Reference) {
 	return found
 }
 
-// isSplat reports whether expr is a splat, whose result has a different shape than
-// its steps suggest.
+// isSplat reports whether expr is a splat expression, such as a[*].b. Its result has a different shape than the
+// attribute names along the reference suggest.
 func isSplat(expr hclsyntax.Expression) bool {
 	_, ok := expr.(*hclsyntax.SplatExpr)
 	return ok

@@ -61,8 +61,8 @@ func (s Session) EnvironmentOptions(command string) (Options, error) {
 // then TF_CLI_ARGS, then the session's options.
 func (s Session) Effective(command string) (Options, error) {
 	var fromEnvironment Options
-	// Only init and the commands in writers get the options of TF_CLI_ARGS. The other commands do not, because only Assize
-	// reads their output.
+	// Only init, plan, apply, import, state mv and state rm get the options of TF_CLI_ARGS. The other commands do not,
+	// because only Assize reads their output.
 	if slices.Contains(strings.Split("init,"+writers, ","), command) {
 		var err error
 		if fromEnvironment, err = s.EnvironmentOptions(command); err != nil {

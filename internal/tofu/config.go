@@ -16,14 +16,15 @@ type Config struct {
 	Version *VersionCache // shared by the sessions of one program; if nil, the session gets a cache of its own
 	Dir     string
 
-	// Defaults and Options go to every command that accepts them; see [Session.Effective].
+	// Defaults and Options are command-line options that go to every command that accepts them; see
+	// [Session.Effective].
 	Defaults, Options Options
-	// Withheld names options that no command gets.
+	// Withheld names the command-line options that are never passed to the tool.
 	Withheld []string
 	// Destroying says that the session's plan and apply replace the tool's destroy command, so they get that
 	// command's options too.
 	Destroying bool
-	// Variables go to every command that evaluates variables.
+	// Variables are the -var and -var-file options for every command that evaluates variables.
 	Variables Options
 	// Wrapper is the command that the user runs instead of the tool, for hints; it may be "".
 	Wrapper string
@@ -133,7 +134,7 @@ func (s Session) Options() Options { return slices.Clone(s.options) }
 // Variables returns a copy of the -var and -var-file options that commands get.
 func (s Session) Variables() Options { return slices.Clone(s.variables) }
 
-// Withheld returns the names of the options that no command gets.
+// Withheld returns the names of the command-line options that are never passed to the tool.
 func (s Session) Withheld() []string { return slices.Clone(s.withheld) }
 
 // Plugins returns the directory of shared providers, or "".

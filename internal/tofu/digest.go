@@ -26,7 +26,7 @@ type Digests struct {
 	known map[version]string
 }
 
-// A version identifies a file's content by its file system metadata.
+// A version identifies one version of a file's content by the file's metadata.
 type version struct {
 	device, inode uint64
 	size          int64
@@ -64,7 +64,8 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 	return digest, err
 }
 
-// Stamp returns the program's digest together with the version of its file, or "" if it cannot be read.
+// Stamp returns the program's digest together with metadata that changes whenever the program's file does, or "" if the
+// file cannot be read.
 func (t Tool) Stamp() string {
 	// Read the metadata before hashing, so that a change to the file during the hash makes the stamp outdated.
 	info, err := os.Stat(t.Path)

@@ -24,7 +24,8 @@ import (
 func (s Session) downloadSource(ctx context.Context) string {
 	quiet := s.WithoutDiagnostics()
 	quiet.stopwatch = nil
-	version, _ := quiet.Version(ctx) // if the tool is broken, init reports that
+	// Ignore the error: if OpenTofu or Terraform cannot print its version, init will report the problem.
+	version, _ := quiet.Version(ctx)
 	return fmt.Sprintln(s.tool.Name, version, s.tool.configText())
 }
 

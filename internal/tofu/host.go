@@ -185,7 +185,8 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 		return nil, nil, ErrHostBypassed
 	}
 	if c.args[0] == "plan" && !s.host.stateRead {
-		// Learn the state's resource types; if that fails, the host serves complete schemas.
+		// Pull the state to learn its resource types. If that fails, the provider host serves complete schemas instead
+		// of only those of the types in use.
 		_, _ = s.WithoutDiagnostics().Snapshot(ctx)
 	}
 	request := providerhost.Request{Packages: packages, Cache: s.host.hostCache(), Prestart: c.args[0] == "plan" || c.args[0] == "apply"}
@@ -208,7 +209,8 @@ func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []p
 	return host, packages, err
 }
 
-// locateTypes says where the resource types that a command needs are named. It returns nil if that is unknown.
+// locateTypes returns the places to search for the names of the resource types that a command uses, such as the modules
+// or a saved plan. It returns nil if those places are unknown.
 func (s Session) locateTypes(c call) *providerhost.TypeSources {
 	if c.schemas != nil {
 		return c.schemas

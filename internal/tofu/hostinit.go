@@ -44,8 +44,8 @@ func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 		return s.executeCall(ctx, c)
 	}
 
-	// From 1.16, Terraform warns of TF_REATTACH_PROVIDERS, which only this attempt sets. Hide that warning, and
-	// repeat init in the ordinary way if there are other warnings to show.
+	// From 1.16, Terraform warns of TF_REATTACH_PROVIDERS, which Assize sets for this init but an ordinary init lacks.
+	// Hide that warning, and repeat init in the ordinary way if there are other warnings to show.
 	switch text := output.held.String(); {
 	case !strings.Contains(text, "Unmanaged providers are in effect"):
 		_, _ = io.WriteString(c.out, text)

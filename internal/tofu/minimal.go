@@ -33,7 +33,7 @@ type minimalPass struct {
 	postponed int
 	result    providerhost.Confirmation
 	document  []byte
-	err       error // why the plan is not confirmed
+	err       error // why the plan of the minimal refresh could not be confirmed
 }
 
 // A shownPlan caches the JSON of a plan file, so that the tool need not render the plan twice.
@@ -53,7 +53,7 @@ func (s Session) Unrefreshed() int {
 // refreshLine matches the line that the tool prints for every object, even if a minimal refresh did not read the object.
 var refreshLine = lazy.Regexp(`(?m)^\S.*: Refreshing state\.\.\..*\n`)
 
-// runPlan runs a plan that writes file.
+// runPlan runs the tool's plan command, which saves the plan in file.
 func (s Session) runPlan(ctx context.Context, c call, file string) (int, error) {
 	minimal := slices.Contains(c.args, MinimalRefresh) && !slices.Contains(c.args, "-refresh=false")
 	c.args = Options(c.args).Without(MinimalRefresh)
@@ -181,7 +181,8 @@ func (s Session) ShowAhead(ctx context.Context, file string) ([]byte, error) {
 	return document, err
 }
 
-// takeShown returns the JSON of a plan that has just been rendered, or nil.
+// takeShown returns the cached JSON of a plan file that was just rendered, and clears the cache. It returns nil if the
+// JSON of that file is not cached.
 func (h *Hosting) takeShown(file string) []byte {
 	if h == nil || h.shown.digest == "" || h.shown.digest != planDigest(file) {
 		return nil

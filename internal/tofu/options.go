@@ -21,11 +21,11 @@ type Kind int
 
 // The kinds of options.
 const (
-	Variables Kind = iota + 1 // values of input variables
-	Scope                     // what a plan covers
-	Execution                 // how a command runs
-	Setup                     // where init finds the backend and providers
-	Display                   // how output looks
+	Variables Kind = iota + 1 // options that set input variables
+	Scope                     // options that select what a plan covers, such as -target
+	Execution                 // options that control how a command runs, such as -parallelism
+	Setup                     // options that tell init where to find the backend and providers
+	Display                   // options that control how the output looks
 	implied                   // options that are already in effect for every command that Assize runs
 )
 
@@ -91,7 +91,7 @@ var knownOptions = map[string]option{
 	"-auto-approve": {implied, boolean, ""},
 }
 
-// alternatives say what to do instead of the options that Assize cannot pass on.
+// alternatives maps each option that Assize cannot pass on to the tool to a hint on what to do instead.
 var alternatives = map[string]string{
 	"-out":                 "Assize saves the plan itself, and assize plan --out chooses the file",
 	"-json":                "use the --json flag of assize",

@@ -29,7 +29,7 @@ func (w *plainWriter) Write(p []byte) (int, error) {
 
 func (w *plainWriter) flush() { _ = w.convert(len(w.pending)) }
 
-// convert writes the first n pending bytes.
+// convert writes the first n buffered bytes without their colours and without the frames around diagnostics.
 func (w *plainWriter) convert(n int) error {
 	var plain bytes.Buffer
 	for line := range strings.Lines(ansi.Strip(string(w.pending[:n]))) {
@@ -58,7 +58,8 @@ func (w *plainWriter) convert(n int) error {
 func convertToPlain(c *call) (flush func()) {
 	out := &plainWriter{to: ignoreWriteErrors(c.out)}
 	errs := &plainWriter{to: ignoreWriteErrors(c.err)}
-	if SameStream(c.out, c.err) { // separate writers would reorder the lines of the two streams
+	// Standard output and standard error share one writer, because separate writers would reorder their lines.
+	if SameStream(c.out, c.err) {
 		errs = out
 	}
 	c.out, c.err = out, errs

@@ -30,7 +30,8 @@ const (
 	schemasEntry = "tfschemas"
 
 	noteEntry = "assize-note"
-	// plannedStateEntry holds the original stateEntry that the tool wrote, if Assize has edited the state in the plan.
+	// plannedStateEntry is the entry of a plan file that keeps the state as the tool wrote it, if Assize has edited the
+	// state in the plan.
 	plannedStateEntry = "assize-planned-state"
 )
 
@@ -85,7 +86,7 @@ func writeArchive(file string, entries map[string][]byte) error {
 	return os.WriteFile(file, out.Bytes(), 0o600)
 }
 
-// ReadNote returns the note that [Session.Unstage] has added to a plan file, or nil.
+// ReadNote returns the caller's own data that [Session.Unstage] has stored in a plan file, or nil.
 func ReadNote(file string) ([]byte, error) { return readOwnEntry(file, noteEntry) }
 
 // ReadPreviousState returns the state that a plan started from, or nil if the file does not show it.
@@ -109,7 +110,8 @@ func readOwnEntry(file, name string) ([]byte, error) {
 // showPlan renders a plan file with the state that the tool planned against, even if Assize has edited that state.
 // The objects that a move has put back into the state can have an older schema, which the show command refuses.
 func (s Session) showPlan(ctx context.Context, file string, flags ...string) ([]byte, error) {
-	if planned, _ := readOwnEntry(file, plannedStateEntry); planned != nil { // the tool reports an unreadable file
+	// Ignore the error, because the tool's show command reports an unreadable plan file.
+	if planned, _ := readOwnEntry(file, plannedStateEntry); planned != nil {
 		entries, err := readArchive(file)
 		if err != nil {
 			return nil, err

@@ -23,7 +23,8 @@ const (
 // the plan's. Otherwise the tools would apply the plan with the backend credentials that it was made with. A
 // plan file that is encrypted or has an unknown format keeps those credentials.
 func (s Session) UseCurrentLogin(file string) error {
-	_, backend, _ := s.readBackendRecord() // a stack with a state_store block has no backend record
+	// Ignore the error, because init records no backend for a stack that has a state_store block.
+	_, backend, _ := s.readBackendRecord()
 	if backend == nil || backend["type"] == "local" || s.usesCloud() {
 		return nil
 	}

@@ -28,13 +28,15 @@ func checksumOf(ctx context.Context, dir string) string {
 // usablePackages returns the locked packages whose cached copy has a checksum in the lock file. It removes the
 // stack's links to cached copies with other checksums, so that init installs those packages again.
 func (s Session) usablePackages(ctx context.Context, cache string) (usable []string) {
-	// The setting plugin_cache_may_break_dependency_lock_file, which skips checksums, applies only to the user's own cache.
+	// Checksums go unchecked only if the user has set plugin_cache_may_break_dependency_lock_file, and only in the
+	// user's own plugin cache, never in Assize's.
 	unchecked := s.plugins != DownloadCache().Dir && s.tool.trustsCache()
 	for _, lock := range s.providerLocks() {
 		cached, installed := filepath.Join(cache, lock.Path()), filepath.Join(s.providersDir(), lock.Path())
 		target := providerhost.LinkTarget(installed)
 		if !isLink(installed) && target == cached && !sameFiles(installed, target) {
-			_ = os.RemoveAll(installed) // the cache's package was removed or replaced
+			// Remove the stack's links to the cached package's files, because that package was removed or replaced.
+			_ = os.RemoveAll(installed)
 		}
 		// OpenTofu takes a cached package without asking any installation method. The user has not chosen Assize's own
 		// cache, so that cache must not supply a provider that the user's CLI configuration rules out.

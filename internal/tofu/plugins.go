@@ -77,7 +77,8 @@ func (s Session) holdPackages() (release func()) {
 			continue
 		}
 		dir := filepath.Join(s.plugins, p)
-		if info, err := os.Lstat(dir); err == nil && info.IsDir() { // skip symbolic links, which lead into a mirror
+		// Skip cache entries that are symbolic links, because they point to a provider mirror's packages.
+		if info, err := os.Lstat(dir); err == nil && info.IsDir() {
 			providerhost.MarkUsed(dir)
 			if user, err := filepath.Abs(s.providersDir()); err == nil {
 				DownloadCache().AddUser(user)
@@ -147,9 +148,11 @@ type initCache struct {
 	lock        *os.File
 	unlock      func() // releases the shared cache's lock, which is held while providers are downloaded
 
-	source    func() string // see [Session.downloadSource]; nil if downloads are neither recorded nor repeated
-	lockFile  []byte        // the stack's lock file before init; nil if there is none
-	completed bool          // Assize has added checksums to the lock file
+	// source returns the result of [Session.downloadSource]. It is nil if this init neither records the checksums of
+	// its downloads nor reuses those of earlier downloads.
+	source    func() string
+	lockFile  []byte // the stack's lock file before init; nil if there is none
+	completed bool   // Assize has added checksums to the lock file
 }
 
 // newInitCache creates the private cache for one init. It returns nil if there is no writable cache,
@@ -158,7 +161,8 @@ func (s Session) newInitCache(ctx context.Context, args []string) (*initCache, e
 	if s.plugins == "" {
 		return nil, nil
 	}
-	cache, err := filepath.EvalSymlinks(s.plugins) // the tools resolve links in this path too
+	// Resolve symbolic links in the plugin cache's path, as OpenTofu and Terraform do.
+	cache, err := filepath.EvalSymlinks(s.plugins)
 	if err != nil {
 		return nil, nil
 	}
@@ -170,7 +174,8 @@ func (s Session) newInitCache(ctx context.Context, args []string) (*initCache, e
 	}
 
 	packages := s.lockedPackages()
-	// Wait for any init that is downloading the same packages. Without a lock file, the packages are unknown, so nothing waits.
+	// Wait for any other init that may be downloading the same provider packages. A stack without a lock file does not
+	// wait, because its packages are not known yet.
 	if !f.hasPackages(packages) {
 		stop := s.stopwatch.Start(diagnostic.Download)
 		unlock, err := Lock(ctx, filepath.Join(f.cache, ".assize-lock"))
@@ -187,7 +192,7 @@ func (s Session) newInitCache(ctx context.Context, args []string) (*initCache, e
 		}
 	}
 	f.sweepAbandoned()
-	_ = s.completeLocks(ctx, f) // the tool reports a lock file that cannot be written
+	_ = s.completeLocks(ctx, f) // Ignore the error, because the tool itself reports a lock file that cannot be written.
 	if err := f.linkPackages(s.usablePackages(ctx, cache)); err != nil {
 		f.close()
 		return nil, nil
@@ -273,12 +278,14 @@ func (f *initCache) storePackages(ctx context.Context, locks []providerhost.Lock
 	return nil
 }
 
-// makeRoom reports whether a package in the private cache can become the shared cache's entry at the path to,
-// and clears that path. In Assize's own cache, a download replaces a damaged entry of the same build. A
-// different build never replaces an entry, because other stacks link to the entry.
+// makeRoom reports whether a provider package in init's private cache can be moved into the shared cache, and clears
+// the destination path. In Assize's own cache, a download replaces a damaged entry of the same build. A different build
+// never replaces an entry, because other stacks link to the entry.
 func (f *initCache) makeRoom(ctx context.Context, path, to string) bool {
 	switch {
-	case leadsInto(path, f.stack): // the package is vendored in the stack, and would disappear with this checkout
+	// Do not move a provider that is vendored in the stack into the shared cache, because it would disappear with this
+	// checkout.
+	case leadsInto(path, f.stack):
 		return false
 	case !pathExists(to):
 		_ = os.Remove(to) // remove any dangling link into a mirror that has moved

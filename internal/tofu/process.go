@@ -24,7 +24,7 @@ const (
 	// outputGrace is how long a provider that outlives the tool may hold its
 	// output open.
 	outputGrace = 5 * time.Second
-	// captureMax limits the output that is read into memory.
+	// captureMax limits how much of a command's output is read into memory.
 	captureMax = 1 << 30
 )
 

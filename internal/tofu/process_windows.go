@@ -51,7 +51,8 @@ func killedBy(exit *exec.ExitError) (cause string, killed bool) {
 // scriptCommand runs a script through sh, which interprets its #! line.
 func scriptCommand(path string) *exec.Cmd {
 	shells := []string{"sh"}
-	if git, err := exec.LookPath("git"); err == nil { // Git for Windows adds only its cmd directory to PATH
+	// Also look for sh in the bin directory of Git for Windows, which adds only its cmd directory to PATH.
+	if git, err := exec.LookPath("git"); err == nil {
 		shells = append(shells, filepath.Join(filepath.Dir(git), "..", "bin", "sh"))
 	}
 	for _, name := range shells {

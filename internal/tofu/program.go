@@ -32,8 +32,9 @@ func (s Session) Print(output []byte) { s.printStderr(output) }
 func (s Session) InitForOutputs(ctx context.Context, flags []string) error {
 	flags = Options(flags).Without("-upgrade", "-lockfile")
 	own := slices.Concat([]string{"-input=false", "-lockfile=readonly"}, flags)
-	// With -get=false, Terragrunt's directory has only the backend. Init looks for the state's providers after it
-	// has set up the backend, so a failure to find them does no harm.
+	// With -get=false, Terragrunt's directory has only the backend's configuration, so let init install no providers.
+	// Init looks for the state's providers only after it has set up the backend, so its failure to find them does no
+	// harm.
 	backendOnly := slices.Contains(flags, "-get=false")
 	if backendOnly {
 		own = append(own, "-plugin-dir="+s.dir)

@@ -23,7 +23,8 @@ func (s Session) recordOutput(step string, c *call) (end func(error)) {
 	command := s.recorder.Begin(step, false)
 	same := SameStream(c.out, c.err)
 	c.err = io.MultiWriter(command.Stream(), ignoreWriteErrors(c.err))
-	if same { // separate writers would reorder the lines of the two streams
+	// Standard output and standard error share one writer, because separate writers would reorder their lines.
+	if same {
 		c.out = c.err
 	} else {
 		c.out = io.MultiWriter(command.Stream(), ignoreWriteErrors(c.out))
@@ -42,7 +43,8 @@ func (s Session) withStopwatch(c call) call {
 	}
 	same := SameStream(c.out, c.err)
 	c.out = io.MultiWriter(lines, ignoreWriteErrors(c.out))
-	if same { // separate writers would reorder the lines of the two streams
+	// Standard output and standard error share one writer, because separate writers would reorder their lines.
+	if same {
 		c.err = c.out
 	}
 	return c

@@ -27,7 +27,8 @@ type relayRequest struct {
 	Streams []uintptr // descriptors of the spool files
 }
 
-// startProcess launches the relay. A failure is ignored, because the relay is needed only if this process is killed.
+// startProcess launches the relay, which goes on logging an apply's output if this process is killed. A failure to
+// launch it is ignored, because the relay is not needed otherwise.
 func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 	program, err := os.Executable()
 	if r == nil || err != nil {
@@ -89,7 +90,8 @@ func RunRelay() int {
 	p := newSpool()
 	for _, descriptor := range request.Streams {
 		reader := os.NewFile(descriptor, "spool")
-		// The file offset is shared with the parent, so it shows how far the parent has logged.
+		// The offset in the file with the apply's output is shared with the parent process, so it shows how much the
+		// parent has already logged.
 		offset, err := reader.Seek(0, io.SeekCurrent)
 		if err != nil {
 			return 1

@@ -10,7 +10,8 @@ import (
 
 // passTo lets the relay inherit the spool's reader, and returns the descriptor that the reader has in the relay.
 func (p *spoolPart) passTo(relay *exec.Cmd) uintptr {
-	// The tool inherits this lock, so the relay can wait for the tool to exit by waiting for the lock.
+	// Lock the file that the tool writes its output to. The tool inherits the lock, so the relay process can wait for
+	// the tool to exit by waiting for the lock.
 	_ = filelock.Lock(p.file, filelock.Exclusive)
 	relay.ExtraFiles = append(relay.ExtraFiles, p.reader)
 	return uintptr(2 + len(relay.ExtraFiles))

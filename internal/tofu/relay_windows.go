@@ -9,7 +9,7 @@ import (
 // passTo lets the relay inherit the spool's reader, and returns the handle that the reader has in the relay.
 func (p *spoolPart) passTo(relay *exec.Cmd) uintptr {
 	handle := syscall.Handle(p.reader.Fd())
-	// Starting the relay fails unless the handle is inheritable.
+	// Ignore the error: if the file handle cannot be made inheritable, starting the relay process fails.
 	_ = syscall.SetHandleInformation(handle, syscall.HANDLE_FLAG_INHERIT, syscall.HANDLE_FLAG_INHERIT)
 	relay.SysProcAttr.AdditionalInheritedHandles = append(relay.SysProcAttr.AdditionalInheritedHandles, handle)
 	return uintptr(handle)

@@ -15,7 +15,7 @@ func (s Session) providerLocks() []providerhost.Lock {
 	return providerhost.ParseLocks(text)
 }
 
-// describeSelections lists the providers that a lock file has gained, or has in another version.
+// describeSelections lists the providers that were added to a lock file, or whose version in it has changed.
 func describeSelections(before, after []providerhost.Lock) string {
 	versions := map[string]string{}
 	for _, lock := range before {

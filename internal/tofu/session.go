@@ -133,7 +133,7 @@ func (s Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	var diagnostics buffer
 	same := SameStream(c.out, c.err)
 	c.err = io.MultiWriter(c.err, &diagnostics)
-	if same { // separate writers would reorder the lines of the two streams
+	if same { // Standard output and standard error share one writer, because separate writers would reorder their lines.
 		c.out = c.err
 	}
 	defer s.stopwatch.StartCommand(diagnostic.StepInit)()
@@ -204,7 +204,7 @@ func (s Session) Plan(ctx context.Context, file string, flags []string) (changes
 	end := s.recordOutput(diagnostic.StepPlan, &c)
 	exit, err := s.runPlan(ctx, c, file)
 	end(err)
-	// After a late interrupt, the tool can still succeed. But it has then tried to save the state, which can give
+	// A plan can still succeed after a late interrupt. But the tool has then tried to save the state, which can give
 	// the plan a lineage that the stored state does not have. So the plan counts as interrupted.
 	if err == nil && ctx.Err() != nil {
 		return false, s.interruptedError(c, "was interrupted", ctx.Err())

@@ -35,7 +35,9 @@ func newSpool() *spool { return &spool{stop: make(chan struct{}), done: make(cha
 
 // redirectCall replaces both of a call's streams with files that outlive their readers.
 func (p *spool) redirectCall(dir string, c call) (call, error) {
-	same := SameStream(c.out, c.err) // one stream needs one file, or interleaved writes would be reordered
+	// If standard output and standard error are the same stream, they share one file, or their writes would be
+	// reordered.
+	same := SameStream(c.out, c.err)
 	var err error
 	if c.out, err = p.durableWriter(dir, c.out); err != nil {
 		return c, err
@@ -54,7 +56,7 @@ func (p *spool) durableWriter(dir string, w io.Writer) (io.Writer, error) {
 	if outlivesProcess(w) {
 		return w, nil
 	}
-	// Without O_APPEND the tool overwrites what another process appends to its output.
+	// Open the file with O_APPEND, or the tool would overwrite what another process appends to the same file.
 	file, err := filelock.Create(filepath.Join(cmp.Or(dir, os.TempDir()), "output-"+rand.Text()), os.O_EXCL|os.O_APPEND)
 	if err != nil {
 		return nil, err
@@ -86,7 +88,9 @@ func (p *spool) forwardPending() {
 			continue
 		}
 		if _, err := io.Copy(part.to, part.reader); err != nil {
-			part.to = nil // the reader is gone; the tool must not notice
+			// Stop forwarding this stream if its destination fails, as a closed pipe does. The tool keeps writing to
+			// its file and does not notice.
+			part.to = nil
 		}
 	}
 }

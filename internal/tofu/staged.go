@@ -81,7 +81,9 @@ func (s Session) Stage(dir string, state []byte) (staged Session, args []string,
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, state, 0o600)); err != nil {
 		return Session{}, nil, err
 	}
-	if backend == nil { // without a backend, -state is enough, and the plan file does not store that option
+	// A stack without a backend needs only the -state option to use the copy of the state, and the plan file does not
+	// store that option.
+	if backend == nil {
 		return s, []string{"-state=" + file}, nil
 	}
 

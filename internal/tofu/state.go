@@ -18,7 +18,7 @@ type Snapshot struct {
 	Providers []string // source addresses, without the built-in provider
 
 	types    []string // the types of the state's resources
-	metadata string   // see [metadataDigest]
+	metadata string   // a digest of the managed objects without their attributes; see [metadataDigest]
 }
 
 // State returns the lineage and serial of the current state.

@@ -85,7 +85,8 @@ func (c call) unbreakableStreams() (out, err io.Writer) {
 		return c.out, c.err
 	}
 	out = ignoreWriteErrors(c.out)
-	if out != c.out && SameStream(c.out, c.err) { // separate writers would reorder the lines of the two streams
+	// Standard output and standard error share one writer, because separate writers would reorder their lines.
+	if out != c.out && SameStream(c.out, c.err) {
 		return out, out
 	}
 	return out, ignoreWriteErrors(c.err)
@@ -98,7 +99,7 @@ func ignoreWriteErrors(w io.Writer) io.Writer {
 	return &unbreakableWriter{w}
 }
 
-// An unbreakableWriter drops the output that it cannot pass on.
+// An unbreakableWriter never fails: it drops any output that the underlying writer rejects.
 type unbreakableWriter struct{ to io.Writer }
 
 func (w *unbreakableWriter) Write(p []byte) (int, error) {

@@ -11,7 +11,8 @@ import (
 // be the start of a secret, and finish flushes that text (docs/concepts/warrant.md#secrets).
 func (s Session) redactedStreams() (out, err io.Writer, finish func()) {
 	out, endOut := redactedWriter(s.secrets, s.out)
-	if SameStream(s.out, s.err) { // separate writers would reorder the lines of the two streams
+	// Standard output and standard error share one writer, because separate writers would reorder their lines.
+	if SameStream(s.out, s.err) {
 		return out, out, endOut
 	}
 	err, endErr := redactedWriter(s.secrets, s.err)

@@ -45,7 +45,8 @@ func followSuspension(leader int) (stop func()) {
 
 // suspendFollowers stops the process groups that follow Ctrl-Z, calls wait, and then continues the groups.
 func suspendFollowers(wait func()) {
-	// Keep the terminal from being lent meanwhile, because lending it to a stopped group would continue that group.
+	// Keep other goroutines from making a process group the terminal's foreground group during the suspension, because
+	// that would continue a stopped group.
 	terminalLent.Lock()
 	defer terminalLent.Unlock()
 	followers.Lock()

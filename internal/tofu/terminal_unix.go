@@ -63,7 +63,7 @@ func lendTerminal(terminal, group int) {
 	defer terminalLent.Unlock()
 	own := syscall.Getpgrp()
 	if foreground, err := unix.IoctlGetInt(terminal, unix.TIOCGPGRP); err != nil || foreground != own {
-		return // the group waits until this process is in the foreground
+		return // This process is not in the terminal's foreground, so the process group that wants to prompt has to wait.
 	}
 	// Ignore SIGTTOU, which would stop this process when it takes the terminal back.
 	signal.Ignore(syscall.SIGTTOU)

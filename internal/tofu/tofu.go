@@ -119,7 +119,8 @@ func (t Tool) Show(ctx context.Context, dir, planFile string, stderr io.Writer, 
 		return raw, err
 	}
 	hint := "name the file that `" + t.Name + " plan -out=FILE` wrote, in the directory where it ran"
-	if !pathExists(s.DataDir()) { // the data directory holds the providers that are needed to show a plan
+	// Advise running init if there is no data directory, which holds the providers that are needed to show a plan.
+	if !pathExists(s.DataDir()) {
 		hint = "run `" + t.Name + " init` in the directory of the configuration, and this command there"
 	}
 	return nil, &problem.Error{Code: problem.Code(err), Message: planFile + " cannot be shown: " + err.Error(), Hint: hint, Cause: err}

@@ -20,7 +20,8 @@ type CommandLine struct {
 }
 
 var (
-	// applyingCommands would change resources or outputs without the gate.
+	// applyingCommands are the subcommands that are refused, because they would change resources or outputs without
+	// Assize's policy checks and approval.
 	applyingCommands   = []string{"apply", "destroy", "refresh"}
 	standaloneCommands = []string{"fmt", "init", "login", "logout", "metadata", "version"}
 	otherCommands      = []string{"console", "force-unlock", "get", "graph", "import", "modules", "output", "plan",

@@ -51,8 +51,8 @@ type line struct {
 	number     int
 }
 
-// Find returns the code edits behind each resource argument that is built as a document, such as with jsonencode. It does not
-// check whether the argument is unknown in the plan; [Show] does.
+// Find returns the code edits that affect each resource argument whose value is a document, such as a policy built with
+// jsonencode. It does not check whether the argument is unknown in the plan; [Show] does.
 func Find(s Stack, former Former) (edits []Edit) {
 	baseSources, differs := s.revert(former)
 	f := finder{Stack: s, former: former, files: s.listOtherFiles(former)}

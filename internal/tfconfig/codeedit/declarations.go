@@ -57,8 +57,8 @@ func (f finder) findRevisions(address, argument string) (found []revision) {
 	var names []name
 	for _, d := range slices.Concat(feed.Declarations, f.base.OwnFeed(address, argument).Declarations) {
 		names = append(names, name{d.Module, d.Block, d.Argument})
-		// The base's version of a downloaded module is not available, so only the source and version
-		// of its call show a change.
+		// A downloaded module's code at the base commit is not available, so also compare the source and version
+		// arguments of its module block. Only they show that the module has changed.
 		parent, call := tfconfig.FindCall(d.Module)
 		if _, wasCalled := f.base.Declarations(parent, call); wasCalled {
 			names = append(names, name{parent, call, "source"}, name{parent, call, "version"})

@@ -88,14 +88,15 @@ func Show(edits []Edit, p *plan.Plan, mask func(string) string) (diffs []Diff) {
 	return diffs
 }
 
-// toRows returns the hunks of a revision. Lines that differ only in white space count as equal.
+// toRows returns the rows of a diff between the old and the new lines of a changed declaration or file. Lines that
+// differ only in white space count as equal.
 func (r revision) toRows(maskKnown func(string) string) (rows []string) {
 	if r.withheld {
 		return []string{"#" + slices.Concat(r.after, r.before)[0].position(), "+" + masked + " changes"}
 	}
 	before, after := maskLines(r.before), maskLines(r.after)
 	hunks := lcs.DiffLines(withoutSpace(r.before), withoutSpace(r.after))
-	shown := 0 // the index of the first line of after that no row shows yet
+	shown := 0 // the index of the first line of the new version that the diff does not show yet
 	for i, h := range hunks {
 		start := max(shown, h.ReplStart-contextLines)
 		switch {

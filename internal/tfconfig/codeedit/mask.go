@@ -21,7 +21,7 @@ var (
 	// assignment matches the first key of a line in HCL, JSON or YAML, and the rest of the line.
 	assignment = lazy.Regexp(`^([\s-]*"?([\w.-]+)"?\s*[=:]\s*)(.*)$`)
 	member     = lazy.Regexp(`([\w.-]+)"?\s*[=:]\s*(` + quoted + `)`)
-	// entryName matches the name in a list of names and values, as in a container's environment.
+	// entryName captures NAME in an entry such as {name = "NAME", value = "..."}, as in a container's environment.
 	entryName = lazy.Regexp(`(?i)\b(?:name|key)"?\s*[=:]\s*"?([\w.-]+)`)
 	heredoc   = lazy.Regexp(`<<-?(\w+)$`)
 	// reference matches a quoted string that holds no secret itself: an ARN, a single interpolation or an empty string.

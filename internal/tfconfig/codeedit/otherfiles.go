@@ -54,7 +54,8 @@ func parseAssignments(file string, content []byte) *tfconfig.Graph {
 	return tfconfig.New(tfconfig.Sources{"": {path.Base(file): []byte(text)}})
 }
 
-// compareTemplates returns a revision for each edited file, such as a template, whose path appears in a feed's code.
+// compareTemplates returns the old and new lines of each edited file, such as a template, whose path appears in the
+// declarations that an argument's value comes from.
 func (f finder) compareTemplates(feed tfconfig.Feed) (found []revision) {
 	for _, file := range f.files {
 		readers := slices.DeleteFunc(slices.Clone(feed.Declarations), func(d *tfconfig.Declaration) bool { return !f.namesFile(d, file) })

@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// clearModulesMax limits the modules that are read. The text of any further module stays masked.
+// clearModulesMax limits how many modules are searched for text that needs no masking. The text of any further module
+// stays masked.
 const clearModulesMax = 1000
 
 // ClearText is the text that is written openly in a configuration, so that anyone who can read the code already knows it.

@@ -54,7 +54,8 @@ func (t *SecretTracer) HasSecretArgument(address string, line int) bool {
 	}
 	t.visited = map[visit]bool{}
 	arguments := argumentsAt(block.Body, line)
-	if line == block.DefRange.Start.Line { // an error on the block's first line does not identify an argument
+	// An error on the block's first line does not identify an argument, so check all the block's arguments.
+	if line == block.DefRange.Start.Line {
 		arguments = allArguments(block.Body)
 	}
 	return slices.ContainsFunc(arguments, func(a *hcl.Attribute) bool { return t.isSecret(m, a, false) })
@@ -145,7 +146,9 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 		return t.isSecret(m, m.locals[names[1]], transformed)
 	case "var":
 		declared := isDeclaredSecret(m.findBlock("variable", names[1]))
-		if m.parent == nil { // a root variable's value is known, and masked unless it is transformed
+		// A sensitive root variable's value is known and can be masked, so it counts as an unmaskable secret only if a
+		// function has transformed it.
+		if m.parent == nil {
 			return declared && transformed
 		}
 		if !transformed && m.receivesRootSecret(names[1]) {
@@ -167,7 +170,8 @@ func namesSecret(names []string) bool {
 	switch {
 	case len(names) == 2 && names[1] == "key" && !strings.Contains(names[0], "_"): // an iterator's key, such as each.key, is no secret
 		return false
-	case len(names) > 2 && slices.Contains([]string{"id", "arn", "name"}, names[len(names)-1]): // such as the ARN of a key
+	// An id, arn or name attribute is no secret, even if the resource's name suggests one, as for the ARN of a key.
+	case len(names) > 2 && slices.Contains([]string{"id", "arn", "name"}, names[len(names)-1]):
 		return false
 	}
 	return slices.ContainsFunc(names, isSecretName)
@@ -204,7 +208,8 @@ func isDeclaredSecret(block *hcl.Block) bool {
 
 func calledFunctions(e hcl.Expression) (names []string) {
 	native, ok := e.(hclsyntax.Expression)
-	if value, _ := e.Value(nil); !ok && isText(value) { // in JSON syntax, a template stays a string
+	// An expression in JSON syntax evaluates to its template's text, so parse that text to find the function calls.
+	if value, _ := e.Value(nil); !ok && isText(value) {
 		native, _ = hclsyntax.ParseTemplate([]byte(value.AsString()), "", hcl.InitialPos)
 	}
 	if native == nil {

@@ -19,7 +19,7 @@ var importSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "impor
 // ReadImports returns the import blocks of the module in dir. It skips the files that it cannot read,
 // which the tool reports.
 func ReadImports(dir string) (imports []Import) {
-	for _, file := range loadFiles(dir, "tofu") { // OpenTofu reads both tools' files
+	for _, file := range loadFiles(dir, "tofu") { // load the files as OpenTofu does, to get both .tf and .tofu files
 		if !bytes.Contains(file.Text, []byte("import")) {
 			continue
 		}

@@ -16,7 +16,7 @@ type InputTracer struct {
 	inputs   []string // the names of the root variables that are traced
 	computed bool     // while set, every attribute of a resource counts as depending on all its arguments
 	visited  map[tracedExpression]bool
-	steps    int // the expressions of the current block that have been taken apart, up to [partStepsMax]
+	steps    int // counts the current block's expressions that were split into parts, up to [partStepsMax]
 }
 
 type tracedExpression struct {

@@ -11,7 +11,7 @@ var outputSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "outpu
 // SensitiveOutputs returns the names of the outputs that the module in dir declares sensitive.
 // It skips the files that it cannot read, which the tool reports.
 func SensitiveOutputs(dir string) (names []string) {
-	for _, file := range loadFiles(dir, "tofu") { // OpenTofu reads both tools' files
+	for _, file := range loadFiles(dir, "tofu") { // load the files as OpenTofu does, to get both .tf and .tofu files
 		if file.Err != nil || !bytes.Contains(file.Text, []byte("sensitive")) {
 			continue
 		}

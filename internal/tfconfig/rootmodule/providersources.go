@@ -112,8 +112,8 @@ func (f *sourceFinder) followOutputs(child *tracedModule, part []string) {
 	}
 }
 
-// followResource follows the arguments of a resource block that the keys in part name. A computed attribute is not followed,
-// because its value comes from the state.
+// followResource follows the references in those arguments of a resource block that the parameter part names. A
+// computed attribute is not followed, because its value comes from the state.
 func (f *sourceFinder) followResource(m *tracedModule, block *hcl.Block, part []string) {
 	if block == nil {
 		return

@@ -98,7 +98,7 @@ func bodyEnd(body hcl.Body) hcl.Range {
 	if native, ok := body.(*hclsyntax.Body); ok {
 		return native.EndRange
 	}
-	return body.MissingItemRange() // the closing brace of a JSON object
+	return body.MissingItemRange() // for a body in JSON syntax, this range is the object's closing brace
 }
 
 // EncryptsWith reports whether an encryption block refers directly to a variable.

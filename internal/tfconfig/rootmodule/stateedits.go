@@ -32,7 +32,9 @@ func AddStateEdits(dir fs.FS, tool api.Tool, o api.Operation) (name string, cont
 	if len(names) == 0 {
 		return "", nil, errors.New("the stack has no configuration file for the import or removed blocks")
 	}
-	name = names[0] // override files, which cannot have these blocks, come last
+	// Add the blocks to the module's first file, because override files, which cannot have import or removed blocks,
+	// are listed last.
+	name = names[0]
 	if content, err = fs.ReadFile(dir, name); err != nil {
 		return "", nil, err
 	}
@@ -70,7 +72,7 @@ func nativeStateEdits(o api.Operation, keep bool) (text []byte) {
 func jsonStateEdits(o api.Operation, keep bool) ([]byte, error) {
 	type object = map[string]any
 	blocks := map[string][]object{}
-	literal := strings.NewReplacer("${", "$${", "%{", "%%{") // JSON strings are templates
+	literal := strings.NewReplacer("${", "$${", "%{", "%%{") // Escape ${ and %{, because strings in .tf.json files are templates.
 	for _, i := range o.Imports {
 		blocks["import"] = append(blocks["import"], object{"to": i.Address, "id": literal.Replace(i.ID)})
 	}

@@ -34,8 +34,8 @@ func TopDirectoryUse(sources map[string]map[string][]byte, dir string) (position
 	for _, key := range slices.Sorted(maps.Keys(sources)) {
 		nodes, locals := parsePathUsers(sources[key])
 		scope := pathScope(cwd, key == "", locals)
-		// A node is listed before its children, so the range of an alternative is recorded before the nodes inside it are
-		// checked.
+		// alternatives holds the source ranges of operands that may go unused, such as the branches of a conditional. A
+		// syntax node is listed before its children, so each range is recorded before the nodes inside it are checked.
 		var alternatives []hcl.Range
 		for _, node := range nodes {
 			alternatives = append(alternatives, alternativesOf(node)...)
@@ -158,8 +158,8 @@ func replaceFunction() function.Function {
 	})
 }
 
-// extractsName reports whether a node's value contains the placeholder [unknownName] exactly once,
-// and is not an absolute path.
+// extractsName reports whether an expression extracts the name of a directory above the configuration: its value
+// contains the placeholder for such names, [unknownName], exactly once, and is not an absolute path.
 func extractsName(node hclsyntax.Node, scope *hcl.EvalContext) bool {
 	switch node.(type) {
 	case *hclsyntax.FunctionCallExpr, *hclsyntax.IndexExpr, *hclsyntax.RelativeTraversalExpr, *hclsyntax.ScopeTraversalExpr:

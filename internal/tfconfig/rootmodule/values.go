@@ -110,7 +110,7 @@ func (m *Module) readValues(name string, into Values) {
 	}
 	syntax := name
 	if strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
-		syntax += ".json" // OpenTofu recognises JSON by its content too
+		syntax += ".json" // OpenTofu parses a variable file that starts with "{" as JSON, whatever its name.
 	}
 	body, diags := tfconfig.Parse(data, syntax)
 	if body != nil {
@@ -146,7 +146,7 @@ func (v Value) MarshalJSON() ([]byte, error) {
 	if data, err := (ctyjson.SimpleJSONValue{Value: v.value}).MarshalJSON(); err == nil {
 		return data, nil
 	}
-	return json.Marshal(v.value.GoString()) // infinity has no JSON form
+	return json.Marshal(v.value.GoString()) // Fall back to Go syntax for a value that JSON cannot represent, such as infinity.
 }
 
 // Equal reports whether two values are the same, wherever they come from.

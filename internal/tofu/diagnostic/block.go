@@ -71,8 +71,8 @@ func readPosition(d *api.Diagnostic, lines []string) []string {
 	d.Line, _ = strconv.Atoi(m[2]) // the pattern allows at most nine digits, so this cannot fail
 	var snippet []string
 	if d.Address == "" && m[3] != "" {
-		// The tool does not print the module's address, so only a block of the root module gets an address. A check block
-		// gets its name as the address even in a child module.
+		// A diagnostic names its block but not the block's module, so the full address is known only for a block of the
+		// root module. A check block gets its name as the address even in a child module.
 		if address := blockAddress(m[3]); address != "" && (!strings.ContainsAny(d.File, `/\`) || strings.HasPrefix(address, "check.")) {
 			d.Address = address
 		} else {

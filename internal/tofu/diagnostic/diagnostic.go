@@ -27,8 +27,8 @@ const (
 	UnitFailed  = "unit_failed"  // Terragrunt itself has failed, and the summary quotes it
 	InputFailed = "input_failed"
 
-	// A server's runner adds a warning with one of these two codes if a plan that previews upstream outputs fails, although
-	// the stack uses no existing output that changes.
+	// A server's runner adds a warning with the code OutputsUnchanged or OutputsNew if a plan against the planned
+	// outputs of upstream stacks fails, although the stack uses no existing output that changes.
 	OutputsUnchanged = "outputs_unchanged" // every upstream output that the stack uses stays the same
 	OutputsNew       = "outputs_new"       // every upstream output that the stack uses stays the same or is new
 )

@@ -11,7 +11,7 @@ import (
 // resource's address. Runs stored by earlier releases have these suffixes, so their text never changes.
 type Step string
 
-// The steps after which an apply can fail.
+// The steps of a resource's change after which an apply can fail.
 const (
 	StepComplete  Step = " (its change is complete; a postcondition or an action failed)"
 	StepDestroyed Step = " (destroyed; its replacement is not complete)"

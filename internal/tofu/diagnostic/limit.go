@@ -55,7 +55,7 @@ func prioritizeErrors(all []api.Diagnostic) []api.Diagnostic {
 	seen, positions := map[api.Diagnostic]bool{}, map[api.Diagnostic]bool{}
 	for _, d := range mergeRepeats(all) {
 		key := d
-		key.Step = "" // an apply repeats the warnings of its plan
+		key.Step = "" // ignore the step when looking for duplicates, because an apply repeats the warnings of its plan
 		if seen[key] {
 			continue
 		}

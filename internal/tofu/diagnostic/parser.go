@@ -67,8 +67,8 @@ func (p *parser) readLine(line string) {
 	case stateStart().MatchString(line) || strings.HasPrefix(line, "Releasing state lock. "):
 		p.close()
 	case p.open.quotesOutput() || p.open.after != nil:
-		// The quoted output of a command can look like anything. The tools print their errors last, so no ordinary output is
-		// expected after this error.
+		// The current error quotes a command's output, which can look like anything, so every line counts as part of
+		// the error. OpenTofu and Terraform print their errors last, so no ordinary output is expected after it.
 		p.open.addLine(line)
 	case resumed().MatchString(line) || progressLine().MatchString(line) || statusLine().MatchString(line):
 		p.close()
@@ -84,8 +84,8 @@ func (p *parser) readFramed(line string) bool {
 	p.frameNext = false
 	switch {
 	case p.open != nil && p.open.framed:
-		// Output of another stream or a log message can interrupt a diagnostic's frame, so lines without the frame's rule
-		// are skipped.
+		// Output of another stream or a log message can interrupt a diagnostic's frame, so lines that do not start with
+		// the frame's "│" are skipped.
 		if ruled {
 			p.open.addLine(inner)
 		} else if line == "╵" || line == "╷" {

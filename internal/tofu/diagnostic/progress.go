@@ -72,7 +72,9 @@ func (p *Progress) readLine(line string) {
 	}
 	open := Operation{Verb: verbs[m[4]], Deposed: deposed}
 	i := slices.Index(all, open)
-	if i < 0 && deposed == "" { // most releases name a deposed object only at the start of its operation
+	// Most releases of the tools name a deposed object only in the line that starts its operation, so match the
+	// completion line to any unfinished operation of the same kind.
+	if i < 0 && deposed == "" {
 		i = slices.IndexFunc(all, func(o Operation) bool { return o.Verb == open.Verb && !o.Done })
 	}
 	if i >= 0 {

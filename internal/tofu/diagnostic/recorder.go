@@ -103,7 +103,8 @@ func (c *Command) Stream() io.Writer {
 		defer c.mu.Unlock()
 		c.recorder.Progress.readLine(line)
 		if m := suppressedLine().FindStringSubmatch(line); m != nil && len(c.suppressed) < operationsMax {
-			// Instance keys are removed, because redaction may change them in the diagnostic's address.
+			// Record the resource's address without instance keys. It is later compared with a diagnostic's address, in
+			// which redaction may have changed the keys.
 			c.suppressed[instanceKey().ReplaceAllString(m[1], "")] = true
 		}
 	}}
@@ -141,7 +142,8 @@ func (c *Command) locateDiagnostic(d *api.Diagnostic) {
 	if c.recorder.Locate != nil {
 		file = c.recorder.Locate(d.File)
 	}
-	if isLocal(file) && !strings.HasPrefix(d.File, "<") { // the tools also name pseudo-files, such as <value for var.name>
+	// A name such as <value for var.name> is not a real file, although the tools print it like one.
+	if isLocal(file) && !strings.HasPrefix(d.File, "<") {
 		d.File = file
 		return
 	}
@@ -175,7 +177,9 @@ func (c *Command) completeDiagnostic(d api.Diagnostic) api.Diagnostic {
 func (c *Command) mayHaveSuppressed(address string) bool {
 	switch {
 	case len(c.suppressed) == 0:
-		return c.recorder.Progress.Empty() // with -concise, the tool does not say what it has hidden
+		// With -concise, the tool prints no progress and does not say which output it has hidden, so assume hidden
+		// output if there was no progress.
+		return c.recorder.Progress.Empty()
 	case address == "":
 		return true
 	}

@@ -41,9 +41,9 @@ func (c *connection) acquireProcess(ctx context.Context, from *pool) error {
 	return c.startProcess(ctx, from)
 }
 
-// startProcess gives the connection a provider process. The process first repeats the connection's last
-// validation of its configuration, because another process may have answered that call, and a provider without
-// the host would have seen it. The caller holds c.mu.
+// startProcess gives the connection a provider process, and resends the connection's last request to validate the
+// provider's configuration. Another process may have answered that request, whereas without the provider host, the same
+// process would have received it. The caller holds c.mu.
 func (c *connection) startProcess(ctx context.Context, from *pool) error {
 	c.own = from.takeProcess()
 	if err := c.own.waitReady(ctx); err != nil {
@@ -91,7 +91,7 @@ func (c *connection) setConfiguration(request []byte) {
 // suspendProcess takes the provider process away from the connection and returns it, if the connection is idle
 // and has the given configuration. Otherwise it returns nil.
 func (c *connection) suspendProcess(configuration []byte) (ended *process) {
-	if !c.mu.TryLock() { // the connection is busy starting a process
+	if !c.mu.TryLock() { // A locked connection is busy starting a provider process, so it is not idle.
 		return nil
 	}
 	defer c.mu.Unlock()

@@ -79,9 +79,9 @@ func describeEnvironment(environ []string) (digest string, cloud bool) {
 	return cacheKey("environment", significantVariables(others)...), slices.ContainsFunc(environ, isCloudVariable)
 }
 
-// extractionEnvironments returns two versions of environ: without the cloud variables, and with them. The aws provider gets
-// the variables that keep it offline in both versions, because it has no required argument that a variable could make
-// optional.
+// extractionEnvironments returns the two environments in which a provider's schema is read: environ without the
+// variables for cloud credentials, and environ with them. The aws provider gets the variables that keep it offline in
+// both environments, because it has no required argument that a variable could make optional.
 func extractionEnvironments(executable string, environ []string) (without, with []string) {
 	without = slices.DeleteFunc(append([]string{}, environ...), isCloudVariable)
 	with = slices.Concat(without, cloudVariables)

@@ -26,7 +26,7 @@ const sharedMax = 256 << 20
 type SharedSchema struct {
 	schema      schema
 	executable  string // the file name of the provider's executable
-	environment string // from [describeEnvironment]
+	environment string // a digest of the provider's environment variables, from [describeEnvironment]
 	anyCloud    bool   // the schema is the same with and without the cloud variables
 }
 

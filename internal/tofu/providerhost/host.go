@@ -29,7 +29,7 @@ func IsRequested() bool { return isProvisioner() || len(os.Args) > 1 && os.Args[
 
 func isProvisioner() bool { return len(os.Args) == 1 && filepath.Base(os.Args[0]) == provisionerName }
 
-// A Request describes the providers that a host serves.
+// A Request describes the providers that a provider host serves.
 type Request struct {
 	Packages  []Package // the providers to serve, already verified against the lock file
 	Cache     Cache
@@ -60,7 +60,7 @@ type Report struct {
 	Postponed int      // the number of reads that a minimal refresh postponed
 }
 
-// A Host is a running host process.
+// A Host is a running provider host, the process that proxies the tool's calls to its providers.
 type Host struct {
 	Endpoints map[string]providerrpc.Endpoint // by provider address
 
@@ -137,7 +137,7 @@ func (h *Host) Close(kill bool) (r Report) {
 		killGroup(h.cmd.Process.Pid)
 	}
 	_ = h.cmd.Wait()
-	// A host that was killed leaves its plugin and its sockets behind.
+	// Remove the local-exec plugin and the sockets, which a provider host that was killed leaves behind.
 	unlinkProvisioner(h.dataDir)
 	for _, e := range h.Endpoints {
 		_, _ = os.Remove(e.Socket), os.Remove(filepath.Dir(e.Socket))

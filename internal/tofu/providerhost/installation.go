@@ -21,7 +21,9 @@ func Installable(config []byte, dir string, lock Lock) bool {
 		return true
 	}
 	file, diags := hclsyntax.ParseConfig(config, "", hcl.InitialPos)
-	if diags.HasErrors() { // the tools also accept JSON and an older syntax
+	// The CLI configuration may be in JSON or an older syntax, which the tools also accept. Assume that it can offer
+	// the provider unless its text mentions include or exclude.
+	if diags.HasErrors() {
 		return !bytes.Contains(config, []byte("include")) && !bytes.Contains(config, []byte("exclude"))
 	}
 	restricted := false

@@ -34,8 +34,8 @@ func Main() int {
 }
 
 func serveHost() int {
-	// Only the tool decides when providers stop, so catch and drop these signals. If they were ignored instead,
-	// the providers would inherit that.
+	// Only the tool decides when providers stop, so catch and drop these signals. Ignoring the signals instead would
+	// make the providers ignore them too.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	requests, replies := json.NewDecoder(controlFile()), json.NewEncoder(os.Stdout)
 	var request Request
@@ -62,7 +62,7 @@ func serveHost() int {
 	}()
 
 	proxies, g := startProxies(ctx, shared)
-	_ = replies.Encode(g) // if Assize has gone, this write fails and ctx ends
+	_ = replies.Encode(g) // Ignore the error: this write fails if the parent Assize process has exited, and ctx then ends too.
 	for unneeded := range confirmations {
 		_ = replies.Encode(shared.reads.confirm(ctx, unneeded))
 	}
@@ -76,7 +76,7 @@ func serveHost() int {
 	return 0
 }
 
-// A service is what the proxies of a host have in common.
+// A service holds the request and the state that all provider proxies of one provider host share.
 type service struct {
 	Request
 	usedTypes func() map[string]bool
@@ -90,7 +90,8 @@ type service struct {
 func (s *service) refuseStranger(conn *net.UnixConn) {
 	tool := int(s.toolPID.Load())
 	peer, err := inspectSocket(conn, peerPID)
-	// gVisor reports the caller as the peer of every socket.
+	// Also accept this process as the peer, because under gVisor the peer of every socket seems to be the process that
+	// asks.
 	if err == nil && tool != 0 && peer != tool && peer != os.Getpid() {
 		conn.Close()
 	}

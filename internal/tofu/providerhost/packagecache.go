@@ -44,7 +44,8 @@ func Hold(dir string) (release func()) {
 	if err != nil {
 		return func() {}
 	}
-	_ = filelock.TryLock(f, filelock.Shared) // if locking fails, the time of last use still protects the package
+	// If locking fails, the package's recent time of use still keeps it from being pruned.
+	_ = filelock.TryLock(f, filelock.Shared)
 	return func() { _ = f.Close() }
 }
 
@@ -73,8 +74,8 @@ func IsBuild(dir, checksum string) bool {
 	return slices.Contains(strings.Fields(string(text)), checksum)
 }
 
-// LacksArchiveChecksums reports whether the download of a cached package gave zh: checksums of its archives,
-// while lock has no such checksum. Another download would add them to the lock file.
+// LacksArchiveChecksums reports whether a provider's lock file entry has no zh: checksums, although the download of the
+// cached package in dir yielded some. Downloading the package again would add them to the lock file.
 func LacksArchiveChecksums(dir string, lock Lock) bool {
 	text, _ := os.ReadFile(dir + buildSuffix)
 	isOfArchive := func(checksum string) bool { return strings.HasPrefix(checksum, "zh:") }
@@ -86,7 +87,8 @@ func LacksArchiveChecksums(dir string, lock Lock) bool {
 func RemovePackage(dir string) error {
 	removed := strings.TrimSuffix(dir, "~") + "~"
 	if removed != dir {
-		_ = os.RemoveAll(removed) // an interrupted removal may have left the renamed directory
+		// An earlier, interrupted removal may have left a directory with this temporary name, so remove it first.
+		_ = os.RemoveAll(removed)
 		if err := os.Rename(dir, removed); err != nil {
 			return err
 		}
@@ -155,7 +157,8 @@ func (c PackageCache) packagesOfRunningTools() map[string]bool {
 	return packages
 }
 
-// isLinkedFrom reports whether the named package in the directory user is a link into the cache.
+// isLinkedFrom reports whether a stack's providers directory (the parameter user) links to the named package in this
+// cache.
 func (c PackageCache) isLinkedFrom(user, name string) bool {
 	target := LinkTarget(filepath.Join(user, name))
 	resolved, _ := filepath.EvalSymlinks(c.Dir)

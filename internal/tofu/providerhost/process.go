@@ -183,7 +183,7 @@ func (p *process) terminate() {
 		p.client.Kill()
 	}
 	if info, err := os.Lstat(p.socket); err == nil && info.Mode()&os.ModeSocket != 0 {
-		// A provider that crashed leaves its socket behind.
+		// Remove the provider's Unix socket, which a provider that crashed leaves behind.
 		_ = os.Remove(p.socket)
 	}
 }

@@ -37,7 +37,8 @@ func provisionerPath(dataDir string) string {
 	return filepath.Join(dataDir, "plugins", runtime.GOOS+"_"+runtime.GOARCH, provisionerName)
 }
 
-// linkProvisioner installs this program as the plugin. It does nothing if dataDir is empty.
+// linkProvisioner installs this program as the local-exec provisioner plugin in the tool's data directory. It does
+// nothing if dataDir is empty.
 func linkProvisioner(dataDir string) error {
 	if dataDir == "" {
 		return nil
@@ -54,11 +55,13 @@ func linkProvisioner(dataDir string) error {
 	if err := os.Symlink(program, link); err != nil {
 		return err
 	}
-	_, err = os.Stat(link) // the tools would silently ignore a dangling link
+	// Check that the plugin's link resolves, because OpenTofu and Terraform would silently ignore a dangling link.
+	_, err = os.Stat(link)
 	return err
 }
 
-// unlinkProvisioner removes the plugin, and its directories unless they have other files.
+// unlinkProvisioner removes the local-exec provisioner plugin from the data directory. It also removes the plugin's
+// directories unless they have other files.
 func unlinkProvisioner(dataDir string) {
 	if dataDir == "" {
 		return
@@ -66,14 +69,14 @@ func unlinkProvisioner(dataDir string) {
 	link := provisionerPath(dataDir)
 	platform := filepath.Dir(link)
 	_ = os.Remove(link)
-	_ = syscall.Rmdir(platform) // os.Remove would also remove a user's link to a directory
+	_ = syscall.Rmdir(platform) // use Rmdir, because os.Remove would also remove a user's symbolic link to a directory
 	_ = syscall.Rmdir(filepath.Dir(platform))
 }
 
 // serveProvisioner runs the plugin until the tool closes it or ends.
 func serveProvisioner() {
-	// The tool decides when commands stop, so catch and drop these signals. If they were ignored instead, the commands would
-	// inherit that setting.
+	// Only the tool decides when local-exec commands stop, so catch and drop these signals. Ignoring the signals
+	// instead would make the commands ignore them too.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM, syscall.SIGPIPE)
 	stopped, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -116,8 +119,8 @@ func (p provisioner) handleCall(method string, stream grpc.ServerStream) error {
 	case "GetSchema":
 		response = encodeProvisionerSchema()
 	case "ValidateProvisionerConfig":
-		// The tools disagree on whether an empty command fails the plan. An error that names a plugin makes
-		// Assize repeat the plan without the host, so that the tool decides.
+		// OpenTofu and Terraform disagree on whether an empty local-exec command fails the plan. Return an error that
+		// names the plugin, which makes Assize repeat the plan without the provider host, so that the tool decides.
 		if _, err := decodeLocalExec(readConfig(request)); errors.Is(err, errEmptyCommand) {
 			response = appendError(nil, 1, "The local-exec plugin got an empty command", "")
 		}
@@ -139,7 +142,8 @@ func (p provisioner) provisionResource(config []byte, stream grpc.ServerStream) 
 		return stream.SendMsg(new(appendError(nil, diagnostics, "Invalid local-exec provisioner command", err.Error())))
 	}
 	err = command.run(p.stopped, p.environ, func(line string) {
-		_ = stream.SendMsg(new(appendText(nil, output, line))) // the command goes on if the tool has ended
+		// Ignore a failure to send the output, so that the provisioner's command goes on even if the tool has ended.
+		_ = stream.SendMsg(new(appendText(nil, output, line)))
 	})
 	if err != nil {
 		return stream.SendMsg(new(appendError(nil, diagnostics, "local-exec provisioner error", err.Error())))
@@ -158,7 +162,8 @@ func encodeProvisionerSchema() []byte {
 	const required, optional, writeOnly = 4, 5, 10
 	var block []byte
 	for name, kind := range localExecType().AttributeTypes() {
-		encodedType, _ := kind.MarshalJSON() // fails only for capsule types
+		// Ignore the error: encoding fails only for cty's capsule types, which this schema does not use.
+		encodedType, _ := kind.MarshalJSON()
 		attribute := providerrpc.AppendField(appendText(nil, 1, name), 2, encodedType)
 		if name == "command" {
 			attribute = appendOne(attribute, required)

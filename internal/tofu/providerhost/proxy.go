@@ -37,13 +37,13 @@ type proxy struct {
 	server   *providerrpc.Server
 	protocol int
 
-	prepare   func() error // sets schema, schemaKey and first, once
+	prepare   func() error // initialises the fields schema, schemaKey and first; runs only once
 	schema    schema
 	schemaKey atomic.Pointer[string]
 	first     *process // a process that is started before it is needed; may be nil
 
 	mu         sync.Mutex
-	configured []*connection // the configured connections, oldest first; recorded only with TwoPasses
+	configured []*connection // the configured connections, oldest first; recorded only for a destroy plan
 }
 
 func (p *proxy) start(ctx context.Context) (err error) {
@@ -176,15 +176,17 @@ const brokerMethod = "/plugin.GRPCBroker/StartStream"
 func (s schema) serveLocally(method string, stream grpc.ServerStream) (handled bool, err error) {
 	switch known := methodsOf(s.protocol); {
 	case method == brokerMethod:
-		// Keep this stream open. After 30 minutes without an open call, the tool would replace its connection, and so
-		// lose its configured provider.
+		// Keep the plugin broker's gRPC stream open. After 30 minutes without an open call, the tool would replace its
+		// connection, and so lose its configured provider.
 		<-stream.Context().Done()
 		return true, nil
 	case method == known.schema:
 		return true, sendReply(stream, s.types)
 	case method == known.identities && s.hasIdentities:
 		return true, sendReply(stream, s.identities)
-	case method == known.identities, !strings.HasPrefix(method, "/tfplugin"): // the plugin library's own services are optional
+	// Answer Unimplemented for identity schemas that the provider lacks, and for go-plugin's own gRPC services, which
+	// are optional.
+	case method == known.identities, !strings.HasPrefix(method, "/tfplugin"):
 		return true, status.Error(codes.Unimplemented, method)
 	}
 	return false, nil

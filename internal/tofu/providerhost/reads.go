@@ -19,12 +19,14 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/refresh"
 )
 
-// This file implements a minimal refresh. It answers a plan's reads from the stored state, and afterwards
-// makes the real reads of the objects that the plan depends on.
+// This file implements a minimal refresh. The provider host answers a plan's ReadResource calls from the stored state,
+// and afterwards really reads only the objects that the plan depends on.
 
-// MinimalRefresh makes a host postpone reads until [Host.Confirm].
+// MinimalRefresh makes a provider host answer ReadResource calls from the stored state, and postpone the real calls
+// until [Host.Confirm].
 type MinimalRefresh struct {
-	Read        []string // keys of the objects whose reads are not postponed; see [refresh.Key]
+	// Read lists the objects that a minimal refresh reads at once instead of postponing the read, by [refresh.Key].
+	Read        []string
 	Parallelism int
 }
 
@@ -37,8 +39,8 @@ type Confirmation struct {
 
 // Field numbers of ReadResource and UpgradeResourceState, in protocols 5 and 6.
 const (
-	typeNameField = 1 // in the requests of both calls
-	stateField    = 1 // in the responses of both calls
+	typeNameField = 1 // in the requests of ReadResource and UpgradeResourceState
+	stateField    = 1 // in the responses of ReadResource and UpgradeResourceState
 
 	storedVersionField = 2
 
@@ -56,7 +58,8 @@ type postponedRead struct {
 	provider    *process
 }
 
-// postponedReads holds the reads that a minimal refresh has postponed. All proxies of a host share it.
+// postponedReads holds the ReadResource calls that a minimal refresh has postponed. All provider proxies of a host
+// share it.
 type postponedReads struct {
 	parallelism int
 	required    map[string]bool
@@ -140,8 +143,9 @@ func (r *postponedReads) postponeRead(method string, stream grpc.ServerStream, p
 	return stream.SendMsg(&response)
 }
 
-// confirm makes every postponed read that is not known to be unneeded. It stops at the first object that has
-// changed, because the next plan then reads all the needed objects anyway.
+// confirm makes the ReadResource calls that a minimal refresh has postponed, except for the objects in unneeded. It
+// stops at the first object that has changed, because the plan is then repeated, and reads all the needed objects
+// anyway.
 func (r *postponedReads) confirm(ctx context.Context, unneeded []string) (c Confirmation) {
 	skipped := setOf(unneeded)
 	reading, ctx := errgroup.WithContext(ctx)

@@ -62,7 +62,7 @@ func (s schema) hasDiagnostics() bool {
 	return inTypes || inIdentities
 }
 
-// isOptional reports whether the provider works without having been asked for its schema.
+// isOptional reports whether the provider declares that it works without first receiving a schema request.
 func (s schema) isOptional() bool {
 	capabilities, _ := providerrpc.Lookup(s.types, capabilitiesField)
 	value, _ := providerrpc.Lookup(capabilities, schemaOptionalField)

@@ -63,7 +63,7 @@ func runningDataDirs() (dirs []string) {
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
 		name, _ := os.ReadFile(filepath.Join(process, "comm"))
-		// Compare only the start of the name, because version managers add a suffix.
+		// Compare only the start of the process's name, because version managers add a suffix to "tofu" or "terraform".
 		if !bytes.HasPrefix(name, []byte("tofu")) && !bytes.HasPrefix(name, []byte("terraform")) {
 			continue
 		}

@@ -20,7 +20,7 @@ const sourceMax = 256 << 20
 // TypeSources say where the resource types that a command uses are named. Every word in those sources counts
 // as a type name. That needs no parser, and at worst keeps too many schemas.
 type TypeSources struct {
-	Modules []string // directories of configuration
+	Modules []string // the directories of the configuration's modules
 	Names   []string // types that are known by name, such as those in the state
 	Plan    string   // a saved plan, which contains its configuration and states
 }
@@ -72,12 +72,14 @@ func readPlan(file string, use func(name string, text []byte) error) error {
 		return err
 	}
 	defer archive.Close()
-	if _, err := fs.Stat(archive, "tfconfig/modules.json"); err != nil { // without this entry, the plan file has an unknown format
+	// A plan file without tfconfig/modules.json has an unknown format.
+	if _, err := fs.Stat(archive, "tfconfig/modules.json"); err != nil {
 		return err
 	}
 	for _, f := range archive.File {
 		if f.Name == "tfplan" || f.FileInfo().IsDir() {
-			// Skip the planned changes, whose types all appear in the configuration or the states.
+			// Skip the plan file's entry with the planned changes, because their resource types all appear in its
+			// configuration or states too.
 			continue
 		}
 		if err := readSource(archive, f.Name, use); err != nil {

@@ -26,7 +26,7 @@ type Package struct {
 	Address    string
 	Dir        string // the package's directory, with symbolic links resolved
 	Executable string
-	Hash       string // as in the lock file
+	Hash       string // the package's checksum, as the lock file writes it
 	Stamp      string // changes whenever any file of the package changes
 }
 

@@ -123,7 +123,9 @@ func parseProcessArguments(data []byte) ([]string, error) {
 		return nil, errElsewhere
 	}
 	environ := words[count:][:slices.Index(words[count:], "")]
-	if lookupVariable(environ, providerrpc.Variable) == "" { // macOS hides the environment of a restricted program
+	// The tool's environment must have TF_REATTACH_PROVIDERS. It seems to be missing if macOS hides the environment, as
+	// it does for a restricted program.
+	if lookupVariable(environ, providerrpc.Variable) == "" {
 		return nil, invalid
 	}
 	return environ, nil

@@ -5,11 +5,11 @@ import "google.golang.org/protobuf/encoding/protowire"
 // A Field is one field of an encoded message.
 type Field struct {
 	Number  protowire.Number
-	Value   []byte // without tag and length
+	Value   []byte // the field's bytes, without the protobuf tag and length
 	Encoded []byte
 }
 
-// Fields splits a message without decoding its values.
+// Fields splits an encoded protocol buffer message into its fields, without decoding their values.
 func Fields(message []byte) (fields []Field, err error) {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeField(message)

@@ -65,7 +65,7 @@ func Unneeded(g *tfconfig.Graph, document []byte) ([]string, error) {
 		Outputs   map[string]struct{ Actions actions } `json:"output_changes"`
 	}
 	if err := json.Unmarshal(document, &planned); err != nil {
-		return nil, errors.New("the plan's JSON is invalid") // the decoder's error can quote a secret
+		return nil, errors.New("the plan's JSON is invalid") // do not return the JSON decoder's error, which can quote a secret
 	}
 
 	w := &walk{graph: g, reached: map[visit]bool{}}

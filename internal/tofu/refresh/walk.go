@@ -14,7 +14,9 @@ import (
 // A modulePath names one instance of a module, or several instances if some instance keys are left open.
 type modulePath struct {
 	calls []string // the names of the module calls, starting at the root module
-	keys  []string // the instance keys of the first calls; a call without a key stands for all its instances
+	// keys holds the instance keys of the leading module calls in calls. A call without a key stands for all its
+	// instances.
+	keys []string
 }
 
 func parseModulePath(address string) (p modulePath, err error) {
@@ -94,7 +96,7 @@ func (w *walk) followBlock(at modulePath, block string) {
 		w.followCall(at, metaArguments...)
 	case isVariable:
 		w.followCall(at, variable)
-	case strings.HasPrefix(block, "module."): // the whole module, as in depends_on
+	case strings.HasPrefix(block, "module."): // a reference to a whole module, as in depends_on, reaches all its blocks
 		child := at.child(strings.TrimPrefix(block, "module."))
 		for _, name := range w.graph.Blocks(child.module()) {
 			w.reach(child, name)
@@ -104,7 +106,8 @@ func (w *walk) followBlock(at modulePath, block string) {
 	}
 }
 
-// followCall follows the references in the named arguments of the module block that calls the module at.
+// followCall finds the module block that calls the given module, and follows the references in the named arguments of
+// that block.
 func (w *walk) followCall(at modulePath, arguments ...string) {
 	if len(at.calls) > 0 {
 		parent, call := at.parent()

@@ -233,7 +233,7 @@ func recordCall(log, line string) {
 	must(err)
 }
 
-// must aborts the fake on an internal error, in a way that no test expects.
+// must ends the fake tofu after an internal error, with an exit code that no test expects.
 func must(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -64,7 +64,8 @@ func canRun(path string) bool {
 
 func copyDigest(dst io.Writer, src io.Reader, limit int64) (string, error) {
 	hash := sha256.New()
-	// Large writes give the page cache large folios, from which a program starts faster.
+	// Copy with a 2 MiB buffer: large writes let Linux cache the file in large blocks of pages (folios), from which a
+	// program starts faster.
 	n, err := io.CopyBuffer(io.MultiWriter(dst, hash), io.LimitReader(src, limit+1), make([]byte, 2<<20))
 	if n > limit {
 		err = fmt.Errorf("file exceeds the limit of %d MiB", limit>>20)
@@ -111,7 +112,7 @@ func (s *Store) addBinary(name string, src io.Reader) (Pin, error) {
 		return Pin{}, err
 	}
 	pin := Pin{Name: name, Digest: digest}
-	// Keep an intact copy of the binary, because replacing it could detach it from a sandbox that is mounting it.
+	// Do not replace an intact copy of the binary, because that could detach it from a sandbox that is mounting it.
 	if s.isInstalled(pin) {
 		return pin, nil
 	}
@@ -119,7 +120,8 @@ func (s *Store) addBinary(name string, src io.Reader) (Pin, error) {
 	if err = os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return Pin{}, err
 	}
-	if runtime.GOOS == "windows" { // a rename cannot replace a damaged copy, which is read-only
+	// On Windows, first remove any damaged copy of the binary, because it is read-only and a rename cannot replace it.
+	if runtime.GOOS == "windows" {
 		_ = os.Remove(path)
 	}
 	if err = filelock.Rename(tmp.Name(), path); err != nil {
@@ -179,8 +181,8 @@ func (s *Store) addFile(ctx context.Context, name, path string) (Pin, error) {
 	if err != nil {
 		return Pin{}, err
 	}
-	// Ask the stored copy for its version. That ties the version to the digest, and most version managers' shims
-	// fail when run this way.
+	// Ask the cached copy of the binary for its version, not the original. That ties the version to the copy's digest,
+	// and most version managers' shims fail when they are run this way.
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "./"+name, "version", "-json")

@@ -36,7 +36,7 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	if err != nil {
 		return tofu.Tool{}, err
 	}
-	// Most stacks accept any version, so the tool need not be started to ask for its version.
+	// If the stack accepts any version, as most do, the tool need not be started to ask for its version.
 	anyVersion := len(tools) > 0 && len(choice.Candidates[0].Requirements) == 0
 	if anyVersion && (len(tools) == 1 || choice.StateVersion == "") {
 		return tools[0], nil
@@ -49,7 +49,8 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 		if programs[i].Version, failures[i] = session.Version(ctx); failures[i] == nil {
 			programs[i].Tool = tool.Name
 		}
-		// If the preferred tool wrote the state, the other tool cannot win, and need not be hashed or started.
+		// If the first candidate tool has the version that wrote the state, choose it at once, without hashing or
+		// starting the other tool.
 		if i == 0 && anyVersion && programs[0].Version == choice.StateVersion {
 			return tool, nil
 		}
@@ -58,7 +59,8 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	if i := choice.Pick(programs); i >= 0 {
 		return l.preferRelease(ctx, choice, tools[i], programs[i]), nil
 	}
-	// No installed program fits. If the stack names no tool, the download is of a tool that is installed in another version.
+	// No installed program meets the version requirements, so try a release. If the stack names neither OpenTofu nor
+	// Terraform, use a tool of which the user has installed another version.
 	candidate := choice.Candidates[0]
 	missing := problem.New(api.NotFound, "no %s was found on the PATH", cmp.Or(choice.Tool(), "tofu or terraform"))
 	if i := slices.IndexFunc(tools, func(t tofu.Tool) bool { return t.Name == candidate.Tool }); i >= 0 && failures[i] != nil {

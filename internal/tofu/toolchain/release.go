@@ -126,7 +126,8 @@ func (s *Store) listVersions(ctx context.Context, name string) ([]string, error)
 	return versions, nil
 }
 
-// fromRelease pins and installs a candidate's exact version, or else its newest release.
+// fromRelease installs the exact version that the candidate requires, or else the newest release that it allows, and
+// returns the binary's [Pin].
 func (s *Store) fromRelease(ctx context.Context, candidate selection.Candidate) (Pin, error) {
 	release := candidate.Exact()
 	if release == "" {
@@ -150,7 +151,7 @@ func (s *Store) installRelease(ctx context.Context, name, release string) (Pin, 
 	if s.opts.Downloading != nil {
 		s.opts.Downloading(selection.Product(name) + " " + release)
 	}
-	var raw bytes.Buffer // keep the raw bytes, because the signature covers them before any conversion
+	var raw bytes.Buffer // Keep the exact bytes of SHA256SUMS, because its signature covers them before any conversion.
 	if _, err := fetchFile(ctx, &raw, s.releaseURL(name, release, "SHA256SUMS"), maxChecksums); err != nil {
 		return Pin{}, err
 	}

@@ -60,7 +60,7 @@ func ReadKeyring(setting string) (string, error) {
 	return setting, nil
 }
 
-// parseKeys reads one or more armored blocks.
+// parseKeys parses the OpenPGP keys in one or more ASCII-armored blocks.
 func parseKeys(text string) (openpgp.EntityList, error) {
 	var all openpgp.EntityList
 	for _, block := range strings.Split(text, armorStart)[1:] {

@@ -42,7 +42,8 @@ func (l Local) FindTerragrunt(ctx context.Context, version string) (tofu.Tool, e
 		return program, problem.New(api.NotFound, "%s names %s, which is not an executable file", variable, l.getenv(variable))
 	case program.Path != "" && version == "":
 		installed := l.terragruntVersion(ctx, program)
-		if !strings.HasPrefix(installed, "0.") { // a build from source reports no version
+		// Reject only Terragrunt 0.x. An unknown version is accepted, because a build from source reports none.
+		if !strings.HasPrefix(installed, "0.") {
 			return program, nil
 		}
 		missing = problem.New(api.Unavailable, "%s has version %s, which is too old", program.Path, installed)

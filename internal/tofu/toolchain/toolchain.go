@@ -20,7 +20,7 @@ import (
 // ErrUnavailable is wrapped by download errors that a retry may fix.
 var ErrUnavailable = errors.New("release download failed")
 
-// A Pin identifies one exact binary.
+// A Pin identifies one exact OpenTofu or Terraform binary.
 type Pin struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
@@ -45,9 +45,9 @@ type Options struct {
 // A Store resolves and installs pins. Goroutines and processes may share its directory.
 type Store struct {
 	opts    Options
-	locks   sync.Map // tool name -> chan struct{}
-	files   sync.Map // path -> knownFile
-	indexes sync.Map // tool name -> index
+	locks   sync.Map // by tool name, a chan struct{} that serves as the tool's lock
+	files   sync.Map // by path, a knownFile with the binary's cached pin
+	indexes sync.Map // by tool name, the index of the tool's published releases
 	digests tofu.Digests
 }
 
@@ -104,8 +104,8 @@ func (s *Store) ResolveChoice(ctx context.Context, choice selection.Choice) (Pin
 		switch {
 		case errors.Is(err, errNotFound):
 		case err != nil && len(pins) == 0 && len(candidate.Requirements) == 0:
-			// The program on PATH is unusable. Without a version requirement, falling back to the newest release would be a
-			// guess.
+			// The tool on PATH is unusable. Return the error instead of downloading a release, because without a
+			// version requirement, choosing the newest release would be a guess.
 			return Pin{}, err
 		case err != nil:
 			found = append(found, err.Error())

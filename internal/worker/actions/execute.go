@@ -50,7 +50,8 @@ func (c Client) runAttempt(ctx context.Context, claim attempt.Claim, schemas job
 	keep := false
 	defer func() {
 		if !keep {
-			_ = os.RemoveAll(host.Dir) // GitHub's runner also empties RUNNER_TEMP
+			// Ignore the error, because GitHub's runner empties RUNNER_TEMP, which holds this directory, in any case.
+			_ = os.RemoveAll(host.Dir)
 		}
 	}()
 	token := mint.RunToken()
@@ -60,14 +61,16 @@ func (c Client) runAttempt(ctx context.Context, claim attempt.Claim, schemas job
 		return result, err
 	}
 	if r.ShowLog && r.Stage != run.StageChecking {
-		resume := rand.Text() // the tool's output must not be read as workflow commands
+		// Suspend GitHub Actions' workflow commands until this random token is printed, so that the tool's output
+		// cannot be read as such commands.
+		resume := rand.Text()
 		fmt.Fprintf(log, "::stop-commands::%s\n", resume)
 		defer fmt.Fprintf(log, "\n::%s::\n", resume)
 		host.Log = log
 	}
 	ca, _ := os.ReadFile(c.Server.CA) // the CA file is optional, and the request above has checked it
 	result, err = host.Execute(attempt.Bootstrap{Server: c.Server.URL, CA: string(ca), Token: token.Reveal()})
-	// After an uncertain apply, the directory may hold an unsaved state.
+	// Keep the working directory if the apply's outcome is uncertain, because it may hold a state that was not saved.
 	keep = r.Stage == run.StageApplyQueued && result.Outcome == run.OutcomeUncertain
 	return result, err
 }

@@ -17,7 +17,7 @@ type Resolve struct {
 	Dispatch string `path:"dispatch" json:"-"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (Resolve) Route() string { return "POST /actions/dispatches/{dispatch}/resolve" }
 
 // A Job is an entry of a workflow's matrix.
@@ -38,7 +38,7 @@ type Claim struct {
 	Job string `json:"job,omitempty" max:"100"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (Claim) Route() string { return "POST /actions/runs/{run}/claim" }
 
 // ShowRun is the request with which a GitHub Actions job reads its run. The response is a [JobRun].
@@ -46,7 +46,7 @@ type ShowRun struct {
 	Run string `path:"run" json:"-"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (ShowRun) Route() string { return "GET /actions/runs/{run}" }
 
 // A JobRun is the part of a run that the server shows to the GitHub Actions job that executes it.
@@ -74,5 +74,5 @@ type Check struct {
 	Details string `json:"details,omitempty" max:"40000"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (Check) Route() string { return "POST /actions/runs/{run}/checks" }

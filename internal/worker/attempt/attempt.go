@@ -32,8 +32,8 @@ const (
 	DownloadRoute  = "GET /runner/files/{name}"   // downloads a file that Manifest.Files lists
 	UploadRoute    = "PUT /runner/files/{name}"   // uploads a file, once per name
 	LogRoute       = "PUT /runner/log/{sequence}" // sends a log chunk, numbered from 0; 413 once the log is full
-	PinRoute       = "POST /runner/tool"          // sends a PinTool
-	GrantRoute     = "POST /runner/grant"         // returns a Grant, or 409
+	PinRoute       = "POST /runner/tool"          // sends a PinTool, which fixes the run's exact tool binary
+	GrantRoute     = "POST /runner/grant"         // asks for permission to apply; returns a Grant, or 409
 	ResultRoute    = "POST /runner/result"        // sends a Result
 )
 
@@ -132,14 +132,14 @@ type Manifest struct {
 // then runs with its assize.yaml settings (docs/concepts/execution.md#repository-stacks).
 type Repository struct {
 	Key  string `json:"key"`  // path[:instance]
-	Mode string `json:"mode"` // selects the env values of the plan phase: plan, apply or drift
+	Mode string `json:"mode"` // which of the stack's env settings the plan phase uses: plan, apply or drift
 	// Branch is the branch that the commit was read from.
 	Branch string `json:"branch,omitempty"`
-	// LocalStates names the server stack for each local state file that the stack reads,
-	// by its path in the commit.
+	// LocalStates maps the path, in the commit, of each local backend's state file that the stack reads to the stack
+	// under which the server stores that state.
 	LocalStates map[string]string `json:"local_states,omitempty"`
-	// LocalStacks names the server stack for each local state file that the stack reads, by the key of
-	// the stack that owns the state.
+	// LocalStacks maps the key of each stack whose local backend's state this stack reads to the stack under which the
+	// server stores that state.
 	LocalStacks map[string]string `json:"local_stacks,omitempty"`
 	// Moved and PastMoves are the moves of objects between states that concern the stack, as in [run.Membership].
 	Moved     []statemove.Entry   `json:"moved,omitempty"`
@@ -223,11 +223,14 @@ type Result struct {
 	// Flags are the options that the plan was made with. A runner of an earlier release sends nil.
 	Flags *plan.Flags `json:"flags,omitempty"`
 
-	// ExtraSteps confirms that the runner has carried out the steps in [run.Request.ExtraSteps].
+	// ExtraSteps confirms that the runner has carried out the requested imports, removals and force-unlock; see
+	// [run.Request.ExtraSteps].
 	ExtraSteps bool `json:"extra_steps,omitempty"`
-	// LeavesNothing means that the stack's former state, which Repository.Locations.Left names, has no objects.
+	// LeavesNothing means that the stack's state has a new location, and the state in the former location
+	// (Repository.Locations.Left) has no objects.
 	LeavesNothing bool `json:"leaves_nothing,omitempty"`
-	// KnowsMoves confirms that the plan takes the moves in Repository.Moved into account.
+	// KnowsMoves confirms that the plan takes account of the resources that were moved between states
+	// (Repository.Moved).
 	KnowsMoves bool `json:"knows_moves,omitempty"`
 
 	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server

@@ -6,7 +6,7 @@ const CredentialsRoute = "POST /runner/credentials"
 
 // A Credential is a workload identity token and the cloud identity that it can assume.
 type Credential struct {
-	Cloud    string `json:"cloud"`    // "" for TFC_WORKLOAD_IDENTITY_TOKEN
+	Cloud    string `json:"cloud"`    // "" for a generic token (TFC_WORKLOAD_IDENTITY_TOKEN)
 	Alias    string `json:"alias"`    // "" for the default provider configuration
 	Identity string `json:"identity"` // role ARN, client ID or service account email
 	Token    string `json:"token"`    // "" if a speculative run has no identity

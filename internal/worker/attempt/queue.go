@@ -60,7 +60,7 @@ type Poll struct {
 	NoWait   bool       `json:"no_wait,omitzero"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (Poll) Route() string { return "POST /agent/poll" }
 
 // Leave hands a worker's attempts over to the other workers of its host.
@@ -68,7 +68,7 @@ type Leave struct {
 	Worker Worker `json:"worker"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (Leave) Route() string { return "POST /agent/leave" }
 
 // An Event is a step in the life of a sandbox.
@@ -78,7 +78,7 @@ type Event string
 const (
 	Created Event = "created" // Report.Detail is the backend's identifier of the sandbox
 	Lost    Event = "lost"    // no result will come; Detail is the reason
-	Failed  Event = "failed"  // like Lost, but a retry would not help
+	Failed  Event = "failed"  // like Lost, no result will come, but a retry would not help
 	Stopped Event = "stopped" // the sandbox is preserved, and still uses capacity
 	Vacated Event = "vacated" // the sandbox's files are preserved, but it uses no capacity
 	Deleted Event = "deleted"
@@ -92,7 +92,7 @@ type Report struct {
 	Detail  string `json:"detail,omitempty"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (Report) Route() string { return "POST /agent/events" }
 
 // A Pin identifies the exact OpenTofu or Terraform binary of a run. Until it has a digest, it holds only the name and
@@ -111,7 +111,7 @@ type PinTool struct {
 	Platform string `json:"platform"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (PinTool) Route() string { return "POST /agent/tool" }
 
 // Requirements list the dependencies that a worker mounts in a local sandbox.
@@ -127,7 +127,7 @@ type ShowRequirements struct {
 	Attempt string `json:"attempt"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (ShowRequirements) Route() string { return "POST /agent/requirements" }
 
 // OpenProvider downloads a package of an attempt's [Requirements].
@@ -136,5 +136,5 @@ type OpenProvider struct {
 	Digest  string `json:"digest"`
 }
 
-// Route returns the method and path.
+// Route returns the HTTP method and path of the request.
 func (OpenProvider) Route() string { return "POST /agent/provider" }

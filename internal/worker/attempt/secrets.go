@@ -30,7 +30,8 @@ func (i Inputs) Secrets() secret.Catalog {
 func (i Inputs) CollectSecrets() secret.Collector {
 	collected, others := secret.Collector{}, Inputs{SSHKey: i.SSHKey}
 	for _, v := range i.Variables {
-		// Teams often mark every environment variable as sensitive, even a region or a stage.
+		// Teams often mark every environment variable as sensitive, even a region or a stage, so a variable with such a
+		// common value is not treated as an ordinary secret.
 		if v.Sensitive && v.Env && !strings.HasPrefix(v.Key, "TF_VAR_") && secret.IsCommon(v.Value) {
 			collected.MarkedAs(v.Key, v.Value, true)
 		} else {
@@ -50,7 +51,8 @@ func (i Inputs) CollectSecrets() secret.Collector {
 	return collected
 }
 
-// splitPath returns an identifier of the object that holds a member, and the member's key.
+// splitPath splits the path of a member in a nested value into an identifier of the enclosing object and the member's
+// own key.
 func splitPath(path []string) (parent, key string) {
 	if len(path) <= 1 {
 		return "", ""
@@ -81,7 +83,8 @@ func (i Inputs) visitSecrets(visit visitor) {
 		if !v.Sensitive {
 			continue
 		}
-		// The tools normalise Unicode, as cty does.
+		// Visit a secret both as given and in normalised Unicode, because OpenTofu and Terraform normalise strings as
+		// cty does.
 		path := []string{v.Key}
 		visit(path, v.Value)
 		visit(path, cty.NormalizeString(v.Value))

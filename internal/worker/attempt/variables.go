@@ -23,8 +23,9 @@ func (i Inputs) WithGranted(variables []Variable) Inputs {
 	return i
 }
 
-// WithoutPublished drops each variable that a later run of the stack has with the same value, as a stored variable that is
-// not sensitive. Otherwise a value that was marked sensitive by mistake could never be unmasked.
+// WithoutPublished drops each variable whose value is no longer secret: a later run of the stack has the same value in
+// a stored variable that is not sensitive. Otherwise a value that was marked sensitive by mistake could never be
+// unmasked.
 func (i Inputs) WithoutPublished(later Inputs) Inputs {
 	i.Variables = slices.DeleteFunc(slices.Clone(i.Variables), func(v Variable) bool {
 		return slices.ContainsFunc(later.Variables, func(now Variable) bool {

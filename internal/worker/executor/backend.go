@@ -49,7 +49,7 @@ type Sandbox struct {
 	Run          string    `json:"run"` // "" once the run is deleted
 	Organisation string    `json:"organisation"`
 	Phase        run.Phase `json:"phase"`
-	Deadline     time.Time `json:"deadline"`     // the backend kills the runner after attempt.KillDelay
+	Deadline     time.Time `json:"deadline"`     // the backend kills the runner attempt.KillDelay after this time
 	ID           string    `json:"id,omitempty"` // the backend's own identifier, as Create has recorded it
 }
 

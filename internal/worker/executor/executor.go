@@ -53,8 +53,8 @@ type Executor struct {
 // ends first, shared sandboxes and applies keep running, and other attempts are interrupted and return to the queue. An
 // error means that the server rejects the agent.
 func (e *Executor) Run(ctx, claiming context.Context) error {
-	// A process that shares its host with no other process identifies itself by the host's name, so it still owns its
-	// attempts after a restart.
+	// If no other process shares this worker's sandboxes, the process identifies itself by the host's name, so that it
+	// still owns its attempts after a restart.
 	e.Worker.Protocol, e.Worker.Version, e.Worker.Process = attempt.Protocol, executable.Build(), e.Worker.Host
 	if e.Shared {
 		e.Worker.Process = rand.Text()
@@ -78,7 +78,7 @@ func (e *Executor) Run(ctx, claiming context.Context) error {
 
 func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 	var failure string // the last error that was logged
-	// The first poll returns at once, to report the connection.
+	// The first poll of the queue does not wait for work, so that a successful connection is reported at once.
 	for connected, renewed := false, time.Now(); ctx.Err() == nil; {
 		active, draining := claiming, claiming.Err() != nil
 		if draining {
@@ -109,7 +109,9 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 			if e.Shared && time.Since(renewed) > attempt.OwnershipTime/3 {
 				// Stop the tasks before another process can adopt a sandbox that this process is still creating.
 				e.stopTasks()
-				e.token = mint.RunToken() // an adopted attempt may have the old token
+				// Create a new bootstrap token, because an attempt that another process has adopted may have the old
+				// one.
+				e.token = mint.RunToken()
 			}
 			Sleep(active, time.Second)
 		}
@@ -117,7 +119,7 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 	return nil
 }
 
-// lacksDisk reports whether new attempts must wait for disk space, and logs each change.
+// lacksDisk reports whether new attempts must wait for disk space. It logs when the shortage begins and when it ends.
 func (e *Executor) lacksDisk() bool {
 	backend, ok := e.Backend.(DiskChecker)
 	if !ok {

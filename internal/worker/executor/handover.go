@@ -65,7 +65,8 @@ func (l *Local) PackProvider(ctx context.Context, w io.Writer, organisation, dig
 	if err := archive.PackProvider(w, dir); err != nil {
 		return err
 	}
-	// Inspect reads the package only if a file has changed since the package was verified.
+	// Verify that the cached provider is intact. This is cheap, because Inspect rereads the package only if a file has
+	// changed since its last verification.
 	if pkg, err := l.checksumCache().Inspect(ctx, dir); pkg.Hash != archive.ProviderChecksum(digest) {
 		return cmp.Or(err, fmt.Errorf("the cached provider in %s has changed", dir))
 	}

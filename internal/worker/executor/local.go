@@ -37,7 +37,7 @@ type Local struct {
 	Source    Source
 	Sandboxes *sandbox.Local
 	Tools     *toolchain.Store
-	Dir       string // for caches
+	Dir       string // the directory for the executor's caches
 	Mirror    string // the operator's provider mirror: a directory, a URL or ""
 	CacheSize int64  // bounds the cached providers, in bytes; 0 is the default
 	Log       *slog.Logger
@@ -101,7 +101,8 @@ func installedTerragrunt(phase run.Phase) string {
 	}
 	program := toolchain.InstalledTerragrunt(os.Getenv)
 	if program != "" {
-		program, _ = filepath.EvalSymlinks(program) // a link's target would not be mounted
+		// Resolve symbolic links, because the sandbox would mount only the link and not its target.
+		program, _ = filepath.EvalSymlinks(program)
 	}
 	return program
 }

@@ -17,7 +17,8 @@ func (e *Executor) shutdown(ctx context.Context) (err error) {
 	// Finish creating sandboxes before they are handed over, because a half-created sandbox would cost its run a retry.
 	if e.Shared {
 		waiting, done := context.WithTimeout(ctx, shutdownTime)
-		_ = e.pollAssignments(waiting, attempt.Poll{Draining: true, NoWait: true}) // finds an attempt that a canceled poll claimed
+		// Poll once more, to learn of any attempt that was claimed by a poll that the shutdown canceled.
+		_ = e.pollAssignments(waiting, attempt.Poll{Draining: true, NoWait: true})
 		go func() { e.creating.Wait(); done() }()
 		<-waiting.Done()
 	}

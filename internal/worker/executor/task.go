@@ -107,7 +107,7 @@ func (e *Executor) createSandbox(ctx context.Context, t *task, token identity.To
 	if t.Phase == run.PhasePolicy {
 		boot.Env = nil
 	}
-	if t.Phase == run.PhaseCheck { // a check needs PATH, and the other variables may be credentials
+	if t.Phase == run.PhaseCheck { // Give a check only PATH, because the other environment variables may be credentials.
 		boot.Env = slices.DeleteFunc(slices.Clone(boot.Env), func(entry string) bool { return !strings.HasPrefix(entry, "PATH=") })
 	}
 	boot.Token = token.Reveal()
@@ -127,7 +127,8 @@ func (e *Executor) createSandbox(ctx context.Context, t *task, token identity.To
 
 // watchSandbox ends an attempt whose runner stops, or was never started, without a result.
 func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
-	// The worker's polls keep an attempt alive, so the wait needs a limit in case the backend cannot observe the sandbox.
+	// Limit the wait for the runner. The worker's polls keep the attempt alive on the server, so it would never end if
+	// the backend could not observe the sandbox.
 	waiting, cancel := context.WithDeadline(ctx, s.Deadline.Add(attempt.KillDelay+4*time.Minute))
 	defer cancel()
 	exit, err := e.Backend.Wait(waiting, s)
@@ -137,8 +138,8 @@ func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
 		}
 		exit.Reason = "the runner sent no result within its time limit"
 	}
-	// Usually the runner has sent its result, and the next poll will end ctx. Wait for that before
-	// reporting a lost attempt.
+	// A runner that has stopped has usually sent its result, and the next poll of the queue will then cancel ctx. Wait
+	// briefly for that before reporting the attempt as lost.
 	Sleep(ctx, time.Second/2)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -169,7 +170,7 @@ func (e *Executor) awaitOrphan(ctx context.Context, s Sandbox) {
 	ctx, cancel := context.WithTimeout(ctx, attempt.KillDelay)
 	defer cancel()
 	if b, ok := e.Backend.(Interrupter); ok {
-		_ = b.Interrupt(ctx, s) // the sandbox is deleted in any case
+		_ = b.Interrupt(ctx, s) // ignore the error, because the sandbox is deleted afterwards in any case
 	} else {
 		_, _ = e.Backend.Wait(ctx, s)
 	}

@@ -101,7 +101,8 @@ func (ph *applyPhase) execute(ctx context.Context) error {
 	}
 	ph.granted, ph.result.Untouched = true, true
 
-	// Preparing the workspace again also installs the apply's cloud credentials.
+	// Install the apply's cloud credentials. If there are apply-only variables, the workspace is prepared again with
+	// them, which includes that step.
 	if ph.GrantHasVariables {
 		if saved, err = ph.prepareWithVariables(ctx, grant.Variables, document); err != nil {
 			return err
@@ -118,7 +119,9 @@ func (ph *applyPhase) applyGranted(ctx context.Context, saved *runner.Saved, gra
 	defer func() { ph.result.Untouched = saved.Untouched() }()
 	ph.explainEphemeralVariables()
 
-	now := &grant.Facts.Now // prepareApply has verified the digests that are assigned here
+	// Give the apply gate the digests of the plan, tool, configuration and dependencies, which prepareApply has
+	// verified.
+	now := &grant.Facts.Now
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, ph.Tool, ph.Files[run.FileConfiguration], ph.Files[run.FileDependencies]
 	ph.request = runner.ApplyRequest{RunID: ph.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
 	return ph.stack.ApplyAt(ctx, ph, ph.request)
@@ -128,7 +131,8 @@ func (ph *applyPhase) Prepare(context.Context) error {
 	if err := ph.verifyUnit(); err != nil {
 		return err
 	}
-	if ph.stack.Hooks.Has("pre-apply") || ph.stack.IsUnit() { // a hook may have written a variable file
+	// Configure the apply again, because a pre-apply hook or a Terragrunt hook may have written a variable file.
+	if ph.stack.Hooks.Has("pre-apply") || ph.stack.IsUnit() {
 		return ph.configureApply(ph.request.PlanJSON)
 	}
 	return nil
@@ -170,7 +174,8 @@ func (ph *applyPhase) rescueState(guard *stateGuard) error {
 	state, err := readFile(ph.module, erroredFile)
 	switch {
 	case guard.state != nil:
-		// The tool prints the state if it can write neither to its backend nor to errored.tfstate.
+		// Use the state that was captured from the tool's output. The tool prints the state if it can write neither to
+		// its backend nor to errored.tfstate.
 		state, err = guard.state, nil
 	case errors.Is(err, fs.ErrNotExist) && guard.ambiguous:
 		return errors.New("the tool's output contained an incomplete or repeated state, which was withheld")
@@ -198,7 +203,7 @@ func checkExit(err error, guard *stateGuard) error {
 	case started && exit.ExitCode() == 1:
 		return err
 	case started && !guard.printed && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGINT:
-		return err // the tool was interrupted before it had installed its signal handler
+		return err // The failure is certain: SIGINT ended the tool before it had installed its signal handler.
 	}
 	return uncertainError{err}
 }

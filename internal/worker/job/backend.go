@@ -59,7 +59,8 @@ func (w *stackWorkspace) fetchUpstreamStates() error {
 	return nil
 }
 
-// fetchState writes a server stack's state to file. If the server has no state, a committed file stays.
+// fetchState downloads the state that the server stores for a stack, and writes it to file. If the server has no state,
+// a state file that was committed to Git is left in place.
 func (w *stackWorkspace) fetchState(file, stack string) (state fileBuffer, err error) {
 	if !filepath.IsLocal(file) {
 		return nil, errors.New("a local state file is outside the repository; use a relative path or another backend")
@@ -86,7 +87,8 @@ func (j *job) downloadState(stack string) (state fileBuffer, err error) {
 	return state, err
 }
 
-// storeLocalState saves the file that an apply wrote, or else quarantines it.
+// storeLocalState uploads the local backend's state file that an apply wrote. If the server does not accept it as the
+// stack's state, the file is uploaded as the run's emergency state instead.
 func (ph *applyPhase) storeLocalState() error {
 	if ph.local.path == "" {
 		return nil

@@ -37,7 +37,7 @@ func (j *job) writeBundle() (string, error) {
 	}
 	files := []string{os.Getenv("SSL_CERT_FILE")}
 	for _, dir := range filepath.SplitList(os.Getenv("SSL_CERT_DIR")) {
-		entries, _ := os.ReadDir(dir) // Go skips a missing directory too
+		entries, _ := os.ReadDir(dir) // Skip a directory that is missing, as Go's crypto/x509 does.
 		for _, entry := range entries {
 			files = append(files, filepath.Join(dir, entry.Name()))
 		}
@@ -71,7 +71,9 @@ func mergeCertificates(sources [][]byte) (merged []byte) {
 // trustBundle makes the runner's own downloads trust the operator's CAs by setting SSL_CERT_FILE. It must be called before
 // the first TLS connection, because Go reads that variable only once.
 func (j *job) trustBundle() error {
-	if j.boot.Tool != "" { // the executor has installed the tool, so the runner need not download it
+	// No CA bundle is needed if the executor has installed OpenTofu or Terraform, because the runner then need not
+	// download it.
+	if j.boot.Tool != "" {
 		return nil
 	}
 	bundle, err := j.writeBundle()
@@ -100,7 +102,8 @@ func (w *workspace) setCertificateEnvironment() error {
 		w.stack.Env.Export("SSL_CERT_FILE=" + bundle)
 	}
 	for _, name := range bundleVariables {
-		// A CI job has configured its own programs, possibly in files that the variables would override.
+		// Do not set these CA bundle variables in a CI job. The job has configured its own programs, possibly in files
+		// that the variables would override.
 		if bundle != "" && w.host == nil && w.getenv(name) == "" {
 			w.stack.Env.Export(name + "=" + bundle)
 		}
@@ -109,9 +112,9 @@ func (w *workspace) setCertificateEnvironment() error {
 	return nil
 }
 
-// keepPublicRoots adds the system's certificate directories to SSL_CERT_DIR if a user's SSL_CERT_FILE
-// has replaced the runner's CA bundle. With that bundle, the directories are left out, because each
-// provider would parse every root certificate twice.
+// keepPublicRoots adds the system's certificate directories to SSL_CERT_DIR if a user's SSL_CERT_FILE has replaced the
+// runner's CA bundle. While the runner's bundle is in use, the directories are left out, because each provider would
+// parse every root certificate twice.
 func (w *workspace) keepPublicRoots() {
 	dirs := w.getenv("SSL_CERT_DIR")
 	if dirs != "" && w.getenv("SSL_CERT_FILE") != w.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {

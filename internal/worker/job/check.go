@@ -36,8 +36,8 @@ func (ph *checkPhase) execute(ctx context.Context) (err error) {
 	if ph.Check == nil {
 		return errors.New("the server named no check")
 	}
-	// Announce only a check that precedes the plan. Comments would quote a line that is logged after the plan as part of the
-	// plan's text.
+	// Log the start of a check only if it runs before the plan. Pull request comments would quote a line that is logged
+	// after the plan as part of the plan's text.
 	if ph.Check.BeforePlan {
 		fmt.Fprintf(ph.log, "Running the check %s...\n", ph.Check.Name)
 	}
@@ -59,7 +59,8 @@ func (ph *checkPhase) execute(ctx context.Context) (err error) {
 	ph.check.Root, ph.check.Tool = ph.tree.Name(), ph.stack.Work.Tool()
 	ignores := new(ignoreFilter)
 	result := ph.runCheck(ctx, ignores)
-	// A check may forbid the ignore comments themselves, so it also runs on the code with those comments intact.
+	// The first run had the scanners' ignore comments disabled. A check may forbid such comments, so run it again on
+	// the code with the comments intact.
 	if ignores.disabled && result.NeedsCommittedRun() && ctx.Err() == nil {
 		if err := ph.reinstallForCheck(&ph.check, run.FileConfiguration); err != nil {
 			return err
@@ -102,7 +103,7 @@ func (ph *checkPhase) selectCheckWorkspace() error {
 		if err != nil {
 			return err
 		}
-		own, _, err := config.Effective(key) // the plan prints the warnings
+		own, _, err := config.Effective(key) // ignore the warnings about the settings, because the plan phase prints them
 		if err != nil {
 			return err
 		}
@@ -114,7 +115,8 @@ func (ph *checkPhase) selectCheckWorkspace() error {
 	return nil
 }
 
-// findWithheldFile returns a file in the stack that a pull request adds and the check does not get, or "".
+// findWithheldFile returns a script or configuration file for the check that a pull request adds to the stack, or "".
+// The check does not get such a file, because it takes its own files only from a trusted source.
 func findWithheldFile(c checkrun.Check, inputs attempt.Inputs) string {
 	owns := c.Owner()
 	for _, name := range slices.Sorted(maps.Keys(inputs.Changed)) {
@@ -144,8 +146,9 @@ func (ph *checkPhase) runCheck(ctx context.Context, ignores *ignoreFilter) check
 	return c.Run(ctx, scratch)
 }
 
-// prepareCheckTree restores the configuration that the plan read, without a pull request's changes
-// to the check. prepared is [run.FilePrepared], or nil. It returns the files that the hook changed.
+// prepareCheckTree restores the configuration that the plan read, without a pull request's changes to the check's own
+// files. prepared holds the files that the pre-plan hook wrote ([run.FilePrepared]), or is nil. It returns the files
+// that the hook changed.
 func (ph *checkPhase) prepareCheckTree(spec checkspec.Spec, prepared []byte, ignores *ignoreFilter) (generated []string, err error) {
 	if err := refuseEscapingLinks(ph.tree, ph.Inputs); err != nil {
 		return nil, err
@@ -167,7 +170,8 @@ func (ph *checkPhase) prepareCheckTree(spec checkspec.Spec, prepared []byte, ign
 	return generated, nil
 }
 
-// reinstallForCheck replaces the tree, so that a second run sees nothing that the first has written.
+// reinstallForCheck deletes the checked-out files and installs them again, so that a check's second run sees nothing
+// that its first run has written.
 func (ph *checkPhase) reinstallForCheck(c *checkrun.Check, configuration run.File) error {
 	entries, err := fs.ReadDir(ph.tree.FS(), ".")
 	if err != nil {
@@ -187,7 +191,8 @@ func (ph *checkPhase) installForCheck(c *checkrun.Check, configuration run.File)
 	if err := ph.extractArchive(configuration, ph.tree, nil); err != nil {
 		return err
 	}
-	if err := ph.tree.MkdirAll(c.Dir, 0o755); err != nil { // a generated Terragrunt unit has no committed directory
+	// Create the stack's directory, because a generated Terragrunt unit has no directory in the commit.
+	if err := ph.tree.MkdirAll(c.Dir, 0o755); err != nil {
 		return err
 	}
 	dir, err := ph.tree.OpenRoot(c.Dir)
@@ -199,7 +204,7 @@ func (ph *checkPhase) installForCheck(c *checkrun.Check, configuration run.File)
 		return err
 	}
 	isReadable := func(name string) bool {
-		// The file "environment" selects a cloud block's workspace.
+		// A check also gets .terraform/environment, because that file selects a cloud block's workspace.
 		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment"
 	}
 	if err := ph.extractArchive(run.FileDependencies, dir, isReadable); err != nil {

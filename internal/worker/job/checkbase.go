@@ -26,7 +26,8 @@ func (ph *checkPhase) runCheckOnBase(ctx context.Context) checkspec.Result {
 		return checkspec.Failure(err)
 	}
 	entries, _ := fs.ReadDir(ph.tree.FS(), c.Dir)
-	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != dataDir }) { // the stack is new
+	// The stack has no files on the base branch, so the pull request adds it, and there is nothing to check.
+	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != dataDir }) {
 		return checkspec.Result{}
 	}
 
@@ -51,8 +52,8 @@ func (ph *checkPhase) revertUnscanned(spec checkspec.Spec) error {
 	return revertFiles(ph.tree, isUnscanned, func() error { return ph.extractArchive(run.FileBase, ph.tree, isUnscanned) })
 }
 
-// revertFiles removes the selected files and calls restore to write their replacements. It fails if that changes the
-// target or the content of a symbolic link that is not selected, or that leads to a directory.
+// revertFiles removes the selected files and calls restore to write their replacements. It fails if this changes what
+// an unselected symbolic link, or any link to a directory, points to or contains.
 func revertFiles(tree *os.Root, selects func(name string) bool, restore func() error) error {
 	var selected []string
 	links := map[string][sha256.Size]byte{}
@@ -91,7 +92,7 @@ func revertFiles(tree *os.Root, selects func(name string) bool, restore func() e
 }
 
 func digestLink(tree *os.Root, name string) [sha256.Size]byte {
-	target, _ := tree.Readlink(name)   // "" once the link is removed
-	content, _ := readFile(tree, name) // nil for a directory
+	target, _ := tree.Readlink(name)   // the target is "" if the symbolic link has been removed
+	content, _ := readFile(tree, name) // the content is nil if the link points to a directory
 	return sha256.Sum256(append([]byte(target+"\x00"), content...))
 }

@@ -39,16 +39,16 @@ func replaceCheckFiles(tree *os.Root, spec checkspec.Spec) error {
 	if err != nil {
 		return err
 	}
-	// The check's files have been removed, so any such file that is still visible through a link comes
-	// from the code under review.
+	// The check's own scripts and configuration files have been removed, so any such file that is still visible through
+	// a linked directory comes from the code under review. Replace those links with copies that omit such files.
 	for _, link := range links {
 		if err == nil && checkspec.OwnsDirectory(owns, link) {
 			err = replaceLink(tree, link, owns)
 		}
 	}
 	for _, link := range links {
-		// Only a glob can match a file because of the directory that it appears in, so other checks need no search behind
-		// links.
+		// Search linked directories for the check's files only if the check names its files with globs. Only a glob can
+		// match a file because of the directory that it appears in.
 		if err == nil && len(spec.Globs) > 0 && isDirectory(tree, link) {
 			err = refuseFilesBehind(tree, link, spec.Globs, owns)
 		}
@@ -90,7 +90,8 @@ func replaceLink(tree *os.Root, link string, owns func(string) bool) error {
 	return err
 }
 
-// refuseFilesBehind returns an error if a link gives another file the path of a check's file.
+// refuseFilesBehind returns an error if a symbolic link to a directory makes a file appear at a path that is reserved
+// for the check's own scripts and configuration.
 func refuseFilesBehind(tree *os.Root, link string, globs []string, owns func(string) bool) error {
 	return fs.WalkDir(tree.FS(), link, func(name string, entry fs.DirEntry, err error) error {
 		mayLeadOn := func(glob string) bool { return strings.Count(name, "/") < strings.Count(glob, "/") }
@@ -165,7 +166,8 @@ func (f *ignoreFilter) disable(tree *os.Root, name string, ignores check.Ignores
 	if f.keep || !ignores.Affects(name) {
 		return nil
 	}
-	if info, err := tree.Stat(name); err != nil || !info.Mode().IsRegular() { // a broken link has no comments
+	// Skip anything but a regular file: a broken symbolic link, for example, has no ignore comments to disable.
+	if info, err := tree.Stat(name); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
 	text, err := tree.ReadFile(name)
@@ -180,8 +182,9 @@ func (f *ignoreFilter) disable(tree *os.Root, name string, ignores check.Ignores
 	return tree.WriteFile(name, filtered, 0o644)
 }
 
-// isChangedLink reports whether a pull request changes a symbolic link, or changes a target that only the link's name
-// marks as Terraform code. [check.FindNewIgnores] has not compared the ignore comments of such a target block by block.
+// isChangedLink reports whether a pull request changes a symbolic link, or changes the link's target when only the
+// link, and not the target, has a Terraform file extension. [check.FindNewIgnores] has not compared the ignore comments
+// of such a target block by block.
 func isChangedLink(tree *os.Root, link string, changed check.ChangedFiles) bool {
 	root, errRoot := filepath.EvalSymlinks(tree.Name())
 	target, errTarget := filepath.EvalSymlinks(filepath.Join(tree.Name(), link))

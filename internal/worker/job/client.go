@@ -76,8 +76,8 @@ func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err e
 	err = c.callAPI(attempt.SessionRoute, hello, &m)
 	if roots != nil && errors.As(err, new(*tls.CertificateVerificationError)) {
 		if system, errSystem := x509.SystemCertPool(); errSystem == nil {
-			// Trust both, because an HTTPS proxy may need the system's roots and the server the bootstrap CA, or the
-			// reverse.
+			// Retry with both the system's root certificates and the CA from the executor, because an HTTPS proxy may
+			// need one and the server the other.
 			system.AppendCertsFromPEM([]byte(boot.CA))
 			c.http = newHTTPClient(system)
 			err = c.callAPI(attempt.SessionRoute, hello, &m)
@@ -110,12 +110,12 @@ func newSection(data []byte) *io.SectionReader {
 
 type request struct {
 	route       string
-	name        string // replaces the route's wildcard
-	token       string // replaces the session token
+	name        string // the value for the wildcard in route, such as {name}
+	token       string // if set, it is sent instead of the runner's session token
 	contentType string
 	header      http.Header
 	body        *io.SectionReader
-	receive     func(io.Reader) error // called again after a broken response
+	receive     func(io.Reader) error // reads the response's body; called again if a response breaks off
 }
 
 func (c *client) doWithRetry(r request) error {

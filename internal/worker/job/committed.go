@@ -28,11 +28,12 @@ func (w *stackWorkspace) readCommittedData() (c committedData) {
 	return c
 }
 
-// checkCommittedData follows init, and refuses a stack whose committed .terraform directory would
-// select another state in a developer's clone. The runner cannot obey the committed files, because
-// stacks are locked and ordered by the state that their settings name.
+// checkCommittedData runs after init. It refuses a stack whose committed .terraform directory would select another
+// state in a developer's clone. The runner cannot obey the committed files, because stacks are locked and ordered by
+// the state that their settings name.
 func (ph *planPhase) checkCommittedData() error {
-	// Skip an instance of a stack, which has its own data directory in a developer's clone too.
+	// Skip the check for an instance of a stack. An instance has its own data directory, even in a developer's clone,
+	// so it never uses the committed .terraform directory.
 	if ph.settings.Instance != "" {
 		return nil
 	}

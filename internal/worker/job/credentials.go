@@ -33,10 +33,12 @@ func (w *stackWorkspace) installCredentials() error {
 		if c.Token == "" {
 			w.printWarnings("this speculative plan gets no " + cmp.Or(c.Cloud, "workload identity") + " token; only a credential profile with a speculative identity provides one")
 		}
-		secrets = append(secrets, c.Token, c.Token[strings.LastIndex(c.Token, ".")+1:]) // also mask the signature alone
+		// Mask both the whole JWT and its signature, which could be printed alone.
+		secrets = append(secrets, c.Token, c.Token[strings.LastIndex(c.Token, ".")+1:])
 	}
 	w.addSecrets(secrets)
-	// The tokens are kept outside the configuration, because new files in the configuration are stored with the plan.
+	// Write the token files outside the configuration's directory, because new files in that directory are uploaded
+	// with the plan.
 	dir := filepath.Join(w.work, "home", "credentials")
 	relative, err := filepath.Rel(w.stack.Work.ToolDir(), dir)
 	if err != nil {

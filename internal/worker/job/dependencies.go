@@ -23,7 +23,7 @@ const (
 
 func (w *workspace) removeRecords() {
 	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile} {
-		_ = w.module.Remove(name) // most runs have only some of the files
+		_ = w.module.Remove(name) // ignore the error, because most runs have only some of these files
 	}
 }
 
@@ -55,7 +55,8 @@ func (ph *planPhase) saveDependencies() error {
 	if ph.stack.Specified() {
 		names = append(names, specFile)
 	}
-	if _, err := ph.module.Lstat(lockFile); err == nil { // the lock file may link out of the directory
+	// Use Lstat, because the lock file may be a symbolic link that leads out of the module's directory.
+	if _, err := ph.module.Lstat(lockFile); err == nil {
 		names = append(names, lockFile)
 	}
 	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile, modulesDir} {

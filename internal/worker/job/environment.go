@@ -54,7 +54,8 @@ func (w *workspace) setEnvironment() error {
 	if w.Phase == run.PhaseCheck {
 		return w.setCertificateEnvironment()
 	}
-	search, err := w.stack.Work.Tool().OnPath(w.privatePath("bin")) // for provisioners and external data sources
+	// Put the run's tofu or terraform on the PATH, so that provisioners and external data sources find it.
+	search, err := w.stack.Work.Tool().OnPath(w.privatePath("bin"))
 	if err != nil {
 		return err
 	}

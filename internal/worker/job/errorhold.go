@@ -20,7 +20,8 @@ type errorHold struct {
 	held    bytes.Buffer
 }
 
-// Write passes on the text up to the first line that begins with "Error: ", and holds what follows those words.
+// Write forwards the apply's output up to and including the first "Error: " that begins a line, and buffers all later
+// output.
 func (h *errorHold) Write(p []byte) (int, error) {
 	passed := 0
 	for ; passed < len(p) && !h.holding; passed++ {
@@ -31,17 +32,21 @@ func (h *errorHold) Write(p []byte) (int, error) {
 			h.holding = bytes.HasSuffix(h.head, []byte(errorPrefix)) && diagnostic.StartsError(string(h.head))
 		}
 	}
-	if h.held.Len() < attempt.LogMax { // hold no more than the log can take
+	if h.held.Len() < attempt.LogMax { // buffer no more output than the run's log can store
 		h.held.Write(p[passed:])
 	}
 	_, err := h.to.Write(p[:passed])
 	return len(p), err
 }
 
-// release writes the held text after applying mask to it. The mask also sees the words that began the hold, so that it can recognise the first error.
+// release applies mask to the buffered output and writes the result. The buffer starts just after an "Error: " that was
+// already written, so that prefix is put back for mask, which needs it to recognise the first error message, and is
+// then removed again.
 func (h *errorHold) release(mask func(string) string) {
 	if h.held.Len() > 0 {
 		masked := mask(errorPrefix + h.held.String())
-		_, _ = io.WriteString(h.to, strings.TrimPrefix(masked, errorPrefix)) // the spool never fails
+		// Ignore the error, because the output goes to the run's log, which is buffered on disk and never fails a
+		// write.
+		_, _ = io.WriteString(h.to, strings.TrimPrefix(masked, errorPrefix))
 	}
 }

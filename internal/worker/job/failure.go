@@ -50,11 +50,14 @@ func describeError(err error, secrets *redact.Set) (line string, messageLength i
 	}
 	hint := problem.Hint(err)
 	if errors.As(err, new(*run.RefusedError)) {
-		hint = "start a new run" // the refusal's own hint names commands for a local checkout
+		// Replace the error's own hint, which names commands for a local checkout and does not help in a remote run.
+		hint = "start a new run"
 	}
 	line = redactLine(problem.Join(err.Error(), hint), secrets)
 	message := redactLine(withoutAdvice(err), secrets)
-	if !strings.HasPrefix(line, message) { // a secret spans the message and the hint
+	// A redacted secret spans the end of the error's message and the start of its hint, so the whole line counts as the
+	// message.
+	if !strings.HasPrefix(line, message) {
 		return line, len(line)
 	}
 	return line, len(message)

@@ -32,7 +32,7 @@ const (
 	temporaryEntry = dataDir + "/assize-temporary.tar.gz"
 )
 
-// reachesApply reports whether a change that the plan made to a file may reach the apply.
+// reachesApply reports whether a file that changed during the plan may be carried over to the apply phase.
 func (w *stackWorkspace) reachesApply(name string) bool {
 	return !toolFile().MatchString("/"+name) && !w.configuresModule(name)
 }
@@ -168,8 +168,8 @@ func (ph *applyPhase) restoreGenerated() error {
 	return nil
 }
 
-// useEntry reads and removes a file that the runner stored for the apply, and passes its content to use. It does nothing
-// if the file does not exist.
+// useEntry reads and removes a file that the plan phase stored for the apply, and calls the function use with its
+// content. It does nothing if the file does not exist.
 func (ph *applyPhase) useEntry(name string, use func([]byte) error) error {
 	data, err := readFile(ph.module, name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// alarms matches the messages after which the state may lack changes that were made.
+// alarms matches the tool's error messages, such as "Failed to save state", after which the state may lack changes that
+// the apply has made.
 var alarms = lazy.Regexp(`^(?:│ )?(?:Error: )?(Failed to (?:save|persist|serialize) state|Plugin did not respond|The \S+ plugin crashed|Two interrupts received)`)
 
 const headMax = 200
@@ -24,7 +25,7 @@ type stateGuard struct {
 
 	printed   bool
 	state     []byte
-	ambiguous bool // the rest of the output is withheld
+	ambiguous bool // the remaining output may contain state, so it is kept out of the log
 	alarm     string
 }
 
@@ -46,7 +47,8 @@ func (g *stateGuard) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// forwardText forwards the text before the next object and returns its length.
+// forwardText forwards the tool's output up to the start of the next JSON object, and returns the number of bytes
+// forwarded.
 func (g *stateGuard) forwardText(p []byte) (n int) {
 	for ; n < len(p); n++ {
 		if c := p[n]; c == '\n' {
@@ -100,7 +102,7 @@ type heldObject struct {
 	keys            map[string]bool // the object's top-level keys
 	depth           int
 	quoted, escaped bool
-	from, to        int  // the position of the last string in text
+	from, to        int  // where the most recent JSON string starts and ends in the field text
 	last            byte // the last character outside strings and white space
 }
 

@@ -26,7 +26,8 @@ import (
 // compares them with the current outputs.
 const inputsFile = dataDir + "/assize-inputs.json"
 
-// offerUpstreams gives the stack access to the other stacks that its inputs or moves name.
+// offerUpstreams lets the stack read the outputs and states of other stacks: those that supply its inputs, and those
+// that it moves resources to or from.
 func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
 	w.stack.Moves.Config = moves.Config{Declared: w.Repository.Moved, Related: w.Repository.PastMoves, Locate: w.locateState, BackUp: w.backUpState, StoredState: w.fetchStoredState}
 	w.stack.Inputs.Upstreams.StoredOutputs = w.fetchOutputs
@@ -47,7 +48,8 @@ func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Ba
 	}
 }
 
-// leavesNothing reports whether the stack's state has a new address, and the former state has no objects.
+// leavesNothing reports whether the stack now keeps its state in a new location, and the state in the former location
+// has no objects.
 func (ph *planPhase) leavesNothing(ctx context.Context) bool {
 	r := ph.Repository
 	return r != nil && r.Locations.Left.ID != "" && ph.stack.Moves.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
@@ -61,8 +63,8 @@ func (w *stackWorkspace) fetchStoredState(key string) ([]byte, error) {
 	return nil, nil
 }
 
-// fetchOutputs returns the outputs in a local state that the server stores. Otherwise, and if the
-// state is encrypted, the tool has to read them.
+// fetchOutputs returns the outputs of a stack whose local backend's state the server stores. It returns nil if the
+// server has no such state or the state is encrypted, and the tool then has to read the outputs.
 func (w *stackWorkspace) fetchOutputs(key string) ([]byte, error) {
 	data, err := w.fetchStoredState(key)
 	if err != nil || len(data) == 0 {
@@ -110,7 +112,7 @@ func usesUnits(config repo.Config, key stack.Key, moved []statemove.Entry) bool 
 			return true
 		}
 	}
-	e, _ := config.Declared(key) // opening the stack reports the error
+	e, _ := config.Declared(key) // Ignore invalid settings here, because they are reported when the stack is opened.
 	return config.IsUnit(key.Path) || slices.ContainsFunc(e.Inputs, func(in stack.Input) bool {
 		source, _ := stack.ParseKey(in.Stack)
 		return config.IsUnit(source.Path)

@@ -24,7 +24,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// The reasons for interrupting a phase.
+// The reasons for interrupting a phase of a run.
 var (
 	errCanceled = errors.New("the run was canceled")
 	errTimeout  = withAdvice(errors.New("the phase exceeded its time limit"), "split the stack or ask the operator to raise the limit")
@@ -40,7 +40,7 @@ type uncertainError struct{ error }
 type job struct {
 	attempt.Manifest
 	boot   attempt.Bootstrap
-	host   *Host // nil in a sandbox
+	host   *Host // the CI job that runs the attempt; nil in a sandbox
 	server *client
 	work   string // the runner's own directory
 	stack  *runner.Stack
@@ -49,7 +49,7 @@ type job struct {
 	log     *redact.Writer // redacts text on its way to spool
 	secrets *redact.Set    // the log's mask: the set of secrets that it redacts
 
-	// [job.addSecrets] builds the mask from these secrets and from the run's inputs.
+	// [job.addSecrets] builds the log's mask from the secrets in the next three fields and from the run's inputs.
 	redacted        []string       // the secrets that the attempt has created or received
 	declaredSecrets secret.Catalog // the values of the configuration's sensitive variables
 	storedSecrets   secret.Catalog // the values that the state marks as sensitive
@@ -107,7 +107,8 @@ func (j *job) run() (err error) {
 	err = j.executePhase(ctx)
 	j.stack.Wrapper.Stop()
 	j.markDeferred(err)
-	// A plan whose log was lost must not be approved.
+	// If the log could not be stored, the attempt does not succeed, because a plan whose log was lost must not be
+	// approved.
 	if lost := cmp.Or(j.log.Close(), j.spool.Close()); lost != nil && err == nil && !j.granted {
 		err = uncertainError{fmt.Errorf("cannot store the log: %w", lost)}
 	}
@@ -130,7 +131,7 @@ func (j *job) useStack(s *runner.Stack) {
 // text that the configuration itself shows in clear is not masked (docs/reference/plans.md#sensitive-values).
 func (j *job) addSecrets(extra []string) {
 	if j.log != nil {
-		_ = j.log.Close() // the spool never fails
+		_ = j.log.Close() // Ignore the error, because the log is buffered on disk, and a write to that buffer never fails.
 	}
 
 	j.redacted = append(j.redacted, extra...)
@@ -183,19 +184,21 @@ func (j *job) executePhase(ctx context.Context) error {
 func (j *job) classifyOutcome(err, interruption error) (run.Outcome, error) {
 	switch {
 	case isDiskError(interruption) && !j.granted && !errors.Is(err, tofu.ErrLockLeft):
-		// After a lack of disk space, even a successful phase fails, because the sandbox may have removed files of the plan.
+		// If the sandbox ran short of disk space, even a successful phase fails, because the sandbox may have deleted
+		// some of the plan's files to free space.
 		return run.OutcomeFailed, interruption
 	case err == nil:
 		return run.OutcomeSucceeded, nil
 	case errors.As(err, new(uncertainError)):
 		return run.OutcomeUncertain, err
-	// A retry would fail on the state lock that the interrupted tool has left.
+	// Fail the run without a retry, which would only fail on the state lock that the interrupted tool has left.
 	case interruption != nil && j.Repository != nil && errors.Is(err, tofu.ErrLockLeft):
 		return run.OutcomeFailed, fmt.Errorf("%v, and then %w", interruption, err)
 	case interruption == errCanceled:
 		return run.OutcomeCanceled, interruption
 	case !j.granted && interruption == errStopped && j.host == nil:
-		// Only a stopped sandbox gets a retry, because a canceled CI job must not be retried.
+		// Retry the attempt if its sandbox was stopped. An attempt in a CI job gets no retry, because the job may have
+		// been canceled.
 		return run.OutcomeUncertain, interruption
 	case !j.granted && interruption == nil && j.server.outages.Load() > 0:
 		return run.OutcomeUncertain, err // the tool may have failed only because the server was unreachable

@@ -40,7 +40,8 @@ func (w *stackWorkspace) startModuleRelay() (stop func(), err error) {
 	secret := rand.Text()
 	w.addSecrets([]string{secret})
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix("/"+secret, moduleRelay{w.server, w.Repository.Forge})}
-	go func() { _ = server.Serve(listener) }() // Git reports a failure
+	// Ignore the error: if the relay stops serving, Git reports that it cannot fetch the module.
+	go func() { _ = server.Serve(listener) }()
 
 	base := "url.http://" + listener.Addr().String() + "/" + secret
 	w.addGitConfig(base+"/.insteadOf", w.Repository.Forge+"/")

@@ -17,14 +17,17 @@ import (
 // same edit, so that a function that reads the file returns the same value as in the plan.
 func (w *stackWorkspace) addStateEdits() error {
 	steps := w.Request.ExtraSteps()
-	// The apply of a CUE specification needs no edit, because the dependency bundle already has the edited specFile.
+	// Skip the edit in the apply of a stack that is written in CUE, because the plan phase has stored the compiled
+	// configuration (specFile) with the edit already made.
 	if !steps.EditsState() || w.Phase == run.PhaseApply && w.stack.Specified() {
 		return nil
 	}
 	if err := run.ValidateOperation(steps); err != nil {
 		return err
 	}
-	dir, err := fs.Sub(w.tree.FS(), w.dir) // a file may link to another directory
+	// Open the directory through the configuration's root, because a file in it may be a symbolic link into another
+	// directory.
+	dir, err := fs.Sub(w.tree.FS(), w.dir)
 	if err != nil {
 		return err
 	}
@@ -36,7 +39,8 @@ func (w *stackWorkspace) addStateEdits() error {
 	if err != nil {
 		return err
 	}
-	if err := w.module.Remove(name); err != nil { // otherwise the write would follow a symbolic link
+	// Remove the file before writing it, because the write would otherwise follow a symbolic link.
+	if err := w.module.Remove(name); err != nil {
 		return err
 	}
 	return w.module.WriteFile(name, content, info.Mode().Perm())

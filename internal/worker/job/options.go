@@ -42,15 +42,16 @@ func (w *stackWorkspace) reserveMinimalRefresh() {
 	if w.Repository == nil && w.Request.Source != run.FromDrift {
 		return
 	}
-	options, _ := w.stack.Session().Effective("plan") // the plan reports invalid options
+	// Ignore the error here, because the plan reports any invalid options later.
+	options, _ := w.stack.Session().Effective("plan")
 	if options.Enabled(tofu.MinimalRefresh, false) && !w.Request.MinimalRefresh && w.Phase == run.PhasePlan && w.Request.Source != run.FromDrift {
 		fmt.Fprintln(w.log, "Note: refreshing every object. A minimal refresh needs tool_options.minimal_refresh on the default branch, and skips stacks that were named or have drifted.")
 	}
 	w.stack.Withheld = append(w.stack.Withheld, tofu.MinimalRefresh)
 }
 
-// reserveInitOptions keeps init from bypassing the operator's provider mirror, and an
-// upload from choosing another backend.
+// reserveInitOptions keeps a user's options for init from bypassing the operator's provider mirror. For an uploaded
+// configuration, it also keeps them from choosing another backend.
 func (w *stackWorkspace) reserveInitOptions() error {
 	options, err := w.stack.Work.Tool().EnvironmentOptions("init")
 	if w.Repository == nil {

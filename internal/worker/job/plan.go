@@ -26,7 +26,7 @@ const generatedConfig = "assize_generated.tf"
 type planPhase struct {
 	*stackWorkspace
 	started time.Time       // when the first user code could run
-	pending preview.Pending // the planned outputs that the run previews
+	pending preview.Pending // the planned, unapplied outputs of upstream stacks that this plan uses
 	flags   plan.Flags      // the plan's flags from every source
 	pinned  []string        // the provider digests in the uploaded lock file
 
@@ -34,10 +34,10 @@ type planPhase struct {
 
 	excluded       bool                   // the Terragrunt unit's own configuration excludes it from the run
 	writtenByHooks []string               // the files that hooks wrote before the plan
-	filesBefore    map[string]fileVersion // the tree before the tool plans, without writtenByHooks
+	filesBefore    map[string]fileVersion // the configuration's files just before the plan, except those in writtenByHooks
 
 	saved     []byte // the plan file
-	decrypted []byte // the plan file without the run's encryption, if there can be an apply
+	decrypted []byte // the plan file, decrypted unless the run only plans
 	planJSON  []byte // the cached result of [planPhase.showPlan]
 }
 
@@ -76,7 +76,8 @@ func (ph *planPhase) execute(ctx context.Context) (err error) {
 
 	ph.reportUpdate(made)
 	steps := runner.AfterPlan{RunID: ph.Run, File: ph.planFile(), Show: ph.showPlan, Check: ph.reportUnseen, Store: ph.uploadPlan}
-	// The server redacts the report with the plan's secrets. After a failure it gets no plan, so the runner must redact.
+	// The server redacts the run's diagnostics with the secrets in the plan. After a failure the server gets no plan,
+	// so the runner must redact them itself.
 	if err = ph.stack.FinishPlan(ctx, steps); err != nil {
 		ph.stack.Secrets.RedactWithoutPlan(ctx, ph.planFile(), ph.showPlan)
 	}
@@ -94,8 +95,9 @@ func (ph *planPhase) reportUpdate(made runner.PlanOutcome) {
 	}
 }
 
-// reportUnseen reports two things that the plan does not show: requested addresses that it ignores, and code edits behind
-// its unknown values. The checks and the policies do not run here, but in later attempts.
+// reportUnseen reports two things that the plan does not show: resource addresses that the user asked to remove,
+// replace or import but that the plan ignores, and code edits behind the plan's unknown values. The checks and the
+// policies do not run here, but in later attempts.
 func (ph *planPhase) reportUnseen(ctx context.Context) error {
 	if err := ph.warnOfUnusedAddresses(ctx); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// This file makes [planPhase] the [runner.PlanSite] of a remote run. Later phases run in other sandboxes,
-// so it uploads the files that a checkout would only hash.
+// This file makes [planPhase] the [runner.PlanSite] of a remote run. Later phases run in other sandboxes, so the plan
+// phase uploads the files that they need, whereas a run in a local checkout only hashes those files.
 
 func (ph *planPhase) EnterUnit(ctx context.Context, command []string) error {
 	written, err := ph.enterUnit(ctx, command)
@@ -38,7 +38,7 @@ func (ph *planPhase) Init(ctx context.Context) error {
 	if err := ph.withModuleAccess(func() error { return ph.runInit(ctx) }); err != nil {
 		return err
 	}
-	ph.addSecrets(nil) // rebuild the mask, which can now spare the text of the installed modules
+	ph.addSecrets(nil) // Rebuild the log's set of secrets: text that the installed modules show in clear no longer needs masking.
 	if err := ph.checkStateTool(ctx); err != nil {
 		return err
 	}
@@ -72,7 +72,8 @@ func (ph *planPhase) OpenStage(ctx context.Context) (runner.Stage, error) {
 		return stage, nil
 	}
 	err := ph.enterPreview(&stage, ph.pending)
-	// The server redacts the report with the plan's secrets. After a failure it gets no plan, so the runner must redact.
+	// The server redacts the run's diagnostics with the secrets in the plan. After a failure the server gets no plan,
+	// so the runner must redact them itself.
 	if err != nil {
 		ph.stack.Secrets.RedactWithoutPlan(ctx, ph.planFile(), ph.showPlan)
 	}
@@ -85,7 +86,8 @@ func (ph *planPhase) explainPlanFailure(result error) error {
 	if result == nil {
 		return nil
 	}
-	// Generated configuration often needs editing, and a failed run stores no plan that contains it, so it is logged.
+	// Log the configuration that -generate-config-out has written. It often needs editing, and a failed run stores no
+	// plan that contains it.
 	if text, _ := readFile(ph.module, generatedConfig); ph.Request.GenerateConfig && len(text) > 0 {
 		fmt.Fprintf(ph.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), ph.secrets.Text))
 	}

@@ -60,7 +60,7 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 	before := map[string][]byte{}
 	err = archive.Unpack(bytes.NewReader(prepared), tree, func(name string) bool {
 		if name != preparedDeletions {
-			before[name], _ = readFile(tree, name) // most of the files do not exist yet
+			before[name], _ = readFile(tree, name) // ignore the error, because most files that the hook wrote do not exist yet
 		}
 		return name == preparedDeletions
 	})
@@ -87,7 +87,8 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 		}
 		changed, written[name] = append(changed, name), text
 	}
-	if len(inputs.Changed) == 0 && !inputs.Ignores.Unknown { // no pull request can have influenced the hook
+	// No pull request has changed any file, so none can have made the pre-plan hook write ignore comments for scanners.
+	if len(inputs.Changed) == 0 && !inputs.Ignores.Unknown {
 		return changed, nil
 	}
 	maps.DeleteFunc(before, func(name string, _ []byte) bool { return written[name] == nil })
@@ -109,7 +110,7 @@ func repeatPreparedDeletions(tree *os.Root) error {
 	if err := json.Unmarshal(list, &names); err != nil {
 		return err
 	}
-	// Reverse order removes files before their directory.
+	// Delete in reverse order, so that files are removed before their directory.
 	for _, name := range slices.Backward(append(names, preparedDeletions)) {
 		if err := tree.RemoveAll(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

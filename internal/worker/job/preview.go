@@ -79,7 +79,9 @@ func (ph *planPhase) concludePreview(err error, diagnostics []byte, reading scan
 		pending = pending.ReadBy(reading)
 	}
 	if err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
-		ph.result.Deferred = true // the tool's diagnostics are not logged, because their advice does not apply
+		// Defer the stack until its upstream outputs are known. The tool's diagnostics are not logged, because their
+		// advice does not apply to this case.
+		ph.result.Deferred = true
 		failures := ph.stack.Report().Errors()
 		warnings := diagnostic.Report{Diagnostics: pending.DeferralWarnings(failures)}
 		ph.result.Report = ph.result.Report.Merge(warnings.Redact(ph.secrets.Text))
@@ -92,8 +94,9 @@ func (ph *planPhase) concludePreview(err error, diagnostics []byte, reading scan
 	return pending.Annotate(err, string(diagnostics))
 }
 
-// reportOutputUse follows a failed preview. It adds a warning for reviewers and the server if the stack reads only new or
-// unchanged upstream outputs, because then no changed output can have caused the failure.
+// reportOutputUse is called after a plan against the planned outputs of upstream stacks has failed. It adds a warning
+// for reviewers and the server if the stack reads only new or unchanged outputs, because then no changed output can
+// have caused the failure.
 func (ph *planPhase) reportOutputUse(use runner.OutputUse) {
 	const summary = "The stack uses no existing output that changes"
 	switch use {
@@ -127,7 +130,8 @@ func (ph *planPhase) decodePlan(ctx context.Context) (*plan.Plan, error) {
 }
 
 // runShow converts the plan file to JSON. It marks the values that come from sensitive outputs of a Terragrunt unit's
-// dependencies, and removes the traces of the mirror in which a preview was planned.
+// dependencies. If the plan used planned upstream outputs, it ran in a mirror of the configuration, and runShow removes
+// the traces of that directory.
 func (w *workspace) runShow(ctx context.Context, session tofu.Session) (document []byte, err error) {
 	if w.mayPreview() {
 		document, err = preview.Show(ctx, session, w.planFile(), filepath.Join(w.work, previewDir), w.tree.Name())

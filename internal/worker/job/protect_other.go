@@ -2,9 +2,9 @@
 
 package job
 
-// Other systems have no sandbox: their runs are unconfined and must be trusted.
+// Systems other than Linux have no sandbox: their runs are unconfined and must be trusted.
 
-// ProtectProcess does nothing.
+// ProtectProcess does nothing on systems other than Linux.
 func ProtectProcess() error { return nil }
 
 func protectProgram(path string) (string, error) { return path, nil }

@@ -50,7 +50,8 @@ func (w *workspace) stackHostMode() (mode, source string, err error) {
 		return mode, hostVariable, err
 	}
 	config, err := w.uploadedSettings()
-	// A setting without a position is only the default, which the stack has not asked for.
+	// If provider_host has no position in a settings file, its value is only the default, and the stack has not asked
+	// for a mode.
 	if err != nil || config.Settings.ProviderHost.At == (settings.Position{}) {
 		return "", "", err
 	}
@@ -129,7 +130,8 @@ func (ph *renderPhase) serveSchemas(providers []provider) *providerhost.SchemaSe
 	schemas := map[string]*providerhost.SharedSchema{}
 	for _, p := range providers {
 		schema := ph.sharedSchema(p.Source, p.Digest)
-		// A CI job may use the schemas from its own plan, because the server trusts that job's plan JSON anyway.
+		// In a CI job, fall back to the provider schemas from the job's own plan. That is safe, because the server
+		// trusts that job's plan JSON anyway.
 		if schema == nil && ph.host != nil {
 			schema = ph.host.Schemas[p.Digest]
 		}

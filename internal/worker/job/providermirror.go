@@ -33,7 +33,7 @@ func (j *job) identifyMirrored(dir string) (digest string, err error) {
 		return "", err
 	}
 	size := providerhost.PackageSize(dir)
-	entries, _ := os.ReadDir(j.boot.ProviderCache) // a runner may have no cache
+	entries, _ := os.ReadDir(j.boot.ProviderCache) // ignore the error, because a runner may have no provider cache
 	for _, entry := range entries {
 		digest, cached := entry.Name(), filepath.Join(j.boot.ProviderCache, entry.Name())
 		isComplete := archive.ProviderDigest(archive.ProviderChecksum(digest)) == digest
@@ -55,7 +55,7 @@ func (ph *planPhase) withPlaceholders(init func() error) error {
 	placeholders, config := ph.privatePath("placeholders"), ph.privatePath("placeholders.tfrc")
 	count, err := writePlaceholders(ph.boot.ProviderMirror, placeholders)
 	if err != nil || count == 0 {
-		return init() // init reports an unreadable mirror
+		return init() // Run an ordinary init. If the provider mirror is unreadable, init reports that.
 	}
 	if err := os.WriteFile(config, []byte(ph.cliConfig(placeholders)), 0o600); err != nil {
 		return err
@@ -71,9 +71,10 @@ func (ph *planPhase) withPlaceholders(init func() error) error {
 	return ph.replacePlaceholders(placeholders)
 }
 
-// writePlaceholders creates a mirror in dir, with a placeholder for each large unpacked package that the tools would find in mirror.
+// writePlaceholders creates a provider mirror in dir, with an empty stand-in for each large unpacked provider package
+// that the tools would find in mirror.
 func writePlaceholders(mirror, dir string) (count int, err error) {
-	const depth = 4 // HOST/NAMESPACE/TYPE/VERSION/PLATFORM
+	const depth = 4 // a package's path in the mirror is HOST/NAMESPACE/TYPE/VERSION/PLATFORM
 	err = fs.WalkDir(os.DirFS(mirror), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || strings.Count(name, "/") < depth {
 			return err
@@ -93,15 +94,16 @@ func writePlaceholders(mirror, dir string) (count int, err error) {
 	return count, err
 }
 
-// replacePlaceholders links the mirror's package for each placeholder that init has installed, and
-// writes the checksum into the lock file that init would have written for the package.
+// replacePlaceholders replaces each stand-in provider package that init has installed with a link to the mirror's real
+// package. It also writes the real package's checksum into the lock file, as init would have done.
 func (ph *planPhase) replacePlaceholders(placeholders string) error {
 	providers, err := ph.lockedProviders(ph.dir)
 	if err != nil {
 		return err
 	}
 	for _, p := range providers {
-		installed, _ := filepath.EvalSymlinks(filepath.Join(ph.stack.Work.ToolDir(), p.packageDir())) // storeProviders reports a missing package
+		// Ignore the error, because storeProviders later reports a provider package that is missing.
+		installed, _ := filepath.EvalSymlinks(filepath.Join(ph.stack.Work.ToolDir(), p.packageDir()))
 		name, isPlaceholder := strings.CutPrefix(installed, placeholders+string(filepath.Separator))
 		if !isPlaceholder {
 			continue

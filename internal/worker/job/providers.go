@@ -21,7 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
-// A provider is an entry of the lock file, or of the dependency bundle.
+// A provider is a provider package, as listed in the lock file or in the results of init that the plan phase has
+// stored.
 type provider struct {
 	Source  string   `json:"source"`
 	Version string   `json:"version"`
@@ -43,7 +44,7 @@ func (p provider) packageDir() string {
 // cachePath returns the directory of the provider's package in a mirror, or in any other directory of providers.
 func (p provider) cachePath() string { return path.Join(p.Source, p.Version, platform) }
 
-// lockedProviders reads the lock file in dir. The tool reports invalid entries.
+// lockedProviders returns the providers in the lock file in dir. It leaves reporting invalid entries to the tool.
 func (ph *planPhase) lockedProviders(dir string) (providers []provider, err error) {
 	data, err := readFile(ph.tree, path.Join(".", dir, lockFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -98,7 +99,8 @@ func (w *workspace) obtainProvider(digest string) (string, error) {
 	return w.fetchProvider(digest)
 }
 
-// linkProvider installs a package from [workspace.obtainProvider], which need not be hashed again.
+// linkProvider links a provider package from [workspace.obtainProvider] into the working directory. It records the
+// package's digest, so that the package need not be hashed again.
 func (w *workspace) linkProvider(p provider, target string) error {
 	resolved, err := filepath.EvalSymlinks(target)
 	if err != nil {
@@ -119,7 +121,8 @@ func (w *workspace) recordDigest(dir, digest string) {
 	w.hostCache().Record(dir, archive.ProviderChecksum(digest))
 }
 
-// withProviders runs the plan's init, and spares it the providers that are already on this machine or on the server.
+// withProviders runs init for a plan, in such a way that init need not fetch the providers that are already on this
+// machine or stored on the server.
 func (ph *planPhase) withProviders(init func() error) error {
 	if err := ph.linkStoredProviders(); err != nil {
 		return err
@@ -127,8 +130,8 @@ func (ph *planPhase) withProviders(init func() error) error {
 	if err := ph.withPlaceholders(init); err != nil {
 		return err
 	}
-	// Identify the packages now, or the provider host would hash each of them again.
-	providers, _ := ph.lockedProviders(ph.dir) // storeProviders reports any error
+	// Record the digests of the installed providers now, or the provider host would hash each package again.
+	providers, _ := ph.lockedProviders(ph.dir) // ignore the error here, because storeProviders reports an unreadable lock file
 	for _, p := range providers {
 		_, _, _ = ph.identifyInstalled(p)
 	}
@@ -161,7 +164,8 @@ func (ph *planPhase) findLocked(p provider) (digest, dir string) {
 			return p.Digest, dir
 		}
 	}
-	// Identify a large package of the mirror here. Otherwise init would hash it twice, and the provider host a third time.
+	// If the operator's mirror has the provider and it is large, get its digest here. Otherwise init would hash the
+	// package twice, and the provider host a third time.
 	if dir = ph.mirroredPackage(p); p.isValid() && isLarge(dir) {
 		if digest, err := ph.identifyMirrored(dir); err == nil && slices.Contains(p.allowed, digest) {
 			return digest, dir
@@ -189,9 +193,9 @@ func (ph *planPhase) findStored(p provider) string {
 	return dir
 }
 
-// downloadsFromServer reports whether the plan should download stored providers from the server,
-// because it has neither a provider cache nor a local mirror. A CI job never does: it has its own CLI
-// configuration, and is closer to the registries.
+// downloadsFromServer reports whether the plan should download the provider packages that the server stores, which it
+// does if it has neither a provider cache nor a local mirror. A plan in a CI job never does, because the job has its
+// own CLI configuration, and is closer to the registries.
 func (ph *planPhase) downloadsFromServer() bool {
 	return ph.boot.ProviderCache == "" && ph.host == nil && !filepath.IsAbs(ph.boot.ProviderMirror)
 }
@@ -210,7 +214,8 @@ func isNative(dir string) bool {
 	})
 }
 
-// isNativeELF recognises the Linux programs that have no Go build information.
+// isNativeELF reports whether a file is a Linux executable for this machine's architecture. It is for providers that
+// have no Go build information.
 func isNativeELF(file string) bool {
 	f, err := elf.Open(file)
 	if err != nil {

@@ -49,7 +49,8 @@ func (ph *planPhase) identifyInstalled(p provider) (digest, dir string, err erro
 	if dir, err = filepath.EvalSymlinks(filepath.Join(ph.stack.Work.ToolDir(), p.packageDir())); err != nil {
 		return "", "", err
 	}
-	// Init has just hashed the package, so the lock file usually identifies it.
+	// Init has just verified the package against the lock file. If that file allows only one digest, it must be the
+	// package's digest, and no hashing is needed.
 	if len(p.allowed) == 1 {
 		digest = p.allowed[0]
 	} else if digest = ph.verified[dir]; digest == "" {
@@ -69,7 +70,8 @@ func (ph *planPhase) storeProvider(p provider, dir string) error {
 		return err
 	}
 	large := isLarge(dir)
-	// Print no message for a large package that is already cached, because the server is about to store that package.
+	// Announce that the provider is being stored, unless it is a large package that is already cached, which the server
+	// is about to store.
 	if !large || ph.cachedPackage(p.Digest) == "" {
 		fmt.Fprintf(ph.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
 	}
@@ -87,7 +89,9 @@ func (ph *planPhase) storeProvider(p provider, dir string) error {
 
 // handOverProvider reports whether the server has taken the package from this machine's disk.
 func (j *job) handOverProvider(p provider, dir string) bool {
-	if j.boot.ProviderCache == "" { // the sandbox is not on a server's or an agent's machine
+	// Without a provider cache, the sandbox is not on a server's or an agent's machine, so the package cannot be taken
+	// from its disk.
+	if j.boot.ProviderCache == "" {
 		return false
 	}
 	var place attempt.ProviderPlace

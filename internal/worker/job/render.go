@@ -53,7 +53,7 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 	}
 	p, err := plan.Decode(document)
 	if err != nil {
-		return nil // the server reports a plan that cannot be decoded
+		return nil // Do not fail here: the server decodes the plan's JSON too, and reports the error.
 	}
 	readSchemas := sync.OnceValues(func() ([]byte, error) { return ph.readSchemas(ctx, providers) })
 	if err := ph.uploadSchemas(p, readSchemas); err != nil {
@@ -69,9 +69,9 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 	return nil
 }
 
-// uploadSupplement uploads facts that the plan's JSON lacks, with which the server finds drift and compares a rollout's
-// plans. Without the facts the server takes the safe side, so a failure here does not fail the run. A server of an earlier
-// release refuses the file.
+// uploadSupplement uploads information that the plan's JSON lacks, which the server uses to find drift and to compare a
+// rollout's plans. Without it the server makes conservative assumptions, so a failed upload does not fail the run. A
+// server of an earlier release refuses the upload.
 func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
 	sources = preview.NativeSources(sources)
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}
@@ -105,7 +105,8 @@ func (ph *renderPhase) supplySchemas(providers []provider) (release func(), err 
 		}
 		ph.session = ph.session.WithTool(tool)
 	} else if ph.HostUse == run.HostEnabled {
-		// A CI job needs no isolation from the providers, because the plan's code has already run there unconfined.
+		// In a CI job, the tool need not be isolated from its providers, because the plan's code has already run in
+		// that job without a sandbox.
 		err = ph.configureHost()
 		ph.session = ph.session.WithHost(ph.stack.Host)
 	}
@@ -150,7 +151,7 @@ func (ph *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, e
 		return upload()
 	case ph.Request.RendersPlan(ph.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
 		ph.session = ph.session.WithErr(io.Discard)
-		_ = upload() // without the schemas, the client reads the plan in the log
+		_ = upload() // Ignore a failed upload: without the provider schemas, the user's CLI shows the plan's text from the log.
 	}
 	return nil
 }
@@ -164,10 +165,11 @@ func (ph *renderPhase) readSchemas(ctx context.Context, providers []provider) ([
 	if err := ph.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
 		return nil, err
 	}
-	return ph.session.WithVariables(nil).Schemas(ctx) // providers.tf.json declares no variables
+	// Pass no -var options, because the generated providers.tf.json declares no variables.
+	return ph.session.WithVariables(nil).Schemas(ctx)
 }
 
-// trimSchemas keeps the schemas that a client needs to display the plan.
+// trimSchemas keeps only the provider schemas that a client needs to display the plan.
 func trimSchemas(schemas, document []byte) ([]byte, error) {
 	var plan struct {
 		Changes []struct{ Type string } `json:"resource_changes"`

@@ -26,7 +26,8 @@ func (w *workspace) locateFile(file string) string {
 // recordApply adds the result of an apply to the report. After an uncertain apply, the
 // stored state may be outdated, so it is not read.
 func (ph *applyPhase) recordApply(ctx context.Context, saved *runner.Saved, document []byte, applyErr error) {
-	if p, err := plan.Decode(document); err == nil { // the server has already decoded this plan successfully
+	// Decoding should not fail, because the server has already decoded the same plan.
+	if p, err := plan.Decode(document); err == nil {
 		ph.stack.RecordApply(ctx, saved, p, applyErr, !errors.As(applyErr, new(uncertainError)))
 	}
 }
@@ -40,8 +41,8 @@ func (j *job) reportCodedWarning(code, summary, detail string) {
 	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics, warning)
 }
 
-// explainDefaultTool follows a plan with errors. If the repository selects no tool, it adds a warning that names the tool
-// that ran, because the configuration may be written for Terraform and have run with OpenTofu, or the reverse.
+// explainDefaultTool adds a warning that names the tool that ran, if the plan had errors and the repository selects no
+// tool. The configuration may be written for Terraform and have run with OpenTofu, or the reverse.
 func (ph *planPhase) explainDefaultTool() {
 	if ph.Repository != nil && ph.ToolChoice != nil && ph.ToolChoice.Reason == "" && !ph.ToolChoice.Explicit && len(ph.stack.Report().Errors()) > 0 {
 		ph.reportWarning("The stack ran with "+selection.Product(ph.Tool.Name)+" "+ph.Tool.Version,
@@ -56,7 +57,7 @@ func (ph *planPhase) noteUploadedPolicies() {
 		return
 	}
 	config, err := ph.uploadedSettings()
-	if err != nil { // checkUploadedTool reports this error
+	if err != nil { // ignore invalid settings here, because checkUploadedTool reports them
 		return
 	}
 	for _, p := range config.Settings.Policies {

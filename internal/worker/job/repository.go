@@ -50,13 +50,15 @@ func (w *stackWorkspace) openRepository() error {
 	if err != nil {
 		return err
 	}
-	// An instance of a stack has the sandbox to itself, so it needs no separate data directory.
+	// Use the default data directory (.terraform) even if the stack has several instances: each instance runs in a
+	// sandbox of its own.
 	opened.Env.Export("TF_DATA_DIR=")
 	if w.dir, err = filepath.Rel(w.tree.Name(), opened.Work.ToolDir()); err != nil {
 		return err
 	}
 	opened.Tool.Pin(w.stack.Work.Tool(), w.Tool.Version)
-	opened.Work.MoveTo(w.tree.Name()) // the stack's own directory may not exist yet
+	// Work from the repository's root for now, because the stack's own directory may not exist yet.
+	opened.Work.MoveTo(w.tree.Name())
 	opened.Work.Revision = &workdir.Revision{Commit: w.Request.Commit, Branch: w.Repository.Branch}
 	w.useStack(opened)
 	w.stack.Secrets.SensitiveReads = func() []string { return w.Repository.SensitiveReads }

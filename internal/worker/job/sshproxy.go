@@ -20,7 +20,8 @@ func (w *stackWorkspace) withSSHProxy(download func() error) error {
 		return err
 	}
 	defer w.stack.Env.BeginScope()()
-	// The shell that ssh starts expands the variable, so the path needs no quoting.
+	// Pass this program's path in ASSIZE_SSH_PROXY. The shell that ssh starts for ProxyCommand expands the variable, so
+	// the path needs no quoting.
 	command += ` -o 'ProxyCommand="$ASSIZE_SSH_PROXY" ` + attempt.ConnectArgument + ` %h %p'`
 	w.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_PROXY="+self)
 	return download()

@@ -33,7 +33,8 @@ func (j *job) watchAttempt() context.Context {
 			case hasStatus(err, 401):
 				interrupt(errStopped)
 				return
-			case err != nil: // keep trying, because a proxy's error page must not stop an apply
+			// Keep sending heartbeats after any other error, because a proxy's error page must not stop an apply.
+			case err != nil:
 				time.Sleep(time.Second)
 			case beat.Cancel:
 				interrupt(errCanceled)
@@ -49,7 +50,7 @@ func (j *job) killAfter(ctx context.Context) <-chan struct{} {
 	kill, phase, deadline := make(chan struct{}), j.Phase, j.Deadline
 	context.AfterFunc(ctx, func() {
 		wait := attempt.StopTime
-		// An apply may run until its deadline, because creating a single resource can take an hour.
+		// An interrupted apply is not killed before its deadline, because creating a single resource can take an hour.
 		if phase == run.PhaseApply {
 			wait += time.Until(deadline)
 		}

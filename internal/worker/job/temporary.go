@@ -48,8 +48,8 @@ func planContents(saved []byte) ([]byte, error) {
 	return all.Bytes(), nil
 }
 
-// packTemporary writes temporaryEntry with the files in /tmp that this attempt has written
-// and that its plan names, if there are any.
+// packTemporary archives the files in /tmp that this attempt has written and that its plan mentions, if there are any.
+// The archive is the file temporaryEntry.
 func (ph *planPhase) packTemporary(saved []byte) (packed bool, err error) {
 	contents, err := planContents(saved)
 	if err != nil {
@@ -60,7 +60,8 @@ func (ph *planPhase) packTemporary(saved []byte) (packed bool, err error) {
 		mentioned[string(match[1])] = true
 	}
 	var names []string
-	// Start a second early, because the modification times of files are coarse.
+	// Files that changed up to a second before the phase started also count as new, because modification times are
+	// coarse.
 	files, since := os.DirFS(temporaryDir), ph.started.Add(-time.Second)
 	for _, top := range slices.Sorted(maps.Keys(mentioned)) {
 		if info, err := fs.Lstat(files, top); err != nil || top == "." || info.Mode().Type() == fs.ModeSymlink {
@@ -68,7 +69,7 @@ func (ph *planPhase) packTemporary(saved []byte) (packed bool, err error) {
 		}
 		_ = fs.WalkDir(files, top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
-				return nil // unreadable, so the plan did not write it
+				return nil // skip an unreadable path in /tmp, which the plan cannot have written
 			}
 			if entry.IsDir() && ph.usesTemporary(name) {
 				return fs.SkipDir
@@ -89,7 +90,8 @@ func (ph *planPhase) packTemporary(saved []byte) (packed bool, err error) {
 	return true, ph.module.WriteFile(temporaryEntry, data, 0o600)
 }
 
-// usesTemporary reports whether an entry of /tmp holds files of the runner or its executor.
+// usesTemporary reports whether the runner or its executor keeps its own files in the top-level entry of /tmp that
+// contains name.
 func (w *stackWorkspace) usesTemporary(name string) bool {
 	top, _, _ := strings.Cut(name, "/")
 	self, _ := os.Executable()

@@ -31,19 +31,22 @@ import (
 // This file runs a Terragrunt unit in the plan and apply phases (docs/reference/terragrunt.md#on-a-server).
 // Once Terragrunt has paused, the job's directory is Terragrunt's working directory.
 
-// Entries of the dependency bundle.
+// The files about a Terragrunt unit in the dependency bundle, the archive that carries the results of init from the
+// plan to later phases.
 const (
 	unitFile      = dataDir + "/assize-unit.json"
-	sensitiveFile = dataDir + "/assize-sensitive.json" // the uses of sensitive outputs
-	sourceFile    = dataDir + "/assize-source.tar.gz"  // a remote source, which the apply may be unable to download
+	sensitiveFile = dataDir + "/assize-sensitive.json" // where a Terragrunt unit uses the sensitive outputs of its dependencies
+	// a copy of the unit's remote module source, which the apply may be unable to download
+	sourceFile = dataDir + "/assize-source.tar.gz"
 )
 
 // A unitRecord holds the data that a Terragrunt unit's apply needs from its plan.
 type unitRecord struct {
 	Binding api.Binding `json:"binding"`
-	Dir     string      `json:"dir"`   // the working directory, in the tree
-	Copy    string      `json:"copy"`  // the copy of the source, in the tree
-	Flags   []string    `json:"flags"` // the options that the plan was made with
+	Dir     string      `json:"dir"` // Terragrunt's working directory, relative to the configuration's root
+	// Copy is the directory with Terragrunt's copy of the unit's source, relative to the configuration's root.
+	Copy  string   `json:"copy"`
+	Flags []string `json:"flags"` // the options that the plan was made with
 }
 
 // offerTerragrunt tells a Terragrunt unit where to find the executor's Terragrunt binary, and the mirror for downloading
@@ -116,7 +119,7 @@ func (ph *planPhase) enterUnit(ctx context.Context, command []string) (written [
 func (ph *planPhase) skipUnit(ctx context.Context, reason error) error {
 	ph.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
 	ph.result.ExtraSteps = true
-	// Run the tool without the stack's options, workspace and encryption.
+	// Plan the empty configuration without the stack's options, workspace and encryption settings.
 	tool := ph.stack.Tool.Program([]string{"CHECKPOINT_DISABLE=1"})
 	session := tofu.NewSession(tofu.Config{
 		Tool:    tool,
@@ -151,7 +154,8 @@ func (ph *planPhase) initUnit(ctx context.Context, command []string) error {
 		return err
 	}
 	err := ph.startUnit(ctx, command)
-	if refusal := ph.checkGitUse(); refusal != nil { // an unsupported Git command may also be the cause of err
+	// Report an unsupported Git command before Terragrunt's own error, because that command may have caused the error.
+	if refusal := ph.checkGitUse(); refusal != nil {
 		return refusal
 	}
 	if err != nil {
@@ -183,7 +187,8 @@ func (w *stackWorkspace) removeCaches() error {
 	})
 }
 
-// recordUnit writes the unit's entries of the dependency bundle.
+// recordUnit writes the files about a Terragrunt unit that later phases need. They are uploaded with the results of
+// init.
 func (ph *planPhase) recordUnit() error {
 	if ph.sensitive = ph.stack.UnitDetails.SensitiveUses(); !ph.sensitive.IsEmpty() {
 		if err := ph.writeJSON(sensitiveFile, ph.sensitive); err != nil {
@@ -265,7 +270,8 @@ func (ph *applyPhase) startUnitApply(ctx context.Context) error {
 	return err
 }
 
-// restoreSource fills Terragrunt's cache, whose first level is named after the unit's absolute path.
+// restoreSource unpacks a unit's remote module source into Terragrunt's cache, in the subdirectory that Terragrunt
+// names after a hash of the unit's absolute path.
 func (ph *applyPhase) restoreSource(packed []byte) error {
 	sum := sha1.Sum([]byte(ph.stack.Work.ToolDir()))
 	dir := path.Join(ph.dir, terragrunt.CacheDir, base64.RawURLEncoding.EncodeToString(sum[:]), path.Base(ph.unit.Copy))

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// This file makes the tree look like a clone to a Terragrunt unit, although it is not a Git checkout.
+// This file makes a run's files look like a Git clone to a Terragrunt unit, although they are not a Git checkout.
 
 // gitScript stands in for git, because a run's files are not a Git checkout. It answers the commands that ask for the
 // root, the commit, the branch or the origin, and records any other command that needs a checkout. Repositories that were
@@ -73,7 +73,7 @@ func (w *stackWorkspace) nameTree() error {
 	return os.Symlink(dir, former)
 }
 
-// offerGit puts [gitScript] on the PATH.
+// offerGit puts [gitScript], a stand-in for git, on the PATH.
 func (w *stackWorkspace) offerGit() error {
 	dir, search := w.privatePath("git-bin"), w.getenv("PATH")
 	// From 1.1.5, Terragrunt finds the repository's root by its .git entry instead of asking Git. An empty .git directory

@@ -21,7 +21,8 @@ import (
 var (
 	// readsRepository matches the Git commands that describe the current repository.
 	readsRepository = lazy.Regexp(`\bgit\s+(rev-parse|rev-list|describe|log|show|status|branch|symbolic-ref|ls-files)\b`)
-	// hasOwnRepository matches the commands after which Git may run in another repository.
+	// hasOwnRepository matches shell commands, such as git clone or ssh, after which Git may run in a repository other
+	// than the stack's.
 	hasOwnRepository = lazy.Regexp(`\bgit\s+(clone|init)\b|\b(ssh|docker|kubectl)\s[^\n;&|]*\bgit\s|\bGIT_DIR\b`)
 	moduleCall       = lazy.Regexp(`\.?module\.([^.\[]+)(\[("(\\.|[^"\\])*"|\d+)\])?`)
 )
@@ -109,8 +110,8 @@ func gitActions(resource *hclsyntax.Block, source []byte) (actions []string) {
 	return actions
 }
 
-// configuresOtherStack reports whether a change writes new content to a file that the tool
-// loads by itself in another directory with configuration.
+// configuresOtherStack reports whether a planned local_file resource would create or alter a configuration file or an
+// automatically loaded variable file in another directory that has Terraform configuration.
 func (ph *planPhase) configuresOtherStack(c plan.Change) bool {
 	after, _ := c.After.(map[string]any)
 	name, _ := after["filename"].(string)

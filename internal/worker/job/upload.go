@@ -25,7 +25,9 @@ func (ph *planPhase) checkUploadedReads() error {
 		return fmt.Errorf("%s reads %.200q, which is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR",
 			read.Position, read.Path, ph.Stack)
 	}
-	if err != nil { // the tool reports invalid syntax, and may know syntax that the scanner does not
+	// Only warn if Assize cannot scan the configuration. The tool reports invalid syntax itself, and may accept syntax
+	// that Assize does not know.
+	if err != nil {
 		ph.printWarnings("cannot check that the files that the configuration reads are in the upload: " + err.Error())
 	}
 	return nil
@@ -57,7 +59,9 @@ func (ph *planPhase) checkUploadedTool() error {
 }
 
 func (w *workspace) uploadedSettings() (repo.Config, error) {
-	if _, absent := w.tree.Stat(repo.ConfigName); absent != nil { // repo.Settings would search outside the upload
+	// Use the default settings if the upload has no settings file, because repo.Settings would then search outside the
+	// upload.
+	if _, absent := w.tree.Stat(repo.ConfigName); absent != nil {
 		return repo.Config{Root: w.tree.Name(), Settings: &settings.Root{}}, nil
 	}
 	return repo.Settings(w.tree.Name())

@@ -52,7 +52,9 @@ func (ph *planPhase) configurePlan(ctx context.Context) error {
 // explainEphemeralVariables warns that the apply of a saved plan cannot get new values for ephemeral variables from the
 // command line. The tools accept such values, but do not send them to the server.
 func (w *stackWorkspace) explainEphemeralVariables() {
-	if !w.Request.SavePlan || w.Repository != nil { // a pull request has no command line
+	// Warn only for a saved plan of an uploaded configuration. A repository stack's run, as for a pull request, has no
+	// command line.
+	if !w.Request.SavePlan || w.Repository != nil {
 		return
 	}
 	var names []string
@@ -102,7 +104,8 @@ const stateSecretsMax = 32 << 10
 // addStateSecrets masks the values that a state marks as sensitive, because the tool prints copies of
 // them that have lost the mark.
 func (w *stackWorkspace) addStateSecrets(state []byte) {
-	contents, _ := statediff.Read(state) // ignore the error, because the state's format may be unknown
+	// Ignore the error, because the state's format may be unknown. Such a state adds no secrets to the log's mask.
+	contents, _ := statediff.Read(state)
 	texts, size := contents.Secrets().Texts(), 0
 	slices.SortStableFunc(texts, func(a, b string) int { return len(a) - len(b) })
 	for i, text := range texts {
@@ -176,13 +179,14 @@ func variableValue(v attempt.Variable) (ctyjson.SimpleJSONValue, error) {
 	if !diags.HasErrors() {
 		value.Value, diags = expression.Value(nil)
 	}
-	if diags.HasErrors() { // the detail can quote a secret
+	if diags.HasErrors() { // Report only the error's summary, because its detail can quote a secret.
 		return value, fmt.Errorf("invalid HCL in variable %q: %s; use a literal value and quote its strings", v.Key, diags[0].Summary)
 	}
 	return value, nil
 }
 
-// explainStringVariables names the fix for a list or map that was stored as a string.
+// explainStringVariables adds a warning with the fix if the plan rejected a variable because its list or map was stored
+// as a string.
 func (ph *planPhase) explainStringVariables() {
 	for _, d := range ph.stack.Report().Errors() {
 		detail := strings.Join(strings.Fields(d.Detail), " ")
@@ -197,7 +201,8 @@ func (ph *planPhase) explainStringVariables() {
 // quoteForKeys puts quotes around every object key that is named "for". The OpenTofu and Terraform CLIs send that key
 // unquoted, which HCL reads as the start of a for expression.
 func quoteForKeys(source []byte) (quoted []byte) {
-	tokens, _ := hclsyntax.LexExpression(source, "", hcl.InitialPos) // the parser reports errors
+	// Ignore syntax errors here, because they are reported when the expression is parsed.
+	tokens, _ := hclsyntax.LexExpression(source, "", hcl.InitialPos)
 	copied := 0
 	for i := 1; i < len(tokens); i++ {
 		if key := tokens[i-1]; key.Type == hclsyntax.TokenIdent && string(key.Bytes) == "for" && tokens[i].Type == hclsyntax.TokenEqual {

@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// Paths in the working directory.
+// Paths in the working directory of OpenTofu or Terraform.
 const (
 	dataDir     = ".terraform"
 	modulesDir  = dataDir + "/modules"
@@ -32,7 +32,7 @@ const (
 // Subdirectories of the runner's own working directory.
 const (
 	configDir   = "config"
-	checkoutDir = "checkout" // see [stackWorkspace.nameTree]
+	checkoutDir = "checkout" // holds a Terragrunt unit's repository; see [stackWorkspace.nameTree]
 	privateDir  = "private"
 )
 
@@ -44,16 +44,16 @@ type object = map[string]any
 // The plan, policy, check and apply phases each have a workspace.
 type workspace struct {
 	*job
-	tree   *os.Root // the configuration
+	tree   *os.Root // the root directory of the run's configuration
 	module *os.Root // the tool's working directory
-	dir    string   // the path of module in tree
+	dir    string   // the tool's working directory, relative to the configuration's root
 
 	verified  map[string]string // the digests of the providers that need not be hashed again, by directory
 	planKey   string            // the key of an encrypted plan file; see [planPhase.encryptPlan]
 	sensitive unitmarks.Uses    // where a unit's module uses the sensitive outputs of its dependencies
 }
 
-// newWorkspace returns an empty workspace. From now on, the job's diagnostics name files by their path in it.
+// newWorkspace returns an empty workspace, and makes the job's diagnostics name files by their path in that workspace.
 func newWorkspace(j *job) *workspace {
 	w := &workspace{job: j, verified: map[string]string{}}
 	j.stack.Console.Recorder.Locate = w.locateFile
@@ -69,7 +69,8 @@ type stackWorkspace struct {
 	committed committedData
 	local     localState
 
-	// [stackWorkspace.listOriginal] records the configuration's files and module directories before any user code runs.
+	// original and moduleDirs are the configuration's files and module directories as they were before any user code
+	// ran; see [stackWorkspace.listOriginal].
 	original   map[string]fileVersion
 	moduleDirs map[string]bool
 }
@@ -121,8 +122,8 @@ func (j *job) privatePath(name ...string) string {
 
 func (w *workspace) planFile() string { return w.privatePath("run.tfplan") }
 
-// installConfiguration extracts the configuration. An uploaded configuration gets the run's stack
-// as its backend.
+// installConfiguration extracts the run's configuration. An uploaded configuration is edited to keep its state in the
+// run's stack on the server.
 func (w *stackWorkspace) installConfiguration() (err error) {
 	if err := w.extractArchive(run.FileConfiguration, w.tree, nil); err != nil {
 		return err
@@ -131,7 +132,8 @@ func (w *stackWorkspace) installConfiguration() (err error) {
 	// An uploaded data directory is discarded, because its modules need not match their sources.
 	stale := []string{dataDir, erroredFile}
 	if w.Repository == nil {
-		stale = append(stale, "terraform.tfstate", "terraform.tfstate.d") // init would migrate these local states
+		// Also discard uploaded local state files, because init would try to migrate them to the run's backend.
+		stale = append(stale, "terraform.tfstate", "terraform.tfstate.d")
 	} else if err := w.openRepository(); err != nil {
 		return err
 	}
@@ -159,8 +161,8 @@ func (w *stackWorkspace) installConfiguration() (err error) {
 	return w.allowCloudRemoteState()
 }
 
-// allowCloudRemoteState selects the run's workspace by file instead of TF_WORKSPACE if the
-// configuration may read a state with backend = "cloud", which would reject that variable.
+// allowCloudRemoteState selects the run's workspace with the file .terraform/environment instead of TF_WORKSPACE, if
+// the configuration may have a terraform_remote_state with backend = "cloud". That backend would reject the variable.
 func (w *stackWorkspace) allowCloudRemoteState() error {
 	text := rootmodule.ReadClearText(w.stack.Work.ToolDir(), w.Tool.Name)
 	if !slices.Contains(text.Literals, "terraform_remote_state") || !slices.Contains(text.Literals, "cloud") {
@@ -173,7 +175,9 @@ func (w *stackWorkspace) allowCloudRemoteState() error {
 // replaceBackend edits an uploaded configuration so that it keeps its state in the run's stack on the server. The server's
 // host name comes from the environment and stays out of the plan, because another replica may apply the plan.
 func (w *stackWorkspace) replaceBackend() error {
-	dir, err := fs.Sub(w.tree.FS(), w.dir) // a file may link to another directory
+	// Open the directory through the configuration's root, because a file in it may be a symbolic link into another
+	// directory.
+	dir, err := fs.Sub(w.tree.FS(), w.dir)
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func startConfined(cfg config, cmd *exec.Cmd, breach *atomic.Int32) error {
 // enforceLimits applies the process, disk and CPU limits to the sandboxed command, which gets its input only afterwards.
 // The sandbox's init process stays exempt, because Go crashes if it cannot start a thread.
 func enforceLimits(cfg config, watch *diskWatch) error {
-	// The kernel counts processes per user namespace.
+	// The kernel counts processes per user namespace, so RLIMIT_NPROC limits this sandbox alone.
 	if err := lowerLimit(watch.command, unix.RLIMIT_NPROC, uint64(cfg.Processes)); err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func restrictCPUs(cfg config) (denied []uint32, err error) {
 // dropPrivileges takes away the capabilities, inherited descriptors and denied system calls of the
 // processes that the calling thread starts.
 func dropPrivileges(denied []uint32) error {
-	// A nested user namespace would grant capabilities again.
+	// Forbid nested user namespaces, in which the sandboxed command would regain capabilities.
 	if err := writeControl("/proc/sys/user", "max_user_namespaces", "0"); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func watchCPU(limit int) {
 	cores, previous, applied := min(limit, runtime.NumCPU()), 0, 0
 	for range time.Tick(time.Second) {
 		threads, busy := listThreads()
-		// Use the lower of the last two samples, because a single sample can be a burst.
+		// Use the lower of the last two counts of busy threads, because a single count can reflect a short burst.
 		if nice := fairNice(min(busy, previous), cores); nice > applied {
 			applied = nice
 			for _, thread := range threads {
@@ -54,13 +54,15 @@ func watchCPU(limit int) {
 // fairNice returns the niceness at which the busy threads weigh as much as one thread on each
 // core. Every step of niceness divides the weight by 1.25.
 func fairNice(busy, cores int) int {
-	if busy <= 4*cores { // a tool and its providers each start a thread per core
+	// Tolerate four busy threads per core, because the tool and each of its providers start a thread per core.
+	if busy <= 4*cores {
 		return 0
 	}
 	return min(19, int(math.Ceil(math.Log(float64(busy)/float64(cores))/math.Log(1.25))))
 }
 
-// listThreads returns the IDs of all threads but init's, and the number of runnable ones.
+// listThreads returns the IDs of the sandbox's threads, except the threads of its init process, and the number of
+// threads that are runnable.
 func listThreads() (threads []int, busy int) {
 	for _, pid := range listProcesses() {
 		if pid == 1 {

@@ -35,7 +35,8 @@ func diagnoseNamespaces(root fs.FS, uid int) string {
 	if container && (strings.Contains(read("proc/self/status"), "Seccomp:\t2") || strings.Contains(read("proc/self/mounts"), " /proc/sys ")) {
 		fixes = append(fixes, "The container's profile forbids sandboxes: pass --security-opt for seccomp=unconfined, apparmor=unconfined and systempaths=unconfined.")
 	}
-	// A process under the shipped profile has the label "assize (unconfined)".
+	// A process that runs under Assize's AppArmor profile has the label "assize (unconfined)", and needs no advice on
+	// AppArmor.
 	if read("proc/sys/kernel/apparmor_restrict_unprivileged_userns") == "1" && !strings.HasSuffix(read("proc/self/attr/current"), "(unconfined)") {
 		const load = "copy deploy/apparmor/assize to /etc/apparmor.d, run apparmor_parser -r /etc/apparmor.d/assize"
 		if container {

@@ -22,8 +22,8 @@ import (
 // the free space, which is cheap, more often as a limit nears, and walks the files only when needed.
 const (
 	fastestWrite = 4 << 30 // the highest write rate that is assumed, in bytes per second
-	growthStep   = 4 << 20 // smaller changes of the free space cause no walk
-	entrySize    = 4096    // the least that a file counts for, which also limits inodes
+	growthStep   = 4 << 20 // the sandbox's files are not measured early for a smaller drop in free space
+	entrySize    = 4096    // the smallest size that a file is counted as, which also limits the number of files
 	depthMax     = 512
 	toleratedMax = 64 << 20 // how far one sandbox may grow into the reserved free space
 
@@ -42,7 +42,9 @@ type diskWatch struct {
 	breach         *atomic.Int32
 
 	strikes int
-	mark    int64 // the lowest disk usage since the limit was first exceeded, or since strikes last grew
+	// mark is the disk usage from which further growth is measured: the lowest usage since the sandbox first used too
+	// much space, or since the last strike for growing further.
+	mark int64
 }
 
 // openHostDirectory opens a directory as a mount of its own, from which no path leads out.
@@ -65,7 +67,8 @@ func freeSpace() int64 {
 }
 
 func (w *diskWatch) run() {
-	var used, baseline int64 // baseline is the usage when the reserve was last intact
+	// baseline is the sandbox's disk usage at the last time that the host still had its reserve of free space.
+	var used, baseline int64
 	measuredFree, due := freeSpace(), time.Now().Add(time.Second)
 	for {
 		free := freeSpace()

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// ownPaths are created by each sandbox, so no host directory can cover them.
+// ownPaths are the paths that each sandbox creates itself, so no host directory may be mounted over them.
 var ownPaths = []string{WorkDir, "/home/assize", "/run/assize", "/tmp", "/var/tmp", "/etc/passwd"}
 
 // CheckExposed returns an error unless path can be in [Options.Expose]. Hidden paths stay

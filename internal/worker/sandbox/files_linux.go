@@ -26,12 +26,15 @@ var systemPaths = []string{
 // so that no symbolic link in its target can resolve to the host.
 type bind struct {
 	source, target string
-	tree           int    // the detached mount
-	content        []byte // a copy that is used instead of the mount, if the command could not read the host's file
-	dir, writable  bool
+	tree           int // the file descriptor of the mount, which is not attached anywhere yet
+	// content is a copy of the host's file. It is used instead of a mount if the sandboxed command could not read the
+	// original.
+	content       []byte
+	dir, writable bool
 }
 
-// setUpFiles replaces the root file system, with this binary at the path executable.
+// setUpFiles replaces the root file system with the sandbox's own, in which this binary appears at the path in the
+// parameter executable.
 func setUpFiles(cfg config, executable string) error {
 	unix.Umask(0o022)
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
@@ -43,7 +46,7 @@ func setUpFiles(cfg config, executable string) error {
 	}
 	var hidden []string
 	for _, path := range append(cfg.Hide, cfg.Dir) {
-		// A path that the server cannot resolve is out of the command's reach too.
+		// Skip a hidden path that the server cannot resolve, because the sandboxed command cannot reach it either.
 		if resolved, err := realPath(path); err == nil && path != "" {
 			hidden = append(hidden, resolved)
 		}
@@ -275,7 +278,8 @@ func (b bind) mountTarget(binds []bind) error {
 	return err
 }
 
-// hidePaths covers the hidden host paths that b exposes. Later binds can expose parts again.
+// hidePaths mounts an empty directory or /dev/null over each hidden host path that the bind mount b exposes. Later bind
+// mounts can expose parts of a hidden path again.
 func (b bind) hidePaths(hidden []string) error {
 	for _, path := range hidden {
 		rel, err := filepath.Rel(b.source, path)
@@ -285,7 +289,7 @@ func (b bind) hidePaths(hidden []string) error {
 		target := filepath.Join(b.target, rel)
 		info, err := os.Stat(target)
 		switch {
-		case errors.Is(err, fs.ErrNotExist): // the target is inside another hidden path
+		case errors.Is(err, fs.ErrNotExist): // the path is already hidden, because it is inside another hidden path
 			continue
 		case err != nil:
 		case info.IsDir():

@@ -60,19 +60,20 @@ func runInit() error {
 		err = startConfined(cfg, cmd, &breach)
 	}
 	if isHostError(err) {
-		// If this write fails, only the supervisor's setup hint is lost.
+		// Tell the supervisor that the host may have caused the failure. If this write fails, the user only misses the
+		// hint on how to fix the host.
 		_ = json.NewEncoder(os.Stdout).Encode(result{ExitCode: exitSetup, HostError: true})
 	}
 	if err != nil {
 		return err
 	}
 	go func() {
-		_, _ = stdin.Write(cfg.Stdin) // the command need not read it
+		_, _ = stdin.Write(cfg.Stdin) // ignore the error, because the command need not read its standard input
 		stdin.Close()
 	}()
 	go func() { _ = cmd.Process.Signal(<-terminate) }()
 	go func() {
-		_, _ = io.Copy(io.Discard, control) // returns when the supervisor dies
+		_, _ = io.Copy(io.Discard, control) // blocks until the supervisor process dies, which closes the socket
 		_ = cmd.Process.Kill()
 	}()
 	var outOfMemory atomic.Bool
@@ -85,7 +86,8 @@ func runInit() error {
 	}
 	cfg.killSession(os.Getpid())
 	if !cfg.Unconfined && os.Getpid() == 1 {
-		// Empty the namespace while aliveFile is still open, so that Exited means no process is left.
+		// Kill all other processes of the PID namespace before this process exits and closes aliveFile, so that a
+		// sandbox in the state Exited has no process left.
 		_ = syscall.Kill(-1, syscall.SIGKILL)
 		_, _ = reapUntil(0)
 	}

@@ -34,7 +34,7 @@ const (
 	statusFile = "status.json"
 )
 
-// The requests that a supervisor reads from aliveFile.
+// The requests that a sandbox's supervisor process reads from the named pipe aliveFile.
 const (
 	requestKill      = "\x00"
 	requestInterrupt = "i"
@@ -121,7 +121,8 @@ func (l *Local) Create(ctx context.Context, spec Spec) error {
 		return nil
 	}
 	if err == nil {
-		// If this process dies first, the supervisor reads EOF and starts nothing.
+		// Send the sandbox's settings to its supervisor process. If this process dies first, the supervisor reads EOF
+		// and starts nothing.
 		err = gob.NewEncoder(w).Encode(cfg)
 	}
 	if err != nil {
@@ -228,7 +229,8 @@ func (l *Local) inspectSandbox(name, request string) (Status, error) {
 	if err == nil {
 		defer syscall.Close(alive)
 		if request != "" {
-			_, _ = syscall.Write(alive, []byte(request)) // the caller repeats until the sandbox exits
+			// ignore the error, because the caller repeats the request until the sandbox exits
+			_, _ = syscall.Write(alive, []byte(request))
 		}
 		pid, _ := strconv.Atoi(readText(path, pidFile))
 		return Status{State: Running, PID: pid}, nil
@@ -290,7 +292,8 @@ func (l *Local) Delete(ctx context.Context, name string) error {
 	if status, err := l.waitForExit(ctx, name, requestKill); err != nil || status.State == Absent {
 		return err
 	}
-	// After a killed supervisor, the kernel may still be ending the last processes.
+	// Keep trying to remove the sandbox: if its supervisor was killed, the kernel may still be ending its last
+	// processes.
 	if !pollUntil(ctx, func() bool { err = removeSandbox(path); return err == nil }) {
 		return fmt.Errorf("delete sandbox %s: %w", name, err)
 	}
@@ -314,7 +317,7 @@ func removeSandbox(path string) error {
 	return os.RemoveAll(path)
 }
 
-// makeWritable restores access to the directories below dir, and closes it.
+// makeWritable restores the owner's access to the directories below dir, and closes dir.
 func makeWritable(dir *os.Root) {
 	defer dir.Close()
 	entries, _ := fs.ReadDir(dir.FS(), ".")

@@ -48,7 +48,8 @@ func setUpNetwork(cfg config) error {
 		if err := sendSocket(datagramSocket, dns); err != nil {
 			return err
 		}
-		// Without nftables there is no default route, and only the proxy leads out.
+		// Add a default route only if nftables can redirect TCP connections. Otherwise the HTTP proxy is the only way
+		// out of the sandbox.
 		if redirectTCP(cfg.Allow.AllowsAllPorts(localhost)) == nil {
 			everywhere := &net.IPNet{IP: net.IPv4zero, Mask: net.CIDRMask(0, 32)}
 			if err := netlink.RouteAdd(&netlink.Route{LinkIndex: loopback.Index, Dst: everywhere, Src: serverAlias.AsSlice()}); err != nil {
@@ -83,7 +84,8 @@ func addAddress(addr netip.Addr) error {
 // redirectTCP sends outbound IPv4 connections to redirectAddress, for clients that
 // use no proxy, such as ssh and database providers.
 func redirectTCP(includeLoopback bool) error {
-	// The connection is left open, because closing it waits for an RCU grace period in the kernel.
+	// Leave the netlink connection to nftables open, because closing it is slow: the kernel waits for an RCU grace
+	// period.
 	conn, err := nftables.New(nftables.AsLasting())
 	if err != nil {
 		return err
@@ -132,14 +134,14 @@ func sendSocket(kind byte, s socket) error {
 	return withDescriptor(s, func(fd int) error { return unix.Sendmsg(controlFD, []byte{kind}, unix.UnixRights(fd), nil, 0) })
 }
 
-// relayNetwork serves the sockets that init sends, until init exits.
+// relayNetwork serves the listening sockets that the sandbox's init process sends, until that process exits.
 func relayNetwork(cfg config, control *net.UnixConn) error {
 	r := newRelay(cfg)
 	kind, rights := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
 	for {
 		n, size, _, _, err := control.ReadMsgUnix(kind, rights)
 		if err != nil || n == 0 {
-			return nil // init reports its own failures
+			return nil // the sandbox's init process has ended, and reports any failure itself
 		}
 		if size != len(rights) {
 			return errors.New("received no socket; check the limit on open files")

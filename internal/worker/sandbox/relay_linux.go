@@ -21,7 +21,7 @@ import (
 
 // These limits bound the relay's work for a run, because the supervisor is outside the sandbox's memory limit.
 const (
-	maxConnections = 1024 // per listener
+	maxConnections = 1024 // the most connections that the relay serves at once on one listening socket
 	maxQueries     = 64
 	dialTimeout    = 30 * time.Second
 	dnsTimeout     = 2 * time.Second
@@ -35,7 +35,7 @@ type relay struct {
 }
 
 func newRelay(cfg config) relay {
-	server, _ := cfg.serverEndpoint() // validated by Create
+	server, _ := cfg.serverEndpoint() // ignore the error, because Create has validated the server's address
 	return relay{cfg, server, cfg.forwardedPorts()}
 }
 

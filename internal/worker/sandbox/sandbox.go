@@ -30,16 +30,16 @@ const (
 type Network int
 
 const (
-	ServerOnly Network = iota // no other address, and no DNS
-	Public                    // the server, public addresses and Options.Allow
+	ServerOnly Network = iota // the sandbox reaches only the server, and has no DNS
+	Public                    // the sandbox reaches the server, public addresses and Options.Allow
 )
 
 // A Spec describes one sandbox.
 type Spec struct {
 	Name  string
-	Args  []string // arguments of this binary
-	Env   []string // overrides the defaults
-	Stdin []byte   // never written to disk
+	Args  []string // the arguments with which this binary runs inside the sandbox
+	Env   []string // environment variables that override the sandbox's defaults
+	Stdin []byte   // the command's standard input, which is never written to disk
 	// ReadOnly lists host paths to expose at the same path. If the server is root,
 	// directories and their contents must be world-readable.
 	ReadOnly []string
@@ -103,7 +103,7 @@ type config struct {
 	Nameservers []string // host:port
 }
 
-// argument is the first argument of this package's own processes.
+// argument is the first command-line argument when this binary is started as a sandbox's supervisor or init process.
 const argument = "__sandbox"
 
 // Main runs a sandbox's supervisor or init process if args, which is os.Args[1:], asks for that. Every binary that creates

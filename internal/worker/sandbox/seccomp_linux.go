@@ -38,7 +38,8 @@ func syscallFilter(arch uint32, alsoDenied ...uint32) []bpf.Instruction {
 	for _, call := range slices.Concat(deniedCalls, alsoDenied) {
 		program = append(program, when(bpf.JumpEqual, call), deny)
 	}
-	// Network namespaces do not isolate every socket family: vsock reaches the hypervisor.
+	// Allow only these socket families, because network namespaces do not isolate all of them: vsock, for example,
+	// reaches the hypervisor.
 	program = append(program, when(bpf.JumpNotEqual, unix.SYS_SOCKET), allow, load(argumentOffset))
 	for _, family := range []uint32{unix.AF_UNIX, unix.AF_INET, unix.AF_INET6, unix.AF_NETLINK} {
 		program = append(program, when(bpf.JumpEqual, family), allow)

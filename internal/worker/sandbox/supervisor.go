@@ -54,7 +54,8 @@ func runSupervisor() error {
 	if err := gob.NewDecoder(os.Stdin).Decode(&cfg); err != nil {
 		return err
 	}
-	// The inherited descriptor stays open until the status is written.
+	// Keep the inherited descriptor of aliveFile open, which marks the sandbox as running, until the exit status is
+	// written. Child processes must not inherit it.
 	syscall.CloseOnExec(aliveFD)
 	alive, err := os.OpenFile(filepath.Join(cfg.Path, aliveFile), os.O_RDWR, 0)
 	if err != nil {
@@ -194,7 +195,8 @@ func explainExit(cfg config, res result, stderr string) string {
 	case res.ExitCode == 0:
 		return ""
 	}
-	// The reason is stored as text, and the tail may start inside a character.
+	// Remove NUL bytes and invalid UTF-8, because the reason for the exit is stored as text. Only the end of standard
+	// error was kept, so it may start in the middle of a character.
 	stderr = strings.TrimSpace(strings.ToValidUTF8(strings.ReplaceAll(stderr, "\x00", ""), ""))
 	if res.HostError {
 		return addSetupHint(stderr)

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// The clouds.
+// The clouds for which a run can get workload identity tokens.
 const (
 	AWS   = "aws"
 	Azure = "azure"
@@ -20,10 +20,10 @@ const (
 // TokenLifetimeMax limits the lifetime of every token, and therefore how long a retired signing key must stay published.
 const TokenLifetimeMax = 24 * time.Hour
 
-// A Phase selects one of the identities of a [Source].
+// A Phase is a part of a run, such as the plan or the apply. It selects one of the cloud identities of a [Source].
 type Phase string
 
-// The phases, from least to most trusted.
+// The phases of a run for which tokens are issued, from least to most trusted.
 const (
 	Speculative Phase = "speculative"
 	Plan        Phase = "plan"
@@ -37,7 +37,7 @@ func PhaseOf(r *run.Remote) Phase {
 	case r.Granted != nil:
 		return Apply
 	case r.Rollout != nil && (r.Rollout.Mode == "apply" || r.Rollout.Mode == "drift"):
-		return Plan // the commit has passed the apply gate, or is on the default branch
+		return Plan // The plan is not speculative, because its commit has passed the apply gate or is on the default branch.
 	case r.Rollout != nil, r.Request.PlanOnly && r.Request.Commit != "":
 		return Speculative
 	}
@@ -77,7 +77,7 @@ type Source struct {
 	Identities       map[Phase]string // a missing phase gets no token
 	Audience         string           // "" for the cloud's default
 	Tenant, Provider string
-	Profile          *Profile // nil if the source comes from TFC_ variables
+	Profile          *Profile // nil if TFC_ variables, and not a profile, configure these credentials
 }
 
 // ProviderAudience returns how Google Cloud refers to the workload identity provider.
@@ -92,12 +92,15 @@ func (s Source) Claims(h Holder) map[string]any {
 	claims := map[string]any{"aud": s.audienceClaim(), "sub": h.Names.subjectClaim(h.Phase), "assize_run": h.Run}
 	if s.Profile != nil {
 		claims["assize_profile"] = s.Profile.phaseClaim(h.Phase)
-		if s.Cloud == Azure { // Azure has no wildcards, and allows an identity only 20 subjects
+		// For Azure, the sub claim names the profile's whole scope instead of the run's stack, because Azure's
+		// federated credentials have no wildcards, and an identity can have only 20 subjects.
+		if s.Cloud == Azure {
 			claims["sub"] = s.Profile.Names.subjectClaim(h.Phase)
 		}
 	}
 	prefix := "terraform_"
-	// A speculative run's claims get other names, because a trust policy may check only the stack's ID.
+	// A speculative run's claims start with speculative_ instead of terraform_. Otherwise a trust policy that checks
+	// only the stack's ID would accept the run's token.
 	if h.Phase == Speculative {
 		prefix = "speculative_"
 	}
@@ -105,7 +108,7 @@ func (s Source) Claims(h Holder) map[string]any {
 		"organization_id": h.IDs.Organisation, "organization_name": h.Names.Organisation,
 		"project_id": h.IDs.Project, "project_name": h.Names.Project,
 		"workspace_id": h.IDs.Stack, "workspace_name": h.Names.Stack, "full_workspace": h.Names.String(),
-		// The run's ID is written as in TFC_RUN_ID.
+		// The claim run_id spells the run's ID with a hyphen, as the variable TFC_RUN_ID does.
 		"run_phase": string(h.Phase), "run_id": strings.Replace(h.Run, "_", "-", 1),
 	} {
 		claims[prefix+name] = cmp.Or(value, "*")

@@ -13,8 +13,8 @@ import (
 // A Layout is the files and environment variables through which providers find their credentials.
 type Layout struct {
 	Files map[string]string // by absolute path
-	// Env has an empty value for each variable that must not be set, because it would
-	// select other credentials.
+	// Env holds the environment variables to set. An empty value marks a variable that must not be set, because it
+	// would select other credentials.
 	Env map[string]string
 }
 
@@ -107,8 +107,8 @@ func (l Layout) setDefault(c attempt.Credential, run, file string, aliases bool)
 	default:
 		env["ARM_USE_OIDC"], env["AZURE_CLIENT_ID"], env["AZURE_FEDERATED_TOKEN_FILE"] = "true", c.Identity, token
 		env["ARM_OIDC_TOKEN_FILE_PATH"] = token
-		// With aliases, pass the client ID in a file. The azurerm backend reads ARM_CLIENT_ID_FILE_PATH too, and an alias's
-		// own file takes precedence over it.
+		// If the run has credentials for Azure provider aliases, pass the default client ID in a file. The azurerm
+		// backend reads ARM_CLIENT_ID_FILE_PATH too, and an alias's own file takes precedence over that variable.
 		if aliases {
 			env["ARM_CLIENT_ID_FILE_PATH"] = file
 		} else {

@@ -39,8 +39,8 @@ func (p Profile) Source() Source {
 	return s
 }
 
-// Narrowest keeps, of the profiles that cover one stack, the most specific for each
-// cloud and alias.
+// Narrowest returns the most specific credential profile for each cloud and alias, given all profiles that cover one
+// stack.
 func Narrowest(covering []Profile) []Profile {
 	return slices.DeleteFunc(slices.Clone(covering), func(p Profile) bool {
 		return p.Stack == "" && slices.ContainsFunc(covering, func(q Profile) bool {

@@ -29,7 +29,9 @@ func (p Profile) Describe(issuer string) v1.CredentialProfile {
 	switch p.Cloud {
 	case AWS:
 		d.Setup = portWarning(issuer) + fmt.Sprintf("aws iam create-open-id-connect-provider --url '%s' --client-id-list %s", issuer, s.audienceClaim())
-	case GCP: // Google limits google.subject to 127 bytes, which the sub claim can exceed
+	// Map google.subject to the claim assize_run, because Google limits it to 127 bytes, which the sub claim can
+	// exceed.
+	case GCP:
 		d.Setup = fmt.Sprintf("gcloud iam workload-identity-pools providers create-oidc %s \\\n"+
 			"  --issuer-uri '%s' \\\n"+
 			"  --attribute-mapping google.subject=assertion.assize_run,attribute.profile=assertion.assize_profile", p.Provider, issuer)

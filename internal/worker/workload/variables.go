@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-const sourcesMax = 50 // per run
+const sourcesMax = 50 // the most cloud provider configurations for which one run gets tokens
 
 var (
 	// credentialVariable matches all of HCP Terraform's dynamic credential variables.
@@ -150,7 +150,7 @@ func (vars Variables) configureSource(s *Source) error {
 			return invalidError(name, "must be "+providerForm+", or each of the three parts must have its own variable")
 		}
 		switch kind, name := vars.lookupSetting(s, "PRINCIPAL_TYPE"); kind {
-		case "workload_pool": // this principal type impersonates no service account
+		case "workload_pool": // the principal type workload_pool impersonates no service account, so none is required
 			return nil
 		case "", "service_account":
 		default:

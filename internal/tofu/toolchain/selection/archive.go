@@ -23,7 +23,7 @@ const (
 // ErrTooLarge is returned by [ReadArchive] if the stack's own files exceed the size limit.
 var ErrTooLarge = fmt.Errorf("the configuration files in the stack's directory and above it exceed the limit of %d MiB", archiveBudget>>20)
 
-// An archive holds the files of a tar.gz that can affect the selection.
+// An archive holds those files of a tar.gz that can affect the choice of the tool and its version.
 type archive struct {
 	data  map[string][]byte
 	links map[string]string

@@ -171,8 +171,8 @@ func (r *reader) qualifiedProviders() []string {
 	return sources[:min(len(sources), listMax)]
 }
 
-// tofuFile returns a claim for OpenTofu if the stack has a .tofu file. A .tofu file that replaces a
-// .tf file does not count, because a module uses such a pair to support both tools.
+// tofuFile returns evidence that the stack needs OpenTofu if it has a .tofu file. A .tofu file that replaces a .tf file
+// does not count, because a module uses such a pair to support both tools.
 func (r *reader) tofuFile() Claim {
 	names := r.fileNames(r.dir)
 	for _, name := range names {
@@ -183,7 +183,8 @@ func (r *reader) tofuFile() Claim {
 	return Claim{}
 }
 
-// encryptionBlock returns a claim for OpenTofu if a file of the stack has an encryption block, which Terraform would reject.
+// encryptionBlock returns evidence that the stack needs OpenTofu if one of its files has an encryption block, which
+// Terraform would reject.
 func (r *reader) encryptionBlock() Claim {
 	for _, name := range r.moduleFiles(r.dir, Terraform) {
 		if r.readConfiguration(name).encrypts {
@@ -195,8 +196,9 @@ func (r *reader) encryptionBlock() Claim {
 
 var versionNumber = lazy.Regexp(`\d+(\.\d+){0,2}`)
 
-// predatesTofu returns a claim for Terraform if no release of OpenTofu meets a required_version. The claim is weaker
-// than other evidence, because OpenTofu 1.12 ignores that constraint, so a team that has migrated may have kept it.
+// predatesTofu returns evidence that the stack uses Terraform if no release of OpenTofu meets a required_version. That
+// evidence is weaker than any other, because OpenTofu 1.12 ignores the constraint, so a team that has migrated may have
+// kept it.
 func (r *reader) predatesTofu() Claim {
 	for _, required := range r.requiredVersions(Tofu) {
 		later := slices.ContainsFunc(versionNumber().FindAllString(required.Text, -1), func(v string) bool { return satisfiesConstraint(v, "> "+firstTofuRelease) })

@@ -43,7 +43,8 @@ func (f fileSystem) Names(dir string) (names []string) {
 
 func (f fileSystem) Read(name string) ([]byte, error) {
 	switch info, err := fs.Stat(f.FS, name); {
-	case errors.Is(err, syscall.ENOTDIR), err == nil && !info.Mode().IsRegular(): // opening a pipe would block
+	// Treat anything but a regular file as missing, because opening a named pipe would block.
+	case errors.Is(err, syscall.ENOTDIR), err == nil && !info.Mode().IsRegular():
 		return nil, fs.ErrNotExist
 	case err != nil:
 		return nil, err

@@ -59,12 +59,12 @@ type Input struct {
 
 // A Choice lists the tools that may run a stack.
 type Choice struct {
-	Candidates []Candidate `json:"candidates"`       // both tools, if nothing selects either
+	Candidates []Candidate `json:"candidates"`       // OpenTofu and Terraform, if nothing selects either
 	Reason     string      `json:"reason,omitempty"` // why there is only one candidate
 	Explicit   bool        `json:"explicit,omitempty"`
 	SetTool    string      `json:"set_tool,omitempty"`
 	Refusal    string      `json:"refusal,omitempty"`    // the error of [Select], which the server sends to an executor
-	Overridden string      `json:"overridden,omitempty"` // a version file that differs from the setting
+	Overridden string      `json:"overridden,omitempty"` // a version file, such as .terraform-version, that a setting overrides
 
 	StateVersion string `json:"state_version,omitempty"` // the version of the tool that wrote the state
 	// Qualified lists the provider addresses that the stack spells out with their registry. Both tools record such
@@ -72,8 +72,8 @@ type Choice struct {
 	Qualified []string `json:"qualified,omitempty"`
 }
 
-// Select returns the tool and the version requirements of a stack. Without a setting,
-// all evidence must name the same tool.
+// Select returns the tool and the version requirements of a stack. Unless a setting names the tool, all other evidence,
+// such as version files, the lock file and the state, must point to the same tool.
 func Select(in Input) (Choice, error) {
 	if in.Tool.Value != "" && in.Tool.Value != Tofu && in.Tool.Value != Terraform {
 		return Choice{}, problem.New(api.Invalid, "invalid %s %.40q: must be tofu or terraform", cmp.Or(in.Tool.Source, "tool"), in.Tool.Value)
@@ -97,7 +97,9 @@ func Select(in Input) (Choice, error) {
 		switch candidate, err := r.candidateFor(tool, in); {
 		case err == nil:
 			c.Candidates = append(c.Candidates, candidate)
-		case problem.Code(err) == api.Conflict: // this tool's requirements conflict, but the other tool may fit
+		// The version requirements for this tool (OpenTofu or Terraform) contradict each other, but the other tool may
+		// fit.
+		case problem.Code(err) == api.Conflict:
 			failure = cmp.Or(failure, err)
 		default:
 			return Choice{}, err
@@ -110,7 +112,8 @@ func Select(in Input) (Choice, error) {
 	return c, nil
 }
 
-// weighEvidence returns the tool that the stack's files, state and CLI agree on.
+// weighEvidence returns the tool that the stack's files, its state and the CLI that started the run all point to. It
+// fails if they disagree.
 func (c *Choice) weighEvidence(r *reader, in Input) (Claim, error) {
 	versionFile, err := r.versionFileTool()
 	if err != nil {
@@ -174,7 +177,8 @@ func (c Choice) Explain(tool string) string {
 	return strings.Join(parts, ", ")
 }
 
-// overriddenFile returns the version file that asks for something other than a candidate's setting, or "".
+// overriddenFile returns the version file, such as .terraform-version, that is overridden because a setting names
+// another version of the tool. It returns "" if there is none.
 func (r *reader) overriddenFile(c Candidate) string {
 	if len(c.Requirements) == 0 || c.Requirements[0].Kind != FromSetting {
 		return ""

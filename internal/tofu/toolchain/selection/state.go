@@ -18,7 +18,7 @@ const (
 // State describes the tool that last wrote a state. The file itself records only a version number, and
 // both tools use the same numbers.
 type State struct {
-	Writer    string   // the tool, if the server has a record of it
+	Writer    string   // the tool that wrote the state, if the server has a record of it
 	Version   string   // the state file's terraform_version
 	Providers []string // source addresses
 	Encrypted bool

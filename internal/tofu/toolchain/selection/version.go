@@ -188,8 +188,9 @@ func (c Choice) Pick(installed []Program) int {
 	return -1
 }
 
-// Preferred returns a candidate for which all requirements are binding, including those that the program p would
-// ignore. It reports false if p meets all requirements, or if a setting or version file chose the version.
+// Preferred returns the version requirements for the tool of program p with all of them made binding, including any
+// required_version that p would ignore. It reports false if p meets all requirements, or if a setting or version file
+// chose the version.
 func (c Choice) Preferred(p Program) (Candidate, bool) {
 	for _, candidate := range c.Candidates {
 		if candidate.Tool != p.Tool || candidate.prefersVersion(p.Version) {

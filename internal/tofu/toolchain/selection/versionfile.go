@@ -198,7 +198,7 @@ func expandKeyword(v Claim, required Candidate) (string, error) {
 		return "", problem.New(api.Invalid, "%s says min-required, but no required_version gives a lowest version", v.Source).
 			WithHint(`add one, such as required_version = ">= 1.9.0", or name a version in the file`)
 	case strings.HasPrefix(text, patternPrefix):
-		text = strings.ReplaceAll(text, `\+`, "+") // tfenv uses grep's basic syntax
+		text = strings.ReplaceAll(text, `\+`, "+") // tfenv's patterns use grep's basic syntax, whose \+ is written + in Go
 		if _, err := regexp.Compile(strings.TrimPrefix(text, patternPrefix)); err == nil && len(text) <= requirementMax {
 			return text, nil
 		}

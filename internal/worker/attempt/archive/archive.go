@@ -44,7 +44,7 @@ func Pack(w io.Writer, files fs.FS, names []string) error {
 	return cmp.Or(out.Close(), compressed.Close())
 }
 
-// writeEntry skips sockets, pipes and devices.
+// writeEntry adds a file, a directory or a symbolic link to a tar archive. It skips sockets, pipes and devices.
 func writeEntry(out *tar.Writer, files fs.FS, name string, info fs.FileInfo) (err error) {
 	h := &tar.Header{Name: name, Mode: int64(info.Mode().Perm())}
 	switch info.Mode().Type() {

@@ -42,7 +42,7 @@ func ProviderDigest(checksum string) string {
 
 // ProviderChecksum is the inverse of [ProviderDigest].
 func ProviderChecksum(digest string) string {
-	sum, _ := hex.DecodeString(digest) // the checksum of an invalid digest matches nothing
+	sum, _ := hex.DecodeString(digest) // ignore the error: an invalid digest yields a checksum that matches no package
 	return "h1:" + base64.StdEncoding.EncodeToString(sum)
 }
 
@@ -196,7 +196,8 @@ func listProviderFiles(files fs.FS) (names []string, _ error) {
 	return names, err
 }
 
-// A verifier computes dirhash.Hash1 of the files that it passes on. That is possible because the files are in sorted order.
+// A verifier computes the h1 checksum (dirhash.Hash1) of a provider package while it passes the package's files on. One
+// pass is enough, because the files arrive in sorted order.
 type verifier struct {
 	consume  fileConsumer
 	summary  hash.Hash
@@ -233,7 +234,7 @@ func SameProvider(dir, other string) bool {
 func sameFile(name, other string) bool {
 	a, errA := os.Open(name)
 	b, errB := os.Open(other)
-	defer a.Close() // a nil file can be closed
+	defer a.Close() // Close is safe even if Open has failed and the file is nil
 	defer b.Close()
 	if errA != nil || errB != nil {
 		return false

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
-// Names and defaults of the settings.
+// The environment variable with the API key, and the defaults of the Daytona executor's settings.
 const (
 	KeyVariable     = "ASSIZE_DAYTONA_API_KEY"
 	DefaultURL      = "https://app.daytona.io/api"

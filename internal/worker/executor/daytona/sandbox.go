@@ -83,7 +83,8 @@ func (b *Backend) provisionSandbox(ctx context.Context, s executor.Sandbox) (box
 		if err == nil {
 			return nil
 		}
-		// An earlier request may have taken the name, or the last of the quota.
+		// Creating the sandbox may have failed only because an earlier try succeeded, and took its name or the last of
+		// the quota. So look for that sandbox.
 		if found, failed := b.findSandbox(ctx, s); failed == nil && found.State != destroyed {
 			box = found
 			return nil

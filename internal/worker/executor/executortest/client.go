@@ -97,7 +97,8 @@ func (r *Run) Ends(status string) {
 	}
 }
 
-// Hanging waits for the provisioner of [Hangs], and returns its attempt.
+// Hanging waits until a run of the configuration [Hangs] is stuck in its provisioner, and returns the run's current
+// attempt.
 func (r *Run) Hanging() v1.Attempt {
 	r.t.Helper()
 	r.Await("the provisioner", func() bool { return r.isOver() || strings.Contains(r.Log("apply"), "waiting-2") })

@@ -46,7 +46,7 @@ func Contract(t *testing.T, x Target) {
 		t.Run("timeout", x.testTimeout)
 	}
 	t.Run("cleanup", func(t *testing.T) {
-		// There is no need to wait, because the server has already reported each sandbox as deleted.
+		// Look for leftover objects without waiting, because the server has already reported each sandbox as deleted.
 		if left := x.Leftovers(t); len(left) > 0 {
 			t.Errorf("not deleted: %v", left)
 		}

@@ -56,7 +56,8 @@ func (b *Backend) buildJob(s executor.Sandbox) batchv1.Job {
 	pod.Labels = labels.Merge(pod.Labels, meta.Labels)
 	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: bootstrapVolume,
 		VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: meta.Name}}})
-	if s.Phase == run.PhasePlan { // an evicted plan must release its lock
+	// Give a plan's pod a grace period, so that the plan can release its state lock if the pod is evicted.
+	if s.Phase == run.PhasePlan {
 		setDefault(&pod.Spec.TerminationGracePeriodSeconds, int64(killDelay.Seconds()))
 	}
 	if s.Phase == run.PhaseApply {

@@ -80,7 +80,9 @@ func connectCluster(kubeconfig string) (*rest.RESTClient, error) {
 	metav1.AddToGroupVersion(scheme, corev1.SchemeGroupVersion) // lets the client decode the API server's errors
 	config.GroupVersion, config.NegotiatedSerializer = &corev1.SchemeGroupVersion, serializer.NewCodecFactory(scheme).WithoutConversion()
 	config.UserAgent, config.WarningHandler = "assize", rest.NoWarnings{}
-	config.QPS = -1 // the API server throttles; the default of 5 would delay starts
+	// Turn off the client's rate limit: the API server throttles requests itself, and the default of 5 requests per
+	// second would delay the start of runs.
+	config.QPS = -1
 	return rest.RESTClientFor(config)
 }
 
@@ -185,7 +187,7 @@ func (b *Backend) Delete(ctx context.Context, s executor.Sandbox) error {
 		r := b.newRequest("DELETE", resource).Name(objectName(s))
 		return ignoreError(apierrors.IsNotFound, callAPI(ctx, r, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}, nil))
 	}
-	// Without its Secret no pod can start. The pods go before the Job, because the garbage
+	// Delete the Secret first, because no pod can start without it. Delete the pods before the Job, because the garbage
 	// collector would give them their full grace period.
 	for _, step := range []func() error{
 		func() error { return remove("secrets") },

@@ -63,7 +63,7 @@ func (b *Backend) awaitChange(ctx context.Context, s executor.Sandbox, version s
 	if stream, err := b.podsRequest("GET", s).Param("watch", "true").Param("resourceVersion", version).Stream(ctx); err == nil {
 		defer stream.Close()
 		if _, err := stream.Read(make([]byte, 1)); err == nil {
-			pause = 200 * time.Millisecond // changes come in bursts
+			pause = 200 * time.Millisecond // a pod has changed; wait only briefly, for the other changes of the same burst
 		}
 	}
 	select {

@@ -42,7 +42,7 @@ func (box *Sandbox) advanceState() {
 	box.Kill()
 	clear(box.Sessions)
 	if box.State = box.DesiredState; box.State == "destroyed" {
-		_ = os.RemoveAll(box.Home) // the test's cleanup reports leftovers
+		_ = os.RemoveAll(box.Home) // Ignore the error, because the test's cleanup reports any files that are left.
 	}
 }
 

@@ -32,7 +32,7 @@ type Server struct {
 
 // An Exchange is a request and its response.
 type Exchange struct {
-	Operation                string // as Daytona's clients name it
+	Operation                string // the API operation's name in Daytona's client libraries
 	Method, URL, ContentType string
 	Request, Response        string
 	Status                   int
@@ -82,7 +82,7 @@ func (s *Server) Inject(operation string, faults ...Fault) {
 	s.faults[operation] = faults
 }
 
-// Traffic returns the requests that no fault has kept from taking effect.
+// Traffic returns the requests that have taken effect. It leaves out the requests that an injected fault has blocked.
 func (s *Server) Traffic() []Exchange {
 	s.mu.Lock()
 	defer s.mu.Unlock()
