@@ -44,7 +44,7 @@ type Check struct {
 	Scans []string
 
 	ExcludeStacks  []string // globs as in Stacks; an exclusion wins
-	BlockUnchanged bool     // results on code that a pull request leaves unchanged count too
+	BlockUnchanged bool     // findings in code that a pull request leaves unchanged also block it
 	MinSeverity    string   // the lowest level of SARIF that denies; "" for the default
 
 	At Position
@@ -179,8 +179,9 @@ func (r *reader) checkSecrets() []string {
 	names := r.readLiterals("secrets")
 	for i, name := range names {
 		switch item := r.Got["secrets"].Items[i]; {
-		case name == "": // already reported
-		case !checkSecretName().MatchString(name): // it may be the secret itself, so it is not quoted
+		case name == "": // the empty name has already been reported
+		case !checkSecretName().MatchString(name):
+			// An invalid name may be the secret's value, so the error does not quote it.
 			r.Fault(item, "secrets: entry %d must be the name of an environment variable", i+1)
 		case withheldFromChecks().MatchString(name):
 			r.Fault(item, "secrets: a check cannot get %s, because it runs without cloud credentials and the tool's settings", strict.Cut(name))

@@ -13,24 +13,24 @@ import (
 // A Layer holds a stack's settings from one level: the root, the directory, or an entry of
 // instances. Templates are not yet rendered.
 type Layer struct {
-	Environment    Text // not at the root, which uses a table
-	Workspace      Text // not at the root
+	Environment    Text // not set by assize.yaml, which has the environments table instead
+	Workspace      Text // set only by a directory or an instance
 	BackendConfig  []Text
 	VarFiles       []Text
 	Watch          []Text
-	ToolOptions    []Text // as the tool takes them
+	ToolOptions    []Text // command-line options, such as -lock=false
 	Env            map[string]Variable
 	PlanOutput     Text
 	AllowedTeams   []Text
 	Requirements   Requirements
-	Aliases        []Text           // not at the root
-	DependsOn      []Text           // not at the root
-	IgnoreInferred []Text           // not at the root
-	SharesWith     []Text           // not at the root
-	After          []Text           // not at the root
-	Inputs         map[string]Input // not at the root
-	AbandonStates  []Text           // not at the root
-	Moved          []Move           // not at the root
+	Aliases        []Text           // set only by a directory or an instance
+	DependsOn      []Text           // set only by a directory or an instance
+	IgnoreInferred []Text           // set only by a directory or an instance
+	SharesWith     []Text           // set only by a directory or an instance
+	After          []Text           // set only by a directory or an instance
+	Inputs         map[string]Input // set only by a directory or an instance
+	AbandonStates  []Text           // set only by a directory or an instance
+	Moved          []Move           // set only by a directory or an instance
 }
 
 // A Directory is a directory's parsed .assize.yaml.
@@ -63,7 +63,8 @@ var (
 // ParseDirectory parses an .assize.yaml; file is its name in errors. Empty data sets nothing. All
 // problems are returned as one error.
 func ParseDirectory(file string, data []byte) (*Directory, error) {
-	// Most stacks have no settings file, and parsing empty data would still describe every setting.
+	// Return early, because most stacks have no settings file, and even empty data would make the parser visit every
+	// setting.
 	if len(data) == 0 {
 		return &Directory{Layer: Layer{Env: map[string]Variable{}}}, nil
 	}
@@ -150,7 +151,7 @@ func (r *reader) readInstances() []Override {
 		r.Fault(v, "instances is %s, want a list of names or an object of overrides by name", v.Kind)
 		return nil
 	}
-	// An explicitly empty list must not fall back to the var files.
+	// An explicitly empty list is an error, because it must not fall back to the instances that from_var_files derives.
 	if ok && len(out) == 0 {
 		r.Fault(v, "instances is empty; add an instance or remove the key")
 	}
@@ -201,9 +202,9 @@ func wrongWorkspace(name string) string {
 	return ""
 }
 
-const aliasMax = 255 // bytes
+const aliasMax = 255 // the maximum length of a stack's alias, in bytes
 
-// wrongAlias explains why a name is invalid for -p.
+// wrongAlias explains why a name is invalid as a stack's alias, which pull request comments pass to -p.
 func wrongAlias(name string) string {
 	if len(name) > aliasMax {
 		return fmt.Sprintf("invalid alias %q: must be at most %d bytes", strict.Cut(name), aliasMax)

@@ -12,7 +12,7 @@ import (
 // run.
 type Environment struct {
 	Prefix   string // a path prefix made of whole segments; "" matches every path
-	Instance string // "" is any
+	Instance string // "" matches every instance
 	Name     Text   // may be a template
 }
 
@@ -30,7 +30,7 @@ func (r *reader) readEnvironments() []Environment {
 			continue
 		}
 		id := e.Prefix + ":" + e.Instance
-		// Identical keys are already reported as duplicates.
+		// Report only keys that are spelled differently, because identical keys are already reported as duplicates.
 		if before, dup := seen[id]; dup && before != written {
 			r.Fault(m.Key, "environments: %q and %q select the same stacks", strict.Cut(before), strict.Cut(written))
 		}

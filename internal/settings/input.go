@@ -76,7 +76,7 @@ func wrongSelection(text string) string {
 	return ""
 }
 
-// resolveReferences concatenates after, and merges inputs by name.
+// resolveReferences concatenates the after settings of all levels, and merges their inputs settings by variable name.
 func (r *resolver) resolveReferences() {
 	inputs := map[string]Input{}
 	for _, layer := range r.layers {

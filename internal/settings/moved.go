@@ -48,7 +48,8 @@ func (r *reader) readMove() Move {
 	return Move{r.readTemplate("stack", wrongOwnKey), r.readTemplate("from", statemove.WrongAddress), r.readTemplate("to", statemove.WrongAddress)}
 }
 
-// resolveMoves concatenates the entries. Their sources stay as written.
+// resolveMoves concatenates the moved entries of all settings levels. It does not resolve their source stacks to full
+// keys.
 func (r *resolver) resolveMoves() {
 	render := func(t Text, check func(string) string) string {
 		if t.Value == "" {

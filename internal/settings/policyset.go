@@ -7,8 +7,8 @@ import "path"
 // (docs/reference/configuration.md#policies).
 type PolicySet struct {
 	Dir        string   // the file's directory, relative to the governing root: "", or such as "../.."
-	Policies   []Policy // the policies that bind the stack
-	Checks     []Check  // the checks that bind the stack
+	Policies   []Policy // the policies that apply to the stack
+	Checks     []Check  // the checks that apply to the stack
 	Exceptions Text     // an exceptions file for these policies only; may be ""
 }
 
@@ -35,8 +35,8 @@ func (r *Root) PolicySet(configDir, stack string) PolicySet {
 	return policySet
 }
 
-// rebasePath rebases a path that is relative to its settings file's directory. Paths of the governing
-// file are unchanged.
+// rebasePath makes a path from a settings file in configDir relative to the root of the governing assize.yaml.
+// configDir is "" for the governing file itself, whose paths are unchanged.
 func rebasePath(configDir, name string) string {
 	if configDir == "" || path.IsAbs(name) {
 		return name

@@ -66,7 +66,7 @@ func (a ApplyPolicy) MergeMethod() (method string, withoutApply bool) {
 	return strings.CutSuffix(a.AutoMerge.Value, whenReady)
 }
 
-// autoMerge reads apply.auto_merge, which makes sense only if the apply comes first.
+// autoMerge reads apply.auto_merge, which is valid only if pull requests are applied before they are merged.
 func (r *reader) autoMerge(mode Text) Text {
 	if v := r.Got["auto_merge"]; v.Kind == strict.Boolean {
 		r.Fault(v, "auto_merge is a merge method; set it to merge, squash or rebase, or to off")

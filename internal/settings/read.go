@@ -57,7 +57,8 @@ func (r *reader) childReader(name string, known ...string) *reader {
 // entryReader reads one object of a list.
 func (r *reader) entryReader(name string, i int, item strict.Node, known ...string) *reader {
 	e := newReader(r.Diagnostics, r.File, fmt.Sprintf("%s: entry %d", r.keyPath(name), i+1), item)
-	if item.Kind == strict.Null { // the entry itself is missing, not each field
+	// For a null entry, do not report a wrong type; read it as an object without fields.
+	if item.Kind == strict.Null {
 		e.Got = map[string]strict.Node{}
 	} else if e.IsObject() {
 		e.Fields(known)

@@ -23,14 +23,14 @@ type Requirements struct {
 type Requirement struct {
 	Key     string
 	Meaning string
-	At      Position // zero if it has its default
+	At      Position // where the key is set; zero if it has its default
 	Values  []any
 	Refuses bool // with these values, a server can refuse an apply that a checkout would make
 
 	AlwaysShown bool // assize config lists the key even if it has its default
 }
 
-// List describes every field.
+// List returns a description of each field of q, with its key and its value.
 func (q Requirements) List() []Requirement {
 	var checks []any
 	for _, name := range q.Checks.Value {

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
-// The origin of a value that no file sets.
+// fromInstance is reported as the origin of a value that no file sets, because it defaults to the instance's name.
 const fromInstance = "the instance's name"
 
 // DefaultEnvironment is the environment of a stack with no instance and no configured environment.
@@ -122,8 +122,8 @@ func (r *resolver) selectedWorkspace(d *Directory, override Layer, varFile strin
 		t = override.Workspace
 	}
 	if len(d.Instances) == 0 && varFile == "" {
-		// The instance may be derived from the workspace. It then equals the workspace as rendered
-		// without an instance.
+		// The instance's name may have been derived from the workspace setting. In that case it equals the setting's
+		// template as rendered without an instance.
 		alone := resolver{c: &strict.Diagnostics{}, key: stack.Key{Path: r.key.Path}}
 		if name := alone.renderWorkspace(t); name != "" && name == r.key.Instance {
 			r.recordOrigin("workspace", t.At)
@@ -137,8 +137,8 @@ func (r *resolver) selectedWorkspace(d *Directory, override Layer, varFile strin
 	return name
 }
 
-// resolveEnvironment picks the first non-empty value: the instance's, the directory's, the table's, the
-// instance's name, or default.
+// resolveEnvironment picks the stack's environment. It takes the first non-empty value of: the instance's setting, the
+// directory's setting, the environments table, the instance's name, and "default".
 func (r *resolver) resolveEnvironment(table Text) {
 	for _, t := range []Text{r.layers[2].Environment, r.layers[1].Environment, table} {
 		if name := r.renderText("environment", t); name != "" {
@@ -201,7 +201,8 @@ func (r *resolver) renderList(name string, texts []Text, check func(string) stri
 	return out
 }
 
-// resolveEnv merges by name: a value is replaced as a whole.
+// resolveEnv merges the env settings of all levels by variable name. A more specific level replaces a variable's value
+// as a whole.
 func (r *resolver) resolveEnv() {
 	merged := map[string]Variable{}
 	for _, layer := range r.layers {
@@ -248,11 +249,11 @@ func (e *Effective) Override(getenv func(string) string) error {
 type Lookup struct {
 	Root      *Root
 	Directory *Directory
-	Matched   []string // of from_var_files, relative to the directory
+	Matched   []string // the files that from_var_files matches, relative to the directory
 }
 
-// ResolveKey finds the instance that a key names, and resolves it. Warnings are
-// those of [Instances].
+// ResolveKey finds the instance that a stack key names, and returns its merged settings. The warnings are those that
+// [Instances] returns.
 func ResolveKey(l Lookup, key stack.Key) (e Effective, warnings []string, err error) {
 	if key.Repo != "" {
 		return e, nil, problem.New(api.Invalid, "stack %s belongs to another repository", key)

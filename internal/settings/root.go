@@ -14,7 +14,7 @@ type Root struct {
 	Layer             // backend_config, var_files, env, plan_output, apply.allowed_teams and the requirements
 	Tool         Text // "" means auto-detect
 	ToolVersion  Text
-	ProviderHost Text // auto, on or off
+	ProviderHost Text // the provider_host setting: auto, on or off
 	Stacks       Stacks
 	ModulePaths  []string // globs of directories that are never stacks
 	Environments []Environment
@@ -23,7 +23,7 @@ type Root struct {
 	TrustedBots  Positioned[[]string]
 	Propagate    Propagate
 	Drift        DriftChecks
-	HooksSource  Text // pull_request or default_branch
+	HooksSource  Text // where hooks are read from: pull_request or default_branch
 	Terragrunt   Terragrunt
 	Policies     []Policy
 	PolicyOwners PolicyOwners
@@ -37,14 +37,14 @@ type Root struct {
 type Stacks struct {
 	Discover     []string // directory globs; nil if unset, which selects the default rule
 	Include      []string // directories that are stacks regardless of content
-	Exclude      []string // directory globs; overrides both
+	Exclude      []string // directory globs; overrides Discover and Include
 	Ignore       []string // globs of files whose change affects nothing
 	FromVarFiles Text     // a glob relative to a stack's directory; "" derives no instances
 }
 
 // An ApplyPolicy is the apply section of assize.yaml, without the keys that are part of the Layer.
 type ApplyPolicy struct {
-	Mode                   Text // before_merge or on_merge
+	Mode                   Text // when pull requests are applied: before_merge or on_merge
 	AutoMerge              Text // see [ApplyPolicy.MergeMethod]
 	RequireCodeownerReview Positioned[bool]
 	RequireUpToDate        Positioned[bool]

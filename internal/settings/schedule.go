@@ -19,8 +19,8 @@ func (r *reader) readSchedule(name string) Text {
 	return t
 }
 
-// parseSchedule returns nil for an invalid expression. It checks the zone first: the
-// library knows a second spelling of it, and panics where nothing follows it.
+// parseSchedule parses a cron expression, and returns nil if it is invalid. It checks the time zone prefix itself,
+// because the cron library also accepts TZ=, and panics if nothing follows the prefix.
 func parseSchedule(text string) cron.Schedule {
 	zone := "UTC"
 	if rest, ok := strings.CutPrefix(text, "CRON_TZ="); ok {

@@ -5,7 +5,7 @@ import "encoding/json"
 // A shape is the schema of one object. It is recorded from the keys that a reader requests, so
 // every key that is read is in the schema. A nil shape records nothing.
 type shape struct {
-	path   string // of the object, such as stacks.instances
+	path   string // the object's path in the settings file, such as stacks.instances
 	Schema map[string]any
 }
 
@@ -35,7 +35,8 @@ func (s *shape) Object(name string) *shape {
 	return o
 }
 
-// DropDefaults removes the defaults of the keys in some objects, because they are inherited.
+// DropDefaults removes the default values from the schemas of the named objects' keys, because an omitted key inherits
+// its value instead.
 func (s *shape) DropDefaults(objects ...string) {
 	if s == nil {
 		return

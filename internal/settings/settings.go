@@ -27,8 +27,8 @@ const (
 type Effective struct {
 	Path, Instance string
 	Workspace      string // "" selects none
-	Environment    string // never empty
-	Tool           string // tofu or terraform; "" is the one that is found
+	Environment    string // the stack's deployment environment; never empty
+	Tool           string // tofu or terraform; "" means auto-detect
 	ToolVersion    string
 	ProviderHost   string   // auto, on or off
 	BackendConfig  []string // name=value, or a file relative to the root
@@ -36,15 +36,15 @@ type Effective struct {
 	Watch          []string // globs relative to the root
 	ToolOptions    []string // such as -lock=false; a later one overrides an earlier one
 	Env            map[string]PerMode
-	Aliases        []string // for -p in comments
+	Aliases        []string // other names for the stack, for -p in pull request comments
 	DependsOn      []string
 	IgnoreInferred []string
-	SharesWith     []string // keys or directories
+	SharesWith     []string // the shares_with setting: stack keys or directories
 	After          []stack.Reference
-	Inputs         []stack.Input // by variable
+	Inputs         []stack.Input // the entries of the inputs setting, sorted by variable name
 	Moved          []statemove.Entry
 	AbandonStates  []string
-	PlanOutput     string // full or summary
+	PlanOutput     string // the plan_output setting: full or summary
 	AllowedTeams   []string
 	Requirements   Requirements
 	Terragrunt     UnitSettings

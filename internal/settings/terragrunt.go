@@ -13,14 +13,14 @@ import (
 // Terragrunt is the section terragrunt of assize.yaml (docs/reference/terragrunt.md).
 type Terragrunt struct {
 	Enabled       Positioned[bool]
-	Version       Text // exact; "" accepts the one that is found
+	Version       Text // the exact Terragrunt version; "" accepts the installed version
 	ConstantMocks []ConstantMocks
 }
 
 // ConstantMocks names mock outputs that are deliberate constants, and so may be applied.
 type ConstantMocks struct {
 	Stacks  []string // globs of unit directories; empty means all
-	Outputs []string // DEPENDENCY.OUTPUT or DEPENDENCY.*
+	Outputs []string // each entry has the form DEPENDENCY.OUTPUT or DEPENDENCY.*
 	At      Position
 }
 
@@ -28,7 +28,7 @@ type ConstantMocks struct {
 type UnitSettings struct {
 	Enabled       bool
 	Version       string
-	ConstantMocks []string // DEPENDENCY.OUTPUT or DEPENDENCY.*
+	ConstantMocks []string // the mock outputs that may be applied: DEPENDENCY.OUTPUT or DEPENDENCY.*
 }
 
 // AllowsMock reports whether the mock of an output may be applied. dependency may have

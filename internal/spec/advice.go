@@ -186,7 +186,8 @@ func (s *source) failedExpression(e errors.Error) ast.Node {
 	return failed
 }
 
-// expressionAt returns the smallest computation or clause around a position in the same field, or nil.
+// expressionAt returns the smallest computed expression or comprehension clause that contains a source position,
+// without leaving the innermost field. It returns nil if there is none.
 func (s *source) expressionAt(at token.Pos) ast.Node {
 	f, err := parser.ParseFile(at.Filename(), s.Files[s.absolutePath(at.Filename())])
 	if err != nil {
@@ -201,7 +202,8 @@ func (s *source) expressionAt(at token.Pos) ast.Node {
 		case *ast.Field:
 			around = nil
 			_, isDynamic := n.Label.(*ast.ParenExpr)
-			if isDynamic && n.Value.Pos().Offset() == at.Offset() { // CUE reports a label at its value
+			// CUE reports an error in a computed field name at the position of the field's value.
+			if isDynamic && n.Value.Pos().Offset() == at.Offset() {
 				around = n.Label
 				return false
 			}
@@ -216,7 +218,7 @@ func (s *source) expressionAt(at token.Pos) ast.Node {
 	return around
 }
 
-// describeOperands names the references in an expression, which may be nil.
+// describeOperands lists the references in a failed expression, for a message. The expression may be nil.
 func describeOperands(failed ast.Node) string {
 	var names []string
 	var visit func(n ast.Node) bool
@@ -267,8 +269,8 @@ func (s *source) unknownField(path []string) string {
 	return typ + " has no field " + last + meantOr(last, names)
 }
 
-// unknownOutside is like unknownField for fields outside resources: provider settings and component
-// inputs.
+// unknownOutside suggests a correction for an unknown field outside a resource: a provider setting or a component
+// input.
 func (s *source) unknownOutside(path []string) string {
 	last := path[len(path)-1]
 	for _, t := range s.found.providers {

@@ -15,8 +15,8 @@ import (
 // in a chain of components that test their parameters for existence.
 const surveysMax = 20
 
-// defaultRounds is the number of evaluations that fix referenced defaults: one for the arguments that have no
-// references of their own, and one for the other arguments.
+// defaultRounds is the number of extra evaluations that turn the defaults of referenced arguments into fixed values:
+// one for the arguments that have no references of their own, and one for the other arguments.
 const defaultRounds = 2
 
 // An attempt is one way to evaluate a surveyed specification.
@@ -25,7 +25,7 @@ type attempt struct {
 	strict    bool          // let no failure that an unknown value causes go unnoticed (strict.go)
 	partial   []declaration // the declared structs that must not be looped over
 	complete  []declaration // the declared structs whose fields the tool must check
-	defaults  []string      // see [compiler.fixReferencedDefaults]
+	defaults  []string      // the CUE declarations from [compiler.fixReferencedDefaults]
 }
 
 // compileSpecification discovers a specification's items, and then evaluates it with their addresses.
@@ -58,7 +58,8 @@ func (s *source) compileInAttempts(tools Toolbox) (*compiler, error) {
 	if c, err = s.compileAttempt(tools, a); err != nil && len(a.partial) > 0 {
 		c, err = s.compileWithDeclaredFields(tools)
 	}
-	if err != nil && isConflict(first) { // the first message is closest to the user's text
+	// If every attempt fails, report the first attempt's conflict, because its message is closest to the user's text.
+	if err != nil && isConflict(first) {
 		return nil, first
 	}
 	return c, err
@@ -79,8 +80,9 @@ func (s *source) compileWithDeclaredFields(tools Toolbox) (*compiler, error) {
 	return s.compileAttempt(tools, a)
 }
 
-// survey finds the items, their addresses and their unknown attributes. A test such as #key != _|_ can declare
-// resources, and holds for an unknown value only once that is marked, so then the survey is repeated.
+// survey evaluates the specification to find its resources, their addresses and their unknown attributes. A condition
+// such as #key != _|_ can declare resources, and holds for an unknown value only after that value is marked as unknown.
+// If the source has such conditions, survey therefore repeats the evaluation.
 func (s *source) survey(tools Toolbox) error {
 	var files map[string][]byte
 	var rewrite *rewriter
@@ -113,10 +115,12 @@ func (s *source) compileAttempt(tools Toolbox, a attempt) (*compiler, error) {
 	if err != nil || !hasGuards {
 		return first, err
 	}
-	assumed, places := first.out, first.result.Places // only these are kept, to free the first evaluation
+	// Keep only these two results, so that the memory of the first evaluation can be freed.
+	assumed, places := first.out, first.result.Places
 	a.strict = true
 	c, _, err := s.compileOnce(tools, a)
-	// The first evaluation succeeded and differed only in its assumptions, so they caused this failure.
+	// The first evaluation succeeded, and the strict one differs only in its assumptions about unknown values, so those
+	// assumptions caused this failure.
 	if lacksHint(err) {
 		return nil, s.assumptionError()
 	}
@@ -202,7 +206,8 @@ func (c *compiler) compareWith(other configuration) error {
 	return c.src.assumptionError()
 }
 
-// assumptionError refuses a specification whose two evaluations differ at a place that is not known.
+// assumptionError returns the error for a specification whose result depends on an unknown value, when the responsible
+// expression is not known. It lists all defaults and comparisons that could be the cause.
 func (s *source) assumptionError() error {
 	return invalidError("%s", withPositions("evaluating "+s.Name+":\n"+decidedByUnknown, s.fallbackPositions())).WithHint(decidedByUnknownHint)
 }

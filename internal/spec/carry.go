@@ -49,7 +49,8 @@ func (w *fileRewriter) withParts(n *ast.Interpolation) ast.Expr {
 	whole := s.arg(n)
 	s.when("if "+whole+" != _|_", whole)
 	s.when(ifAllExist, "__string & "+schema.Unknown)
-	// The cases are elements of a list, because a loop in CUE 0.17 loses errors about a value that embeds comprehensions.
+	// orElse puts the cases into a list instead of embedding them, because a loop in CUE 0.17 loses errors about a
+	// value that embeds comprehensions.
 	value := s.arg(s.orElse(n))
 	return s.parse("{#parts: " + s.arg(parts) + ", " + value + "}")
 }

@@ -22,9 +22,9 @@ type compiler struct {
 	src       *source
 	tools     Toolbox
 	value     cue.Value
-	providers map[string]*provider // by the path of their struct
-	items     map[string]*item     // by the tool's address
-	emitting  string               // the address of the item or the output, or the provider
+	providers map[string]*provider // by the CUE path of the provider's struct
+	items     map[string]*item     // the resources, data sources and calls, by OpenTofu address
+	emitting  string               // identifies the resource, output or provider that is being emitted
 	needs     map[string][]need    // dependencies, by the item, output or provider that has them
 	targets   map[string]cue.Value // the values that were looked up, by the tool's address
 	loops     map[string]int       // the depths of the loops around the value being emitted, by their positions
@@ -32,12 +32,12 @@ type compiler struct {
 	out       configuration
 	result    Specification
 
-	requirements []requirement // added to the configuration by finish
+	requirements []requirement // the conditions on unknown values, which finish adds to the configuration
 }
 
 // A provider is one configuration of a provider.
 type provider struct {
-	path   string // of its struct, such as $random
+	path   string // the CUE path of the provider's struct, such as $random
 	source string
 	local  string // the provider's local name in this configuration
 	alias  string // "" for the default configuration
@@ -72,7 +72,7 @@ func (c configuration) blockOf(i *item) map[string]any {
 	return section[i.typ][naming.Tool(i.path)]
 }
 
-// emitSpecification emits the configuration of an attempt.
+// emitSpecification generates the OpenTofu configuration for one attempt at evaluating the specification.
 func (c *compiler) emitSpecification(a attempt) error {
 	found := &surveyResult{tools: c.tools, hasOwnPaths: a.strict}
 	found.walkFields(c.value, nil)
@@ -148,7 +148,7 @@ func (c *compiler) checkFieldsKnown(v cue.Value) error {
 			return c.src.computationError(member, fieldNames(definition(field.Value, "failed")))
 		}
 		if v.IncompleteKind() == cue.ListKind && !field.isList() && len(fieldNames(field.Value)) == 0 {
-			continue // an element that declares nothing is checked where it is used
+			continue // a list element without fields is checked where it is used
 		}
 		switch field.IncompleteKind() {
 		case cue.BottomKind:

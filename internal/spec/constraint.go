@@ -19,7 +19,7 @@ import (
 // A conditionWriter translates the constraints of one value.
 type conditionWriter struct {
 	*compiler
-	depth       int      // of the loops in the condition
+	depth       int      // the nesting depth of the loops in the condition
 	unsupported []string // constraints for which the tool has no expression
 }
 
@@ -33,7 +33,8 @@ func allOf(conditions ...code) code {
 	return code(strings.Join(all, " && "))
 }
 
-// anyOf joins alternatives. Each is tried by itself, because it may expect another type.
+// anyOf returns a condition that holds if any of the given conditions does. Each is tried separately, because each may
+// expect a value of a different type.
 func anyOf(conditions ...code) code {
 	if slices.Contains(conditions, "") {
 		return ""
@@ -80,7 +81,8 @@ func (w *conditionWriter) ofAlternatives(v cue.Value, alternatives []cue.Value, 
 		}
 	}
 	if _, hasDefault := v.Default(); hasDefault && !v.IsConcrete() && longest >= 0 {
-		// CUE can take an open list for a duplicate of the default, as in [...string] | *[]. A longer list reveals it.
+		// CUE can drop an open list as a duplicate of the default, as in [...string] | *[]. Unifying with a list longer
+		// than the other alternatives reveals the open list.
 		longer := v.Unify(cuecontext.New().CompileString("[" + strings.Repeat("_, ", longest+1) + "...]"))
 		for _, a := range alternativesOf(longer) {
 			if elements := members(a); len(elements) > longest {
@@ -106,7 +108,7 @@ func alternativesOf(v cue.Value) []cue.Value {
 func (w *conditionWriter) ofAlternative(v choice, x code, isWhole bool) code {
 	switch {
 	case v.isScalar():
-		e, _ := compileScalar(v.Value) // it is concrete
+		e, _ := compileScalar(v.Value) // cannot fail, because the value is concrete
 		return codef("%s == %s", x, e.toHCL())
 	case v.isList():
 		return w.ofList(v.Value, x)
@@ -114,7 +116,8 @@ func (w *conditionWriter) ofAlternative(v choice, x code, isWhole bool) code {
 		return w.ofStruct(v.Value, x, isWhole)
 	}
 	syntax := v.Syntax(cue.Final())
-	if file, is := syntax.(*ast.File); is { // it has imports
+	// CUE returns a whole file if the expression needs imports. The expression is the file's last declaration.
+	if file, is := syntax.(*ast.File); is {
 		syntax = file.Decls[len(file.Decls)-1]
 	}
 	if embedded, is := syntax.(*ast.EmbedDecl); is {
@@ -155,7 +158,8 @@ var (
 	}
 )
 
-// ofConstraint translates a type, a bound or a validator. The tool converts between basic types, so they have no condition.
+// ofConstraint translates a CUE type, bound or validator to an HCL condition on x. Basic types need no condition,
+// because OpenTofu converts between them.
 func (w *conditionWriter) ofConstraint(term ast.Expr, x code) (condition code, isSupported bool) {
 	var args []ast.Expr
 	if call, is := term.(*ast.CallExpr); is {
@@ -241,7 +245,8 @@ func (w *conditionWriter) ofStruct(v cue.Value, x code, isWhole bool) code {
 		field := choose(fieldOf(v, name))
 		switch isEmitted := field.isSettled() || w.hasOrigin(field, w.emitting); {
 		case isWhole && isEmitted:
-		case field.isSettled() && !field.isScalar() && !field.has("refs"): // CUE would create the collection if it were absent
+		case field.isSettled() && !field.isScalar() && !field.has("refs"):
+			// CUE would create this collection if it were absent, so the condition requires that it is present.
 			all = append(all, codef("can(%s)", entry(name)), w.ofMember(field.written, entry(name)))
 		default:
 			all = append(all, w.ofMember(field.written, entry(name)))
@@ -262,13 +267,16 @@ func (w *conditionWriter) ofStruct(v cue.Value, x code, isWhole bool) code {
 
 // ofMember returns the condition for a member x of an unknown collection, which may be unified with another unknown value.
 func (w *conditionWriter) ofMember(v cue.Value, x code) code {
-	if v.Err() != nil { // an optional field that must be absent
+	// A member that is an error is an optional field that must be absent.
+	if v.Err() != nil {
 		return "false"
 	}
 	if chosen := choose(v); chosen.isUnknown() && w.hasOrigin(chosen, w.emitting) {
 		earlier := w.requirements
 		e, err := w.compileArgument(v)
-		w.requirements = earlier // the member may be in an alternative that does not apply
+		// Discard the requirements that compiling added, because the member may be in an alternative that does not
+		// apply.
+		w.requirements = earlier
 		if err == nil {
 			return codef("%s == %s", x, e.toHCL())
 		}

@@ -11,11 +11,12 @@ import (
 
 // A need is a dependency of one item, output or provider on another.
 type need struct {
-	of string // a key of compiler.needs
+	of string // the dependency, as a key of compiler.needs
 	by cue.Value
 }
 
-// addDependency records that the thing being emitted depends on another through a value.
+// addDependency records that the resource, output or provider being emitted depends on the object with the key of. by
+// is the value that causes the dependency.
 func (c *compiler) addDependency(of string, by cue.Value) {
 	if c.needs == nil {
 		c.needs = map[string][]need{}
@@ -61,7 +62,7 @@ func visiblePath(p cue.Path) string {
 	return cue.MakePath(all...).String()
 }
 
-// specName returns a thing's name in the specification.
+// specName returns the name that the specification uses for a node of the dependency graph.
 func (c *compiler) specName(key string) string {
 	if i := c.items[key]; i != nil {
 		return i.path
@@ -80,8 +81,8 @@ func (c *compiler) findCycle() []need {
 	return nil
 }
 
-// findRevisited finds a thing on a cycle reachable from from, or "". done holds things known to reach no
-// cycle.
+// findRevisited returns a node of the dependency graph that is on a cycle and is reachable from the node from, or "".
+// done holds the nodes that are known to reach no cycle.
 func (c *compiler) findRevisited(from string, on, done map[string]bool) string {
 	switch {
 	case on[from]:
@@ -100,11 +101,11 @@ func (c *compiler) findRevisited(from string, on, done map[string]bool) string {
 	return ""
 }
 
-// shortestCycle returns the shortest cycle through a thing.
+// shortestCycle returns the shortest dependency cycle through a resource, output or provider.
 func (c *compiler) shortestCycle(thing string) []need {
 	type step struct {
 		need
-		before int // in steps; -1 for the first
+		before int // the index of the previous step in steps; -1 for the first step
 	}
 	var steps []step
 	seen := map[string]bool{}

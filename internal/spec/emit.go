@@ -283,7 +283,7 @@ func (c *compiler) compileAttribute(v cue.Value, a *schema.Attribute, at string)
 	e, err := c.compileObjects(v, a.Nesting.Mode, a.Nesting.Mode == schema.Single, at,
 		func(v cue.Value, at string) (object, error) { return c.compileBlock(v, nested, at) })
 	if o, ok := e.(object); ok && len(o) == 0 && a.Computed {
-		return nil, err // nothing is set inside a computed value
+		return nil, err // an empty object leaves a computed attribute unset
 	}
 	return e, err
 }

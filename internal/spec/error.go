@@ -171,7 +171,8 @@ func (s *source) firstPosition(v cue.Value) (file string, line int) {
 		return file, line
 	}
 	if path := v.Path().Selectors(); len(path) > 0 && choose(v).has("loops") {
-		// CUE 0.17 can panic when it evaluates the conjuncts of two translated loops one by one.
+		// Use the position of the top-level field, because CUE 0.17 can panic when it evaluates the conjuncts of two
+		// translated loops one by one.
 		return s.userPosition(s.tops[selectorName(path[0])])
 	}
 	for _, p := range sourcePositions(v) {

@@ -112,8 +112,8 @@ func (e *Evaluation) sendRequest(req request, raw []byte) (response, error) {
 	return a, a.Error.toError()
 }
 
-// processError attributes a process's failure to respond to the specification, unless the system could not
-// run the process.
+// processError converts the error of a child process that did not respond into an [Error] of the specification. An
+// error that means that the system could not run the process is returned unchanged.
 func (e *Evaluation) processError(err error) error {
 	code := problem.Code(err)
 	if code == api.Unavailable {
@@ -128,7 +128,7 @@ func (e *Evaluation) processError(err error) error {
 
 // Operations of the child process.
 const (
-	opParse    = "parse"   // parses the script
+	opParse    = "parse"   // parses the specification's CUE files
 	opRequire  = "require" // finds the required providers
 	opSetTools = "equip"   // supplies the schemas of the tool and the providers
 	opCompile  = "compile"
@@ -155,11 +155,11 @@ func (a response) isResponseTo(op string) bool {
 	return (a.Required != nil) == (op == opRequire) && (a.Specification != nil) == (op == opCompile)
 }
 
-// A failure is a problem, without its cause.
+// A failure is an error as the child process sends it to its parent: the code, message and hint, without the cause.
 type failure struct {
 	Code          api.Code
 	Message, Hint string
-	Specification bool // it is an [Error]
+	Specification bool // the error is an [Error], which the specification has caused
 }
 
 func encodeFailure(err error) *failure {

@@ -24,7 +24,7 @@ func (c code) toJSON() any   { return "${" + string(c) + "}" }
 func (c code) toHCL() string { return string(c) }
 
 // A template is text with expressions in it.
-type template []expression // of code and plain text
+type template []expression // each element is code or plain text
 
 // with returns the template with more parts. Adjacent texts are joined, so that they are escaped together, and a
 // dollar sign before an expression becomes an expression, because $${ would be an escape.
@@ -70,7 +70,8 @@ func (t template) toHCL() string {
 	return `"` + b.String() + `"`
 }
 
-// A converted is an interpolation of one value that may not be a string. In a template, the tool would keep its type.
+// A converted is a string interpolation that consists of a single value, which may not be a string. It is not a plain
+// template, because OpenTofu would keep the value's type in "${x}".
 type converted struct{ of code }
 
 func (c converted) toJSON() any   { return code(c.toHCL()).toJSON() }
@@ -79,7 +80,7 @@ func (c converted) toHCL() string { return "tostring(" + c.of.toHCL() + ")" }
 // A loop is a for expression. Its variables are named after its depth, as key1 and item1.
 type loop struct {
 	over, value expression
-	key         expression // nil in a list
+	key         expression // nil if the loop builds a list
 	depth       int
 }
 
@@ -106,7 +107,7 @@ func escapeTemplate(s string) string {
 
 // quoteHCL returns s as a quoted HCL string. HCL shares Go's syntax for the escapes that JSON needs.
 func quoteHCL(s string) string {
-	quoted, _ := json.Marshal(escapeTemplate(s)) // a string always can be
+	quoted, _ := json.Marshal(escapeTemplate(s)) // a string always encodes
 	return string(quoted)
 }
 

@@ -24,7 +24,8 @@ func fillObjects(e expression, t *schema.Type) expression {
 	case tuple:
 		for i, element := range e {
 			if _, isObject := element.(object); !isObject && t.Element != nil && t.Element.Name == "object" {
-				fillObjects(element, t) // a nested list, which flatten splices in
+				// This is a nested list that flatten splices in, so it has the outer list's type.
+				fillObjects(element, t)
 			} else {
 				e[i] = fillObjects(element, t.Element)
 			}

@@ -52,7 +52,8 @@ func mayBePartial(e ast.Expr) bool {
 	return true
 }
 
-// guardCall guards the functions that look into a collection without requiring its members to be concrete.
+// guardCall guards calls of the CUE functions, such as len, that inspect a collection without requiring its members to
+// be concrete, and so could give a wrong result for an unknown value.
 func (w *fileRewriter) guardCall(n *ast.CallExpr) ast.Expr {
 	if len(n.Args) == 0 {
 		return n
@@ -73,7 +74,8 @@ func (w *fileRewriter) guardCall(n *ast.CallExpr) ast.Expr {
 		s.when(ifHoldsUnknown(first)+ifResult("true"), w.failure(n))
 	case "list.FlattenN":
 		s.when(" if "+call+" != _|_ for element in "+call+ifUnknown("element")+" if (element & [...]) != _|_", w.failure(n))
-		// list.FlattenN also turns the default of an unknown value into a constraint.
+		// list.FlattenN also turns the default of an unknown value into a constraint, so the call must fail if its
+		// result has such an element.
 		s.when(" if "+call+" != _|_ for element in "+call+ifCarries("element", "either")+` if "\(`+firstCopy("element")+`)" != _|_`, w.failure(n))
 	}
 	return s.orElse(n)
@@ -112,7 +114,7 @@ func collectionValidator(e ast.Expr) (name string, args []ast.Expr) {
 	return name, args
 }
 
-// onlyUnknown unifies only with an unknown value.
+// onlyUnknown is CUE text that unifies only with a value that is unknown until apply.
 const onlyUnknown = "{_, #either: *0 | __int, #isUnknown: true & (#either > 0)}"
 
 // carryValidator makes a collection carry its validator, which CUE runs on the known part and then forgets.
@@ -123,7 +125,8 @@ func (w *fileRewriter) carryValidator(n ast.Expr) ast.Expr {
 	if strings.Contains(name, ".Min") || strings.Contains(name, ".Max") {
 		text += ` \(` + s.arg(args[0]) + `)`
 	}
-	// A minimum would reject an unknown collection, which looks empty to CUE.
+	// A validator of the minimum size would reject an unknown collection, which looks empty to CUE, so unknown values
+	// are accepted as an alternative.
 	if w.translate && strings.Contains(name, ".Min") {
 		validator = "({_, #either?: 0} & " + validator + " | " + onlyUnknown + ")"
 	}

@@ -8,8 +8,9 @@ import (
 
 // A merger collects the arguments of the tool's merge function, for a struct that was unified from several.
 type merger struct {
-	known, open []expression // the structs; an open one is completed by the tool
-	targets     []choice     // the values of the referenced structs
+	// known holds the structs to merge whose fields CUE knows, and open the structs that only OpenTofu can complete.
+	known, open []expression
+	targets     []choice // the values of the referenced structs
 }
 
 // compileMerge converts a struct that has references or derivations, and perhaps fields of its own.
@@ -78,7 +79,8 @@ func (c *compiler) collectMerged(v choice, refs []string, at string) (merger, er
 	for _, ref := range refs {
 		t := c.target(ref)
 		lacksField := slices.ContainsFunc(fieldNames(t.Value), func(name string) bool { return !fieldOf(v.Value, name).Exists() })
-		if lacksField || c.addsOrigin(v, t, at) { // v overrides the default that the referenced attribute has
+		// Skip a reference whose default value v overrides.
+		if lacksField || c.addsOrigin(v, t, at) {
 			continue
 		}
 		m.targets = append(m.targets, t)

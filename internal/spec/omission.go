@@ -36,7 +36,8 @@ func (c *compiler) checkObjects(v cue.Value, e expression, t *schema.Type) error
 		parts = []expression{e.value}
 	case tuple:
 		parts = e
-		if t.Name == "object" { // a nested list, which flatten splices in
+		// A list in the place of an object is a nested list that flatten splices in, so it has the outer list's type.
+		if t.Name == "object" {
 			partType = t
 		}
 	case toolCall:
@@ -70,7 +71,8 @@ func (c *compiler) fieldError(v cue.Value, name string, names []string) error {
 	return err.WithHint("remove it; if other fields only read it, make it a hidden field or a definition, as in _%s or #%[1]s", name)
 }
 
-// checkUnset refuses a value that would be omitted although it offers values, as "a" | "b" does.
+// checkUnset refuses an undecided choice between values, such as "a" | "b", because the configuration would silently
+// omit the field.
 func (c *compiler) checkUnset(v choice) error {
 	count := countValues(v)
 	if count == 0 {
@@ -106,7 +108,8 @@ func (c *compiler) providerConstraint(path []cue.Selector) choice {
 	section := map[string]string{"managed": "Resource", "data": "Data", "ephemeral": "Ephemeral", "call": "Function"}[i.kind]
 	v := fieldOf(definition(i.provider.value, section), i.typ)
 	for _, step := range path[len(i.value.Path().Selectors()):] {
-		// An object is incomplete without an address, and patterns and optional fields apply only to a field that exists.
+		// Fill in a placeholder address, because an object is incomplete without one. Then create the field, because
+		// patterns and optional fields apply only to a field that exists.
 		if definition(v, "at").Exists() {
 			v = v.FillPath(cue.MakePath(cue.Def("at")), nowhere)
 		}

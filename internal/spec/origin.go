@@ -14,7 +14,7 @@ import (
 // A value's origins are its references and its derivations. Unification keeps the origins of both sides, so a
 // value may have become more than the attribute that it refers to. This file compares the two.
 
-// derivations are the definitions in which a value carries the expression that yields it.
+// derivations names the CUE definitions, such as #call, in which a value records the expression that computes it.
 var derivations = []string{"call", "loops", "parts", "variable"}
 
 // carriedReferences returns the addresses that a value carries, other than own and the addresses below own.
@@ -52,7 +52,7 @@ func (c *compiler) lookupAddress(ref string) cue.Value {
 	return v
 }
 
-// target returns the value that is emitted for an address.
+// target returns the value that the specification gives to the OpenTofu address ref, with its disjunction decided.
 func (c *compiler) target(ref string) choice {
 	chosen, _ := c.decide(c.lookupAddress(ref), ref)
 	return chosen
@@ -123,13 +123,16 @@ func (c *compiler) standsFor(part, whole choice, own string) bool {
 func (c *compiler) memberStandsFor(part, whole cue.Value, own string) bool {
 	a, _ := c.decide(part, own)
 	b, _ := c.decide(whole, own)
-	if a.isScalar() && !a.isUnknown() && b.byDefault && b.isUnknown() { // the unknown value may select another alternative than the default
+	// The unknown value in whole may turn out to select another alternative than the default, so a known scalar cannot
+	// replace it.
+	if a.isScalar() && !a.isUnknown() && b.byDefault && b.isUnknown() {
 		return false
 	}
 	return part.Exists() && whole.Exists() && c.standsFor(a, b, own)
 }
 
-// fieldsStandFor compares two structs. whole may have further fields that are only constraints.
+// fieldsStandFor reports whether the struct part has the same field values as the struct whole. whole may have further
+// fields that are only constraints.
 func (c *compiler) fieldsStandFor(part, whole choice, own string) bool {
 	for _, name := range fieldNames(part.Value) {
 		if !c.memberStandsFor(fieldOf(part.Value, name), fieldOf(whole.Value, name), own) {
@@ -166,7 +169,8 @@ func setsField(v choice) bool {
 	})
 }
 
-// copiesField reports whether a field of a struct is a reference to another. It marks each field, and looks for one with two marks.
+// copiesField reports whether a field of a struct is a reference to another field of that struct. It gives each field a
+// distinct mark, and looks for a field that ends up with two marks.
 func copiesField(v cue.Value) bool {
 	names := fieldNames(v)
 	if len(names) < 2 {

@@ -16,16 +16,16 @@ import (
 // cannot list the definitions, optional fields and patterns of a value, so the places are taken from the syntax.
 type probe struct {
 	path []string // selectors in CUE syntax, or anyMember
-	// always is set if the expression has a constraint at this place. Otherwise it has a value there, which matters
-	// only if it is not the unknown value itself.
+	// always is set if the expression has a constraint at the path. Otherwise it has a value at the path, which can
+	// reject an unknown value only if it is not that same value.
 	always bool
-	deep   bool   // any unknown value below the place is in doubt
-	typ    string // the expression has only this basic type
+	deep   bool   // any unknown value nested below the path could be rejected
+	typ    string // if not "", the expression's only constraint is this basic type
 }
 
 const (
 	anyMember = "*"
-	probesMax = 1000 // of one expression; more become one deep probe
+	probesMax = 1000 // the limit for one expression; more probes are replaced by one deep probe
 )
 
 // A prober finds probes. It follows references by name, in any scope, so it may find too many.
@@ -116,7 +116,8 @@ func (p prober) probesOfName(name string) []probe {
 	p.byName[name] = nil // a recursive definition adds nothing
 	probes := p.probesOfAll(p.bindings[name])
 	if slices.ContainsFunc(p.bindings[name], func(e ast.Expr) bool { return isLookup(e) && !strings.HasPrefix(lastName(e), "#") }) {
-		// A parameter that is given a reference brings its own constraints, which hold in every alternative.
+		// A component's parameter that is set to a reference gets the constraints of the referenced value, and those
+		// hold in every alternative.
 		probes = append(slices.DeleteFunc(probes, func(own probe) bool { return len(own.path) == 0 && !own.deep }), probe{})
 	}
 	p.byName[name] = probes
@@ -128,11 +129,12 @@ func (p prober) probesOfLookup(e ast.Expr) []probe {
 	switch {
 	case isResource(e), slices.Contains(sections, name):
 		return nil
-	case slices.Contains([]string{"list", "net", "time", "uuid"}, importPath(from)): // a validator without arguments
+	case slices.Contains([]string{"list", "net", "time", "uuid"}, importPath(from)):
+		// A name selected from one of these packages is a validator without arguments.
 		return p.probesOfCall(&ast.CallExpr{Fun: e})
 	}
 	all := p.probesOfName(name)
-	// The name may be a resource's attribute, for which the syntax shows only the type.
+	// The name may be a resource's attribute, whose value the syntax does not show, so the value itself is probed too.
 	if !strings.HasPrefix(name, "#") {
 		all = append(all, probe{})
 	}
@@ -152,7 +154,8 @@ func (p prober) probesOfCall(e *ast.CallExpr) []probe {
 		return []probe{{always: true}, {deep: !strings.Contains(name, ".Min") && !strings.Contains(name, ".Max")}}
 	}
 	name := functionName(e.Fun)
-	if isComputation(e) || name == "error" { // a validator, or a function whose result is no unknown value
+	// The call is a validator, or a function whose result is never an unknown value.
+	if isComputation(e) || name == "error" {
 		return []probe{{always: true}}
 	}
 	schemas := e.Args
@@ -160,7 +163,8 @@ func (p prober) probesOfCall(e *ast.CallExpr) []probe {
 		schemas = []ast.Expr{&ast.IndexExpr{X: e.Args[len(e.Args)-1], Index: ast.NewIdent("_")}}
 	}
 	all := p.probesOfAll(schemas)
-	for i := range all { // these schemas may not be unified with the value
+	// The function's schema arguments may not be unified with the value, so their probes count as constraints.
+	for i := range all {
 		all[i].always = all[i].always || name != "close" && all[i].typ == ""
 	}
 	return all
@@ -201,7 +205,8 @@ func (p prober) probesOfStruct(e *ast.StructLit) []probe {
 
 func (p prober) probesOfList(e *ast.ListLit) []probe {
 	var all []probe
-	if !isOpenType(e) { // it constrains the length
+	// A list that is not an open type such as [...string] constrains the length.
+	if !isOpenType(e) {
 		all = append(all, probe{always: true})
 	}
 	hasIndexes := true
@@ -281,7 +286,8 @@ func (p probe) clauses(x string) string {
 	if p.always {
 		return clauses
 	}
-	// The value is in doubt if it has two origins, or if it has a concrete value or a default and does not accept every other value.
+	// An unknown value could be rejected here if it was unified from two origins, or if it has a concrete value or a
+	// default and does not accept every other value.
 	return clauses + " let one = " + firstCopy(x) + ` if len([if one.#sources != _|_ for e in one.#sources {0}, if one.#parts != _|_ {0}, if one.#call != _|_ {0},` +
 		` if "\(one)" != _|_ if len([` + rejectsOthers(x) + `]) > 0 for e in [1, 2] {0}]) > 1`
 }

@@ -48,7 +48,8 @@ func refersOutside(v cue.Value, address string) bool {
 		slices.ContainsFunc(members(chosen.Value), func(member cue.Value) bool { return refersOutside(member, address) })
 }
 
-// maySelect reports whether any expression may select an attribute from the resource with a name.
+// maySelect reports whether any expression in the source may select the given attribute from the resource with the
+// given name.
 func (c *constructs) maySelect(resource, attribute string) bool {
 	return slices.ContainsFunc(c.selectedFrom[attribute], func(from string) bool { return from == resource || !c.namesResource(from) })
 }
@@ -65,14 +66,15 @@ func fixDefaults(v cue.Value, inDefault bool) string {
 	case chosen.isStruct():
 		return fixFields(chosen.Value, inDefault)
 	case inDefault:
-		text, _ := chosen.MarshalJSON() // a concrete scalar
+		text, _ := chosen.MarshalJSON() // cannot fail, because the value is a concrete scalar
 		return string(text)
 	}
 	return ""
 }
 
 func fixElements(list cue.Value, inDefault bool) string {
-	if isOpenEmptyList(list) { // CUE takes the empty list for its default
+	// CUE treats [] as the default of a list type such as [...string]. That default must not become a fixed value.
+	if isOpenEmptyList(list) {
 		return ""
 	}
 	var elements []string

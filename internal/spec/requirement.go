@@ -14,7 +14,7 @@ type requirement struct {
 	owner     string // the address of the item or the output that uses the value, if any
 	condition code
 	value     cue.Value
-	err       error // set if the tool cannot check it
+	err       error // set if OpenTofu cannot check the requirement
 }
 
 // checksOutput names the output that holds the requirements on values which no resource or output uses. It is null, so no state has it.
@@ -26,11 +26,12 @@ func (c *compiler) require(v choice, condition code) {
 	}
 }
 
-// requireConstraints records the constraints on a value that was compiled to e, as far as CUE has not checked them.
+// requireConstraints records, for OpenTofu to check, those constraints on v that CUE could not check. e is the compiled
+// form of v.
 func (c *compiler) requireConstraints(v choice, e expression) {
 	w := &conditionWriter{compiler: c, depth: len(c.loops)}
 	switch e.(type) {
-	case plain, atom: // a known entry of an unknown map
+	case plain, atom: // a literal, as in a known entry of an unknown map, leaves nothing to check
 	default:
 		if v.isOpen() {
 			c.require(v, w.ofUnknown(v, code(e.toHCL())))
@@ -52,7 +53,8 @@ func (c *compiler) refuseUnsupported(v choice, w *conditionWriter) {
 // requireWithin records the constraints on the unknown parts of a value that is not compiled from its parts.
 func (c *compiler) requireWithin(v choice, at string) {
 	if v.isOpen() || v.has("validators") {
-		_, _ = c.compileExpression(v.written, at) // a value that cannot be compiled is refused where it is used
+		// Ignore the error: a value that cannot be compiled is refused where it is used.
+		_, _ = c.compileExpression(v.written, at)
 	} else {
 		c.requireInMembers(v, at)
 	}
@@ -78,7 +80,8 @@ func (c *compiler) requireSameEntry(entry choice, name string, open []expression
 	}
 }
 
-// requireAllowedEntry requires that an entry of the unknown structs, if it replaces the default e, is one of the other alternatives.
+// requireAllowedEntry handles a field with the default e in a struct that is merged with unknown structs. It has
+// OpenTofu check that an entry which replaces the default is one of the field's other alternatives.
 func (c *compiler) requireAllowedEntry(entry choice, name string, open []expression, e expression, at string) {
 	w := &conditionWriter{compiler: c, depth: len(c.loops)}
 	known := slices.DeleteFunc(alternativesOf(entry.written), func(a cue.Value) bool { return c.hasOrigin(choice{Value: a}, at) })
@@ -102,7 +105,8 @@ func (c *compiler) requireSameEntries(v choice, open []expression) {
 	for i, first := range open {
 		for _, second := range open[i+1:] {
 			isSame := codef("try(%s[key%d], item%[2]d) == item%[2]d", second.toHCL(), depth)
-			c.require(v, forAll(loop{over: toolCall{"merge", tuple{first, object{}}}, depth: depth, value: isSame})) // merge accepts null
+			// The call of merge turns a null struct into an empty object, which a loop accepts.
+			c.require(v, forAll(loop{over: toolCall{"merge", tuple{first, object{}}}, depth: depth, value: isSame}))
 		}
 	}
 }
@@ -129,7 +133,8 @@ func (c *compiler) requireUnused(v cue.Value, isTemplate bool) {
 	}
 }
 
-// generatedDefinitions hold the origins of a value, and none of its parts.
+// generatedDefinitions are the CUE definitions that the compiler adds to a value. They record facts about the value,
+// such as its origin, and hold no part of the value itself.
 var generatedDefinitions = []string{"#refs", "#sources", "#validators"}
 
 // refuseAssertion refuses a computation with an unknown value if its result is constrained, as in _ok: true & (x < 5).
@@ -183,7 +188,8 @@ func (c *compiler) addOutputCondition(name string, condition code, message strin
 func (c *compiler) describeRequirement(r requirement) (condition code, message string) {
 	condition = codef("try(%s, false)", r.condition)
 	hasReference := slices.ContainsFunc(slices.Collect(maps.Keys(c.items)), func(at string) bool { return strings.Contains(string(condition), at) })
-	if !hasReference { // the tool rejects a condition without one
+	// OpenTofu rejects a condition that refers to nothing, so add a reference that always holds.
+	if !hasReference {
 		condition = `path.module != "" && ` + condition
 	}
 	where := valuePath(r.value)

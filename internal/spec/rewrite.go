@@ -36,10 +36,10 @@ func (s *source) newRewriter(a attempt) *rewriter {
 // A fileRewriter rewrites one file.
 type fileRewriter struct {
 	*rewriter
-	guards    map[ast.Node]guard            // see [fileRewriter.planGuard]
+	guards    map[ast.Node]guard            // the guard of each expression, from [fileRewriter.planGuard]
 	made      map[ast.Node]bool             // generated clauses and declarations
 	labels    map[*ast.Field]ast.Label      // the user's labels, where a guard has replaced them
-	outerLets map[ast.Node][]*ast.LetClause // see [fileRewriter.bindClauses]
+	outerLets map[ast.Node][]*ast.LetClause // the let clauses that a struct or list declares for [fileRewriter.bindClauses]
 	fields    map[*ast.ForClause][][]string
 	err       error
 }
@@ -49,7 +49,8 @@ func (r *rewriter) rewriteFile(f *ast.File) error {
 		outerLets: map[ast.Node][]*ast.LetClause{}, fields: map[*ast.ForClause][][]string{}}
 	astutil.Apply(f, w.enter, w.leave)
 
-	// Expressions now occur several times, in different scopes, so each occurrence needs identifiers of its own.
+	// Rewriting has repeated some expressions in different scopes. Copy the syntax tree, so that each occurrence has
+	// its own identifiers to resolve.
 	f.Decls = copySyntax(reflect.ValueOf(f.Decls)).Interface().([]ast.Decl)
 	f.Unresolved = nil
 	astutil.Resolve(f, func(token.Pos, string, ...any) {}) // the parser has reported the errors
@@ -171,7 +172,8 @@ type snippet struct {
 	cases []string
 }
 
-// arg returns the placeholder of an expression.
+// arg adds an expression to the snippet, and returns the placeholder, such as $0, that stands for it in the snippet's
+// text.
 func (s *snippet) arg(e ast.Expr) string {
 	s.args = append(s.args, e)
 	return "$" + strconv.Itoa(len(s.args)-1)
@@ -212,26 +214,27 @@ func (s *snippet) parseDecl(text string) ast.Decl {
 	return s.parse("{" + text + "}").(*ast.StructLit).Elts[0]
 }
 
-// ifFails holds if x is an error, or a type without a value.
+// ifFails returns a CUE if clause that holds if x is an error, or a type without a value.
 func ifFails(x string) string { return " if " + x + " == _|_" }
 
-// ifHoldsUnknown holds if x exists, and is or contains a value that is not concrete.
+// ifHoldsUnknown returns CUE if clauses that hold if x exists, and is or contains a value that is not concrete.
 func ifHoldsUnknown(x string) string {
 	return fmt.Sprintf(" if %[1]s != _|_ if ([%[1]s] == [%[1]s]) == _|_", x)
 }
 
-// ifUnknown holds if x itself is ambiguous, as an unknown value is.
+// ifUnknown returns CUE if clauses that hold if x itself is an unresolved disjunction, as an unknown value is.
 func ifUnknown(x string) string {
 	return ifFails("[for e in "+x+" {0}]") + ifHoldsUnknown(x)
 }
 
-// ifCarries holds if x exists and carries a definition.
+// ifCarries returns CUE if clauses that hold if x exists and has the definition #name.
 func ifCarries(x, name string) string {
 	return " if " + x + " != _|_" + ifFails("("+x+" & {_, #"+name+": 0})")
 }
 
-// ifMarked holds if e carries a definition. Selecting it is cheap, but in CUE 0.17 that fails for good on a
-// disjunction that is not a field. Any other expression is therefore tested by a conflict with the definition.
+// ifMarked returns CUE if clauses that hold if e has the definition #name. Selecting the definition is cheap, but in
+// CUE 0.17 that fails permanently on a disjunction that is not a field. An expression that is not a field is therefore
+// tested by a conflict with the definition.
 func (s *snippet) ifMarked(e ast.Expr, name string) string {
 	x := s.arg(e)
 	if isFieldPath(e) {
@@ -278,8 +281,9 @@ func isRegularField(d ast.Decl) bool {
 	return !isName || !strings.ContainsAny(name.Name[:1], "#_")
 }
 
-// firstCopy returns x without the ambiguity of an unknown value.
+// firstCopy returns CUE text for x that can be computed with. An unknown value is a disjunction of two copies, and the
+// text selects the first copy.
 func firstCopy(x string) string { return "(" + x + " & {_, #either: 1})" }
 
-// unknownWith returns an unknown value with declarations.
+// unknownWith returns the CUE text of an unknown value that also has the given declarations.
 func unknownWith(declarations string) string { return "{" + declarations + "} & " + schema.Unknown }

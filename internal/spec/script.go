@@ -19,7 +19,7 @@ import (
 const (
 	textMax       = 64 << 20 // bytes
 	filesMax      = 5000
-	moduleFileMax = 64 << 10 // bytes: it holds only a name and a version
+	moduleFileMax = 64 << 10 // bytes; a module file holds only a name and a version
 )
 
 // home is the virtual directory of a specification's module, which keeps errors and results
@@ -30,9 +30,9 @@ const home = "/specification"
 // because even parsing is unbounded.
 type script struct {
 	Name   string            // the directory's display name
-	Dir    string            // below home, with slashes
-	Module string            // its path
-	Files  map[string][]byte // of CUE, by path below home
+	Dir    string            // the specification's directory, slash-separated and relative to the constant home
+	Module string            // the CUE module path
+	Files  map[string][]byte // the CUE files, by path relative to the constant home
 }
 
 // A reader reads the script of a specification: its own files, those of the packages of
@@ -40,8 +40,9 @@ type script struct {
 // above them, which belong to a package in CUE.
 type reader struct {
 	script
-	root string // absolute path of the module; without a cue.mod, of the specification
-	size int    // of all files, in bytes
+	// root is the absolute path of the CUE module, or of the specification's directory if there is no cue.mod.
+	root string
+	size int // the total size of the files read, in bytes
 }
 
 // readSpecification reads a specification's source and reports its external imports with their positions. It

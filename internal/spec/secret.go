@@ -74,7 +74,7 @@ func isSensitivePath(b *schema.Block, way []cue.Selector) bool {
 	return len(way) > 0 && anySensitive(attributes, blocks)
 }
 
-// anySensitive reports whether any of these, or anything nested in them, is sensitive.
+// anySensitive reports whether any of the attributes and blocks, or anything nested in them, is sensitive.
 func anySensitive(attributes map[string]*schema.Attribute, blocks map[string]*schema.Nested) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(attributes)), func(a *schema.Attribute) bool {
 		return a.Sensitive || anySensitive(nestedAttributes(a), nil)

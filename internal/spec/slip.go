@@ -17,11 +17,13 @@ import (
 // This rejects nothing useful: a definition is reachable only by its name, not through
 // comprehensions or strings.
 type definitions struct {
-	taken map[string]bool // declared by a component or referenced; includes other names too
+	// taken holds the definitions that a component declares or that an expression refers to. It also holds names that
+	// are not definitions.
+	taken map[string]bool
 	given []given
 }
 
-// A given is a definition passed as an argument.
+// A given is a CUE definition, such as #words, that a specification passes to a component as an argument.
 type given struct {
 	name string
 	at   token.Pos

@@ -23,23 +23,26 @@ const Functions = "terraform.io/builtin/functions"
 // module is the module of a specification that has no cue.mod of its own.
 const module = "estate.local"
 
-// A source is the script of a specification, parsed.
+// A source holds the CUE files of a specification, and the facts found by parsing them.
 type source struct {
 	script
-	imports map[string]token.Pos // of packages outside the script
-	words   map[string]bool      // every identifier and every string in the text
-	heavy   []token.Pos          // of potentially expensive constructs
-	tops    map[string]token.Pos // of the fields of the specification's own package
+	// imports holds the position of each import of a package from outside the specification's source.
+	imports map[string]token.Pos
+	words   map[string]bool // every identifier and every string in the text
+	// heavy holds the positions of the constructs that may be expensive to evaluate.
+	heavy []token.Pos
+	// tops holds the positions of the top-level fields of the specification's own package, by name.
+	tops map[string]token.Pos
 	definitions
 	constructs constructs
 
-	// These are set by the survey.
+	// The following fields are set by the survey, the first evaluation, which discovers the resources.
 	found     *surveyResult
 	unknowns  *unknowns
 	addresses []byte // the text of the address file
 }
 
-// parseScript parses a script and returns the error of the first invalid file.
+// parseScript parses the CUE files of a specification, and returns the error of the first invalid file.
 func parseScript(t script) (*source, error) {
 	s := &source{script: t, imports: map[string]token.Pos{}, words: map[string]bool{}, tops: map[string]token.Pos{}, definitions: definitions{taken: map[string]bool{}}}
 	s.constructs = constructs{bindings: map[string][]ast.Expr{}, selectedFrom: map[string][]string{}}
@@ -81,15 +84,17 @@ func (s *source) noteFile(f *ast.File) {
 	s.heavy = append(s.heavy, expensivePositions(f)...)
 }
 
-// A walker visits a script's packages, the specification's own first, and their imports.
+// A walker visits the CUE packages of a specification: first its own package, then the imported ones.
 type walker struct {
 	*script
-	load   func(dir string) error  // adds the files of a directory to the script
+	// load adds the CUE files of a directory to the specification's collected source, script.Files.
+	load   func(dir string) error
 	visit  func(*ast.File)         // called for each file of a package; may be nil
 	follow func(string, token.Pos) // called for each external import
-	ahead  bool                    // read only imports and ignore errors
-	seen   map[string]bool
-	own    int // files of the specification's own package
+	// ahead makes the walker parse only the imports of each file, and ignore syntax errors.
+	ahead bool
+	seen  map[string]bool
+	own   int // the number of files visited in the specification's own package
 }
 
 func (w *walker) walkRoot() error {
@@ -130,10 +135,10 @@ func (s *script) filesIn(dir string) []string {
 	})
 }
 
-// walkFile visits a file of a package and skips others. Above the package's directory it also skips
-// invalid CUE.
+// walkFile visits the file name if it belongs to the package pkg. If the file is in a directory above the package's
+// own, walkFile also skips it if its package clause cannot be parsed.
 func (w *walker) walkFile(name, pkg string, above bool) error {
-	f, _ := parser.ParseFile(name, w.Files[name], parser.ImportsOnly) // errors are reported below
+	f, _ := parser.ParseFile(name, w.Files[name], parser.ImportsOnly) // the full parse below reports syntax errors
 	if above && (f == nil || f.PackageName() != pkg) {
 		return nil
 	}
@@ -167,7 +172,7 @@ func (w *walker) walkImports(f *ast.File) error {
 		name = cmp.Or(name, path.Base(full))
 		rel, own := strings.CutPrefix(full+"/", w.Module+"/")
 		if first, _, _ := strings.Cut(full, "/"); !own && !strings.Contains(first, ".") {
-			continue // CUE's own
+			continue // a package of CUE's standard library
 		}
 		if !own {
 			w.follow(full, spec.Pos())

@@ -27,7 +27,7 @@ type Specification struct {
 	Config  []byte              // the tools' JSON configuration; deterministic
 	Places  map[string]Position // source locations, by the tool's address
 	Counts  Counts
-	Refresh Refresh // $settings.refresh
+	Refresh Refresh // the value of $settings.refresh in the specification
 }
 
 // A Refresh controls when a plan refreshes the state. The zero value always refreshes.
@@ -38,7 +38,7 @@ type Refresh struct {
 
 // A Position is a location in a specification.
 type Position struct {
-	Path string // in CUE, such as web.front
+	Path string // a CUE path, such as web.front
 	File string // relative to the directory; "" if unknown
 	Line int
 }

@@ -98,7 +98,7 @@ func (w *fileRewriter) bind(places ...*ast.Expr) []*ast.LetClause {
 	return lets
 }
 
-// inScope puts an expression into the scope of let clauses.
+// inScope returns an expression that evaluates e in the scope of the given CUE let clauses.
 func inScope(lets []*ast.LetClause, e ast.Expr) ast.Expr {
 	if len(lets) == 0 {
 		return e
@@ -130,7 +130,8 @@ func (w *fileRewriter) bindClauses(c *ast.Comprehension, parent ast.Node) {
 	c.Clauses = clauses
 }
 
-// clauseOperand returns the place of a for or if clause's operand, and a value for which the clause yields nothing.
+// clauseOperand returns a pointer to the operand of a for or if clause, and an operand for which the clause would yield
+// nothing.
 func clauseOperand(clause ast.Clause) (operand *ast.Expr, nothing string) {
 	switch clause := clause.(type) {
 	case *ast.IfClause:
@@ -141,14 +142,15 @@ func clauseOperand(clause ast.Clause) (operand *ast.Expr, nothing string) {
 	return nil, ""
 }
 
-// guardComputation turns the failure of e into an unknown value if an operand meets a condition.
+// guardComputation rewrites e so that it yields an unknown value instead of an error if it fails and an operand meets
+// the condition ifCause.
 func (w *fileRewriter) guardComputation(e ast.Expr, rewrite func() ast.Expr, ifCause func(string) string) ast.Expr {
 	s, failure := &snippet{at: e.Pos()}, w.failure(e)
 	lets := w.bind(operands(e)...)
 	rewritten := rewrite()
 	ifFailed := ifFails(s.arg(rewritten))
-	// A unary expression always fails for an unknown operand, and CUE cannot compare a bound with _|_, so the test is
-	// omitted.
+	// A unary expression always fails for an unknown operand, and CUE cannot compare a bound such as <5 with _|_. The
+	// test of whether the expression fails is therefore omitted.
 	if _, isUnary := e.(*ast.UnaryExpr); isUnary {
 		ifFailed = ""
 	}
@@ -278,7 +280,7 @@ func (w *fileRewriter) checkLabel(field *ast.Field) *ast.Comprehension {
 				field.Value = s.parse(s.arg(field.Value) + " & {_, #usesKey: true}")
 			}
 		}
-		// As a pattern, an unknown string would match every field.
+		// As a pattern constraint, an unknown string would match every field, so it is replaced with "?".
 		label = *written
 		s.when(s.ifUnknownLabel(label), `"?"`)
 		*written = s.orElse(label)
@@ -290,12 +292,14 @@ func (w *fileRewriter) checkLabel(field *ast.Field) *ast.Comprehension {
 	return s.parseDecl(s.ifUnknownLabel(label) + " {" + w.failure(field) + "}").(*ast.Comprehension)
 }
 
-// ifUnknownLabel holds if any alternative of a field's name or a pattern is unknown. It accepts a pattern that is not concrete.
+// ifUnknownLabel returns a CUE if clause that holds if any alternative of a field's name, or of a pattern constraint,
+// is unknown. The pattern need not be concrete.
 func (s *snippet) ifUnknownLabel(label ast.Expr) string {
 	return isolated(" if true let label = " + s.arg(label) + " if (label & " + onlyUnknown + ") != _|_")
 }
 
-// isolated returns clauses as one clause. Directly in a struct, CUE 0.17 takes the comparison of [x][0] with _|_ for a cycle.
+// isolated wraps CUE comprehension clauses in a single if clause. This works around CUE 0.17, which reports a cycle if
+// [x][0] is compared with _|_ directly in a struct.
 func isolated(clauses string) string { return "if [" + clauses + " {true}, false][0]" }
 
 func mentions(e ast.Expr, name string) (found bool) {
@@ -348,7 +352,8 @@ func (w *fileRewriter) planFallback(e, operand ast.Expr, c astutil.Cursor) guard
 			failed = "[" + ifHoldsUnknown(value) + " {" + failed + "}, " + known + "][0]"
 		}
 		alternatives := "*(" + undoubted + ") | " + failed
-		// A rival open type remains whenever the default does, so with such a rival this alternative is not needed.
+		// Keep the withdrawn default as an ordinary alternative. That is unnecessary if another alternative is an open
+		// type such as [...string], which matches whenever the default does.
 		if !hasOpenRival {
 			alternatives += " | " + withDoubt(true)
 		}
@@ -356,8 +361,9 @@ func (w *fileRewriter) planFallback(e, operand ast.Expr, c astutil.Cursor) guard
 	}
 }
 
-// requireKnownMembers returns a constraint that rejects an unknown value in place of a member of e, which it calls
-// VALUE. It returns "" unless e is a list or struct whose probes are all at its regular members.
+// requireKnownMembers returns a CUE constraint that rejects an unknown value as a member of the list or struct e. The
+// constraint refers to e by the placeholder VALUE. The result is "" unless e is a list or struct literal in which only
+// direct, regular members could reject an unknown value.
 func requireKnownMembers(e ast.Expr, probes []probe) string {
 	if slices.ContainsFunc(probes, func(p probe) bool { return p.deep || len(p.path) > 1 }) {
 		return ""
@@ -381,10 +387,12 @@ func isPatternOrOptional(field *ast.Field) bool {
 	return isPattern || field.Constraint != token.ILLEGAL
 }
 
-// onlyFailure unifies only with [fileRewriter.failure]. CUE 0.17 drops an alternative that is a failure and inspects itself.
+// onlyFailure is CUE text that unifies only with [fileRewriter.failure]. A constraint is used instead of a test,
+// because CUE 0.17 drops a failed alternative that inspects its own value.
 const onlyFailure = `{_, #failed: {...}, #hasFailed: true & (len(#failed) > 0)}`
 
-// isDemoted reports whether a disjunction has an alternative that is no longer its default, because it is in doubt.
+// isDemoted reports whether a disjunction has an alternative that the compiler has withdrawn as the default, because an
+// unknown value could rule it out.
 func isDemoted(v cue.Value) bool {
 	chosen := choose(v)
 	return slices.ContainsFunc(append(chosen.rivals, chosen.Value), func(alternative cue.Value) bool {
@@ -395,8 +403,8 @@ func isDemoted(v cue.Value) bool {
 	})
 }
 
-// unnamedUnifications returns the parts of an expression that may be unifications, and are not fields.
-// A field is left out because a conflict in it is an error in any case.
+// unnamedUnifications returns the parts of an expression that may be unifications (a & b). It leaves out references to
+// fields, because a conflict in a field is an error in any case.
 func unnamedUnifications(e ast.Expr) []ast.Expr {
 	e = withoutParentheses(e)
 	if isUnification(e) {

@@ -23,15 +23,17 @@ type surveyResult struct {
 	undecided []entity // fields whose resources depend on an open disjunction or an unknown value
 	strays    []entity // fields that begin with $ and are invalid at their position
 
-	hasOwnPaths bool // tell a resource from its aliases by its #path, because guards hide the references
+	// hasOwnPaths means that a resource is told from its aliases by its #path definition, because the guards of the
+	// strict evaluation hide the references.
+	hasOwnPaths bool
 }
 
-// An entity is a value at a path.
+// An entity is a CUE value of the specification, such as a resource or a provider, with its path.
 type entity struct {
-	path              []cue.Selector // fields and elements of lists
+	path              []cue.Selector // the field names and list indexes that lead to the value
 	value             cue.Value
 	kind, typ, source string   // #kind, #type and #source of the value
-	position          Position // set by forgetValues, which releases the value
+	position          Position // the value's source position, which forgetValues keeps when it releases the value
 }
 
 // forgetValues releases the values and their evaluation state, keeping only their positions.
@@ -102,7 +104,8 @@ func (f *surveyResult) visitValue(v cue.Value, at []cue.Selector) {
 		if f.isDeclaration(t, v) {
 			f.items = append(f.items, t)
 		}
-	case strings.HasPrefix(selectorName(at[len(at)-1]), "$"): // cannot contain resources
+	case strings.HasPrefix(selectorName(at[len(at)-1]), "$"):
+		// A field whose name begins with $ cannot contain resources, so it is not searched.
 		if !isKnownDollarField(at) {
 			f.strays = append(f.strays, t)
 		}
@@ -202,8 +205,8 @@ func (f *surveyResult) innerAddresses(v cue.Value, kind, typ, at string) string 
 	return blockAddresses(v, &s.Block, at)
 }
 
-// schemaOf returns a type's schema from any provider that has it. They do not differ in the list
-// names needed here.
+// schemaOf returns a resource type's schema from any provider that has the type. Any provider will do, because only the
+// names of the nested lists are needed, and those do not differ.
 func (t Toolbox) schemaOf(kind, typ string) *schema.Schema {
 	for _, p := range t.Providers {
 		of := map[string]map[string]*schema.Schema{"managed": p.Resources, "data": p.Data, "ephemeral": p.Ephemeral}[kind]

@@ -11,10 +11,16 @@ import (
 // constructs records what the compiler needs to know about the syntax of all files.
 type constructs struct {
 	loopsOrCalls   bool
-	testsExistence bool                  // a value is compared with _|_ or null
-	fallbacks      []token.Pos           // of the defaults and comparisons with _|_, except for literals
-	bindings       map[string][]ast.Expr // the values of the fields, let clauses and loop variables with a name, in any scope
-	selectedFrom   map[string][]string   // by the name of a selected field, the last names of the operands; see [lastName]
+	testsExistence bool // a value is compared with _|_ or null
+	// fallbacks holds the positions of the CUE defaults (*x) and of the comparisons with _|_, except where the operand
+	// is a literal.
+	fallbacks []token.Pos
+	// bindings maps a name to the values of all fields, let clauses and loop variables that have that name, in any
+	// scope.
+	bindings map[string][]ast.Expr
+	// selectedFrom maps a field's name to the names from which the source selects that field: for a.b.c, it maps c to
+	// b. See [lastName].
+	selectedFrom map[string][]string
 }
 
 func (c *constructs) noteFile(f *ast.File) {
@@ -159,7 +165,7 @@ func isNull(e ast.Expr) bool { lit, is := e.(*ast.BasicLit); return is && lit.Ki
 
 func isLiteral(e ast.Expr) bool { _, is := e.(*ast.BasicLit); return is }
 
-// operands returns the places of the expressions from which e is computed. A struct or list has none.
+// operands returns pointers to the expressions from which e is computed. A struct or list has no operands.
 func operands(e ast.Expr) []*ast.Expr {
 	switch e := e.(type) {
 	case *ast.ParenExpr:

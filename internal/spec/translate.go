@@ -69,7 +69,8 @@ func (l translatedLoop) isUnknown() ast.Expr {
 	return s.orElse(ast.NewBool(false))
 }
 
-// skipIfUnknown leaves the loop to its translation if its collection is unknown.
+// skipIfUnknown makes a CUE loop yield nothing if its collection is unknown, because the loop's translation to HCL
+// handles that case.
 func (w *fileRewriter) skipIfUnknown(l translatedLoop) {
 	s := &snippet{at: l.Pos()}
 	isKnown := s.parse("!" + s.arg(l.isUnknown()))
@@ -143,7 +144,9 @@ func (w *fileRewriter) translateList(n *ast.ListLit) ast.Expr {
 			condition := "if " + s.arg(l.isUnknown())
 			translated = unknownWith("[...], " + w.describeLoop(s, l, `"value": `+s.arg(l.Value)))
 			conditions = append(conditions, condition)
-			if w.strict { // the list's guard would refuse a loop over an unknown collection
+			// In the strict evaluation, the list's guard would refuse a loop over an unknown collection, so CUE must
+			// skip the loop.
+			if w.strict {
 				w.skipIfUnknown(l)
 			}
 			segment = "[" + condition + " {" + translated + "}, " + segment + "][0]"

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
 
-// sections are a provider's definitions besides its own settings.
+// sections are the CUE definitions, such as #Resource, in which a provider's package groups its types and functions.
 var sections = []string{"#Data", "#Ephemeral", "#Function", "#Resource"}
 
 // undefinedHint suggests a correction for an undefined selector, such as the misspelt type in
@@ -24,7 +24,8 @@ var sections = []string{"#Data", "#Ephemeral", "#Function", "#Resource"}
 func (s *source) undefinedHint(e errors.Error) string {
 	const nothing = "the field does not exist; check the spelling"
 	var sel *ast.SelectorExpr
-	for _, p := range errors.Positions(e) { // in an interpolation, the first is that of the string
+	// Try every position: for an error in an interpolation, the first position is that of the whole string.
+	for _, p := range errors.Positions(e) {
 		sel = cmp.Or(sel, s.selectorAt(p))
 	}
 	if sel == nil || s.found == nil {
@@ -128,7 +129,7 @@ func (f *surveyResult) definitionNames() []string {
 	return slices.Sorted(slices.Values(names))
 }
 
-// typeNames returns the names in a section of all providers.
+// typeNames returns the sorted names that any provider has in a section, such as #Resource or #Function.
 func (f *surveyResult) typeNames(section string) []string {
 	var names []string
 	for _, p := range f.tools.Providers {

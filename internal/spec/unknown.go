@@ -15,10 +15,12 @@ import (
 // These are the marks of unknown structs, from which a specification may select the fields that it has declared.
 // #open means that a lookup of another field cannot be answered, and #partial that a loop would miss fields.
 const (
-	// unknownMap is ambiguous while it has no field, because its second alternative allows none.
+	// unknownMap is the CUE text that marks an unknown map. The map stays an unresolved disjunction while it has no
+	// field; a field rules out the second alternative, which is closed.
 	unknownMap = `{#either: 1, #open: true, #partial: true, [__string]: ` + schema.Unknown + `} | __close({#either: 2}) | null & ` + schema.Unknown
 
-	// declaredStruct takes a pattern that matches the names of the undeclared fields.
+	// declaredStruct is a format string for the mark of an unknown struct with some declared fields. Its argument is a
+	// CUE pattern that matches the names of the undeclared fields.
 	declaredStruct = `{#open: true, [%s]: {_, #undeclared: true} & ` + schema.Unknown + `}`
 	partialStruct  = `{#partial: true}`
 
@@ -31,8 +33,8 @@ const (
 type unknowns struct {
 	words    map[string]bool
 	marks    []string         // CUE declarations
-	paths    [][]cue.Selector // of the marks
-	readOnly [][]cue.Selector // of the read-only attributes
+	paths    [][]cue.Selector // the paths of the values that are marked as unknown
+	readOnly [][]cue.Selector // the paths of the read-only attributes
 	declared []declaration    // structs without a schema, such as another state's outputs
 	hasMaps  bool
 }
@@ -44,7 +46,8 @@ type declaration struct {
 	names []string
 }
 
-// findUnknowns returns the unknown attributes of the surveyed items.
+// findUnknowns returns the attributes of the specification's resources, data sources and calls whose values only
+// OpenTofu knows.
 func (f *surveyResult) findUnknowns(words map[string]bool) *unknowns {
 	u := &unknowns{words: words}
 	for _, i := range f.items {
@@ -71,7 +74,7 @@ func (t Toolbox) functionOf(name string) *schema.Function {
 	return nil
 }
 
-// file returns the CUE file with the marks for an attempt.
+// file returns the generated CUE file that marks the unknown values for one evaluation attempt.
 func (u *unknowns) file(a attempt) []byte {
 	lines := slices.Concat(u.marks, a.defaults)
 	for _, d := range a.partial {
@@ -104,7 +107,7 @@ func constraintAt(path []cue.Selector, text string) string {
 
 func below(path []cue.Selector, s cue.Selector) []cue.Selector { return append(slices.Clip(path), s) }
 
-// namedIn returns the sorted keys that are among words.
+// namedIn returns the keys of all that are also in words, sorted.
 func namedIn[V any](all map[string]V, words map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !words[name] })
 }

@@ -20,7 +20,8 @@ func (c *compiler) compileExpression(v cue.Value, at string) (expression, error)
 	if !chosen.isUnknown() || isFixed || chosen.has("failed") || c.hasOrigin(chosen, at) {
 		return c.compileChosen(chosen, at)
 	}
-	if refs := carriedReferences(chosen.Value, at); len(refs) > 0 { // an entry of an unknown map
+	// A value that still carries a reference here is an entry of an unknown map.
+	if refs := carriedReferences(chosen.Value, at); len(refs) > 0 {
 		e := c.withDefault(c.compileReference(slices.Min(refs), chosen), chosen)
 		c.requireConstraints(chosen, e)
 		return e, nil
@@ -29,7 +30,8 @@ func (c *compiler) compileExpression(v cue.Value, at string) (expression, error)
 		return nil, c.src.valueError(v, "reads a field that is not declared where the value comes from").
 			WithHint("declare its type in the resource or data source, as in outputs: vpc: string")
 	}
-	if chosen.isScalar() { // the default of an attribute that the provider computes
+	// A scalar here is the default of an attribute that the provider computes, so the attribute is left unset.
+	if chosen.isScalar() {
 		return nil, nil
 	}
 	return c.compileChosen(chosen, at)
@@ -58,7 +60,8 @@ func (c *compiler) decideSafely(v cue.Value, at string) (choice, error) {
 	return chosen, nil
 }
 
-// compileChosen converts an alternative, and records the constraints that the tool must check on it.
+// compileChosen converts the chosen alternative of a CUE value to an expression, and records the constraints that
+// OpenTofu must check on it.
 func (c *compiler) compileChosen(v choice, at string) (expression, error) {
 	e, err := c.compileUnchecked(v, at)
 	if err == nil && e != nil {
@@ -128,7 +131,7 @@ func compileScalar(v cue.Value) (expression, error) {
 	return atom(data), err
 }
 
-// compileReference returns a reference by the value v, and records the dependency.
+// compileReference returns the expression for the address ref, to which the value v refers, and records the dependency.
 func (c *compiler) compileReference(ref string, v choice) expression {
 	c.recordReference(ref, v.written)
 	if t := c.target(ref); t.isUnknown() && !c.hasOrigin(t, ref) {
@@ -180,7 +183,7 @@ func (c *compiler) compileArgument(v cue.Value) (expression, error) {
 
 func (c *compiler) compileList(v cue.Value, at string) (expression, error) {
 	if isOpenEmptyList(v) && len(carriedReferences(v, "")) > 0 {
-		return nil, nil // an attribute that has only its type
+		return nil, nil // an attribute that has a type constraint but no value
 	}
 	all := tuple{}
 	for i, element := range members(v) {

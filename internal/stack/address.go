@@ -17,8 +17,8 @@ const WorkspaceWildcard = "\x02"
 type PartialRead struct {
 	Patterns []State // it reads a state that matches one of them; nil if the backend is unknown
 	Fallback []State // the patterns if variable defaults are overridden
-	Block    string  // position and name of the data source
-	Through  string  // the module that contains it; "" for the stack itself
+	Block    string  // the position and name of the data source that reads the state
+	Through  string  // the module that contains the data source; "" for the stack itself
 }
 
 // An address is a state or pattern, split so that a wildcard in the bucket cannot
@@ -27,7 +27,7 @@ type address struct {
 	backend   string
 	container []pattern // such as the bucket, or the host and organization
 	name      pattern
-	text      string // of name, with both kinds of wildcard
+	text      string // name as text, which keeps Wildcard and WorkspaceWildcard apart
 }
 
 // containerParts is the number of leading segments of an ID that are not its name.
@@ -40,7 +40,7 @@ func addressesOf(states ...State) (all []address) {
 		}
 		id := s.canonical().ID
 		if s.Type == "local" && !strings.HasPrefix(id, Wildcard) {
-			id = "./" + id // so that */net matches net at the root
+			id = "./" + id // the prefix lets the pattern */net match the directory net at the root
 		}
 		parts := strings.SplitN(id, "/", containerParts[s.Type]+1)
 		a := address{backend: s.Type, name: newPattern(parts[len(parts)-1]), text: parts[len(parts)-1]}
@@ -97,7 +97,7 @@ func (p pattern) overlaps(q pattern) bool {
 	return ok
 }
 
-// genericWords occur in the names of unrelated states.
+// genericWords are common in the names of unrelated states, so they cannot tell one state from another.
 var genericWords = []string{"terraform", "tofu", "tfstate", "tf", "state", "states", "default", "env", "d"}
 
 // distinctiveWords returns the known words that can tell one state from another.
@@ -125,7 +125,7 @@ func textsIntersect(p, q string) bool {
 	}
 	wild := func(c byte) bool { return c == Wildcard[0] || c == WorkspaceWildcard[0] }
 	covers := func(w, c byte) bool { return w == Wildcard[0] || w == WorkspaceWildcard[0] && c != '/' }
-	// row[j] says whether p[:i] and q[:j] can be used up by one string.
+	// row[j] says whether some string matches both of the prefixes p[:i] and q[:j].
 	row := make([]bool, len(q)+1)
 	row[0] = true
 	for i := 0; ; i++ {
@@ -189,7 +189,7 @@ type ownedAddress struct {
 	tail  string
 }
 
-// reversedSuffix returns the known suffix, reversed.
+// reversedSuffix returns the known text at the end of a pattern, reversed.
 func (p pattern) reversedSuffix() string {
 	suffix := []byte(p[len(p)-1])
 	slices.Reverse(suffix)

@@ -13,7 +13,7 @@ import (
 // slash-separated and relative to the root.
 type Changes struct {
 	Paths   []string // added, modified or deleted: files, or directories such as submodules
-	Renamed []Rename // both sides are changed paths too
+	Renamed []Rename // a rename's old and new path also count as changed paths
 	Copies  []string // sorted paths whose renames prove nothing, because other files have the same content
 	// Deleted lists the base's stacks that are gone; it may also list all of the base's stacks. If only a directory is
 	// known, its key is the bare path.
@@ -21,8 +21,8 @@ type Changes struct {
 	Ignore  func(string) bool // reports paths that affect nothing; may be nil
 
 	Directories []string         // those of Paths that are directories, such as submodules
-	Settings    map[Key][]string // the keys of the effective settings that changed
-	Former      []Stack          // stacks as they were at the base, if their state may have moved
+	Settings    map[Key][]string // for each stack, the names of its effective settings that changed
+	Former      []Stack          // the stacks as they were at the base commit, if their state may have moved
 
 	Committed bool // the paths differ between commits, not in a work tree
 
@@ -31,9 +31,11 @@ type Changes struct {
 
 	Only bool // leave out the stacks that depend on affected ones
 
-	ReadsDeletedStates bool // the caller finds out whether deleted stacks have resources, so no warning guesses that
+	// ReadsDeletedStates is set if the caller finds out whether deleted stacks still have resources, so that no warning
+	// has to guess.
+	ReadsDeletedStates bool
 
-	// Readdressed maps deleted directories to the new ones whose code differs only in the backend block.
+	// Readdressed maps each deleted directory to a new directory whose code differs only in the backend block.
 	Readdressed map[string]string
 }
 
@@ -99,7 +101,7 @@ func isWorkingCopy(name string) bool {
 type search struct {
 	g     Graph
 	via   [][]api.Via
-	moved []bool // directly affected nodes; their dependents follow
+	moved []bool // for each node, whether a change affects it directly; its dependents are added later
 }
 
 func (s *search) include(i int, reason api.Reason, from string) {
@@ -168,7 +170,7 @@ func ancestorsOf(p string) []string {
 	return all
 }
 
-// sortedPaths are sorted paths.
+// sortedPaths is a sorted list of paths, which can be searched by binary search.
 type sortedPaths []string
 
 // ownersOf returns the directories that a changed path belongs to: the deepest one that contains it and,
@@ -198,12 +200,13 @@ func (d sortedPaths) dirsUnder(dir string) []string {
 		return slices.Clone(d)
 	}
 	from, _ := slices.BinarySearch(d, dir+"/")
-	to, _ := slices.BinarySearch(d, dir+"0") // the byte after the slash
+	to, _ := slices.BinarySearch(d, dir+"0") // "0" is the byte after "/", so this ends the range of paths below dir
 	return slices.Clone(d[from:to])
 }
 
-// useModules adds the direct and indirect users of the changed modules. If a call reaches several,
-// only the nearest is named; otherwise a large change would name every module for every stack.
+// useModules marks as affected the stacks that use the changed modules, directly or indirectly. If a call leads to
+// several changed modules, the reason names only the nearest; otherwise a large change would name every module for
+// every stack.
 func (s *search) useModules(changed map[int]bool) {
 	m := s.g.modules
 	origin := make([]int, len(m.shapes))

@@ -39,7 +39,7 @@ func (b *builder) addDeclaredEdges(i int) {
 	}
 }
 
-// resolveKey finds the stack in this repository that k names in from's dependencies.
+// resolveKey returns the stack of this repository that the key k means when the stack from names it as a dependency.
 func (g Graph) resolveKey(from, k Key) (int, bool) {
 	in := g.byPath[k.Path]
 	instances := make([]string, len(in))

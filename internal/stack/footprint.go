@@ -35,7 +35,7 @@ func (g Graph) Footprint(paths []string, keys []Key) *Footprint {
 	return f.WithChanges(paths)
 }
 
-// WithChanges returns f with further changed paths, or nil if it is too large.
+// WithChanges returns a copy of f with further changed paths, or nil if the copy would have too many paths.
 func (f *Footprint) WithChanges(paths []string) *Footprint {
 	changed := slices.Clone(f.Changed)
 	for _, name := range paths {
@@ -60,7 +60,8 @@ func (s Stack) listReadPaths() []string {
 	return paths
 }
 
-// listLocalModules returns the directories that some calls reach, directly or not.
+// listLocalModules returns the directories of the local modules that the given module calls reach, directly or
+// indirectly.
 func (g Graph) listLocalModules(calls []Call) (dirs []string) {
 	m := g.modules
 	var direct []int
@@ -86,7 +87,8 @@ func (f *Footprint) Overlaps(other *Footprint) bool {
 	return sharesCommit || f.edits(other.Changed) || f.edits(other.Read) || other.edits(f.Read)
 }
 
-// EditsOwnInput reports whether the change edits a file that its stacks read, among those that match.
+// EditsOwnInput reports whether the change edits a file that its own stacks read. Only the files that the given
+// function matches count.
 func (f *Footprint) EditsOwnInput(matches func(name string) bool) bool {
 	if f == nil {
 		return true

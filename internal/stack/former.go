@@ -40,7 +40,7 @@ func (g Graph) connects(from, to Key) bool {
 	return hasFrom && hasTo && slices.Contains(g.directDependencies(i), j)
 }
 
-// findSuccessors returns today's key for each node of base that is still a stack.
+// findSuccessors maps each node of the base commit's graph that is still a stack to its current key.
 func (g Graph) findSuccessors(base Graph, renamed map[string]string, unreadable []string) map[int]Key {
 	paths := map[string]string{}
 	for now, was := range renamed {
@@ -87,7 +87,8 @@ func (g Graph) Predecessors(key string) []string {
 	return g.nodeNames(g.Ordered().directDependencies(i))
 }
 
-// WithOrder returns the graph in which each key of earlier also follows the stacks of its entry, as with an after setting.
+// WithOrder returns the graph in which the stack with each key k also comes after the stacks in earlier[k], as with an
+// after setting.
 func (g Graph) WithOrder(earlier map[string][]string) Graph {
 	follows := map[int][]int{}
 	for _, later := range slices.Sorted(maps.Keys(earlier)) {

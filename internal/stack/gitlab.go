@@ -14,8 +14,8 @@ func parseGitLabState(s State) (_ gitLabState, ok bool) {
 	return gitLabState{server, name, strings.Trim(project, "0123456789") == ""}, ok && s.Type == "http"
 }
 
-// findOtherSpellings returns the stacks whose state has the same name, in a project that is named the
-// other way. Only GitLab could tell that it is another project.
+// findOtherSpellings returns the stacks whose GitLab state has the same name as s, but whose project is given by path
+// where s has an ID, or the reverse. Only GitLab could tell whether the projects differ.
 func (g Graph) findOtherSpellings(s State) []int {
 	other, ok := parseGitLabState(s)
 	if !ok {

@@ -18,35 +18,41 @@ import (
 // numbers is in ascending order, and so everything derived from the graph is the same whatever
 // order it was scanned in.
 type Graph struct {
-	stacks      []Stack          // a stack's index is its number
-	keys        []string         // of every node
-	byKey       map[string]int   // every node
-	byPath      map[string][]int // directory: its stacks
-	needs       [][]need         // by node: its dependencies
-	neededBy    [][]int          // by node: its dependents
-	states      map[State][]int  // address: the stacks that keep their state there
-	users       map[State][]int  // state: the stacks that are known to use it
-	initialised map[State][]int  // state: the stacks that have it as their [Stack.Initialised]
+	stacks      []Stack          // a stack's index is its node number
+	keys        []string         // the key of each node, by node number
+	byKey       map[string]int   // the node number of each stack key
+	byPath      map[string][]int // the stacks of each directory
+	needs       [][]need         // the dependencies of each node
+	neededBy    [][]int          // the dependents of each node
+	states      map[State][]int  // the stacks that keep their state at each address
+	users       map[State][]int  // the stacks that are known to use each state
+	initialised map[State][]int  // the stacks, by their [Stack.Initialised] state
 	onGitLab    map[gitLabState][]int
 	modules     modules
 
-	components [][]int        // strongly connected, each after all that it depends on
-	cycles     map[int]string // node: a cycle that it is on
+	// components are the graph's strongly connected components, each listed after those that it depends on.
+	components [][]int
+	cycles     map[int]string // for each node on a cycle, a description of that cycle
 
-	ordered  *Graph         // nil without an after setting
-	follows  map[int][]int  // node: the stacks of its after setting
-	cycleAt  map[int]string // node: the position of a reference on its cycle
+	// ordered is the graph with the edges of the after settings added. It is nil if no stack has such a setting.
+	ordered  *Graph
+	follows  map[int][]int  // for each node, the stacks that its after setting names
+	cycleAt  map[int]string // for each node on a cycle, the position of a setting that is part of the cycle
 	dangling map[Key][]Reference
 
-	loose     []looseRead
-	unordered map[int][]int // node: probable readers whose edge would close a cycle
-	possible  map[int][]int // node: readers that a change affects although they have no edge
-	warnings  []Warning
+	loose []looseRead
+	// unordered lists, for each node, the stacks that probably read its state but get no edge, because the edge would
+	// close a cycle.
+	unordered map[int][]int
+	// possible lists, for each node, the stacks that may read its state. A change to the node affects them, although
+	// they have no edge.
+	possible map[int][]int
+	warnings []Warning
 
 	shape api.Graph
 }
 
-// A need is one edge to a node, without display details.
+// A need is one dependency edge to a node, without the details that are only displayed.
 type need struct {
 	to       int
 	kind     api.EdgeKind
@@ -207,14 +213,14 @@ func (g Graph) formatNodes(nodes []int) string {
 // A builder holds a graph under construction.
 type builder struct {
 	Graph
-	listed   map[State][]int // state: the stacks that have it as their [Stack.Declared]
-	declared []int           // node: the last stack that declared a dependency on it, or none
-	inferred []int           // node: the last stack that was found to read its state, or none
+	listed   map[State][]int // the stacks, by their [Stack.Declared] state
+	declared []int           // for each node, the last stack that declared a dependency on it, or none
+	inferred []int           // for each node, the last stack that was found to read its state, or none
 	edges    []api.Edge
-	excluded map[string]string // as in [Scanned]
+	excluded map[string]string // why a Terragrunt unit is excluded, by directory
 
-	positions map[[2]int]string // edge: the reference that makes it
-	matches   map[string][]int  // pattern: its stacks
+	positions map[[2]int]string // for each edge, the position of the setting that creates it
+	matches   map[string][]int  // caches the stacks that each pattern selects
 }
 
 // none is the index that means no stack.
@@ -231,7 +237,7 @@ func newBuilder(s Scanned) (*builder, error) {
 		b.warnings = append(b.warnings, Warning{Text: text})
 	}
 	b.shape.Repo = s.Repo
-	keys := make(map[string]int, len(s.Stacks)) // index of each in s
+	keys := make(map[string]int, len(s.Stacks)) // the index in s.Stacks of each key
 	for i, st := range s.Stacks {
 		key := st.Key.String()
 		if j, twice := keys[key]; twice {

@@ -37,8 +37,8 @@ func RunsAfterPlan(name string) bool {
 // documents matches the files that stacks.ignore hides by default.
 const documents = "**/{*.md,README,README.adoc,README.rst,README.txt}"
 
-// readInputs brings in the stacks that read a changed path. Ignore patterns do
-// not apply: a Markdown template is as much an input as any other file.
+// readInputs marks as affected the stacks that read a changed path. Ignore patterns do not apply: a Markdown template
+// is as much an input as any other file.
 func (s *search) readInputs(c Changes) {
 	readers := map[string]map[string][]int{} // by literal path, then by glob
 	add := func(name, glob string, i int) {
@@ -76,7 +76,8 @@ func (s *search) readInputs(c Changes) {
 				if glob == documents && !matches(p) {
 					continue
 				}
-				// A submodule or link that contains the whole pattern changes as one path.
+				// A changed submodule or symbolic link is reported as a single path, so it counts as a match if the
+				// whole glob lies inside it.
 				if glob != "" && !strings.HasPrefix(name+"/", p+"/") && !slices.ContainsFunc(parents, matches) && !slices.Contains(c.Directories, p) {
 					continue
 				}
@@ -119,7 +120,8 @@ func attributesScope(name string) (dir string, ok bool) {
 	return path.Dir(name), path.Base(name) == ".gitattributes"
 }
 
-// readBelow brings in the stacks that are in dir or read files there, because of a changed path.
+// readBelow marks as affected the stacks that are in dir or read files in dir. It records the path changed as the
+// reason.
 func (s *search) readBelow(dir, changed string) {
 	below := func(name string) bool { return dir == "." || strings.HasPrefix(name+"/", dir+"/") }
 	overlaps := func(glob string) bool {

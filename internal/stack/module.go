@@ -12,14 +12,13 @@ import (
 type modules struct {
 	shapes  []api.StackModule
 	byKey   map[string]int
-	calls   [][]int // module: the modules that it calls
-	callers [][]int // module: the modules that call it
-	users   [][]int // module: the stacks that call it
+	calls   [][]int // for each module, the modules that it calls
+	callers [][]int // for each module, the modules that call it
+	users   [][]int // for each module, the stacks that call it
 }
 
-// callModules adds the modules and the edges to them (docs/concepts/stacks.md#dependencies).
-// A stack that others call as a module is one too, with the calls of all its
-// instances.
+// callModules adds the modules, and the edges to them, to the graph (docs/concepts/stacks.md#dependencies). A stack
+// that others call as a module also counts as a module, with the module calls of all its instances.
 func (b *builder) callModules(scanned []Module) {
 	b.collectModules(scanned)
 	m := &b.modules

@@ -8,11 +8,12 @@ import (
 	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
-// ResolveMove completes an entry from the settings of the stack to.
+// ResolveMove completes an entry of the moved setting of the stack to. It fills in the full keys of the source and the
+// destination, and whether those stacks exist.
 func (g Graph) ResolveMove(to Key, e statemove.Entry) statemove.Entry {
 	source, found := g.Resolve(to, e.Source)
 	if !found {
-		source, _ = ParseKey(e.Source) // the settings have checked it
+		source, _ = ParseKey(e.Source) // cannot fail, because the key was validated when the settings were read
 		source.Instance = cmp.Or(source.Instance, to.Instance)
 	}
 	_, exists := g.Stack(to)
@@ -39,7 +40,8 @@ func StateIn(b statemove.Backend) State {
 	return State{Type: b.Type, ID: b.ID}
 }
 
-// DeclaresRename reports whether an entry moves the whole of a removed stack or directory.
+// DeclaresRename reports whether any stack's moved setting takes the whole state of the removed stack or directory
+// former.
 func (g Graph) DeclaresRename(former string) bool {
 	dir, _, _ := strings.Cut(former, ":")
 	return slices.ContainsFunc(g.stacks, func(s Stack) bool {

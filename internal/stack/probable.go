@@ -8,30 +8,30 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// A looseRead is a read that no stack's state equals exactly.
+// A looseRead is a read of a remote state whose address equals no stack's state exactly.
 type looseRead struct {
 	from     int
 	patterns []address
 	fallback []State
-	state    State  // if the address is completely known
+	state    State  // the state that is read, if its address is completely known
 	block    string // position and name of the data source, if the address is only partly known
 	through  string
 }
 
-// A guess is a candidate for a probable edge.
+// A guess pairs a remote state read with the stack that probably owns the state. It may become a dependency edge.
 type guess struct {
 	looseRead
 	to int
 }
 
-// addProbable adds an edge for each loose read that matches one stack
+// addProbable adds a probable dependency edge for each remote state read that has no exact owner but matches one stack
 // (docs/concepts/stacks.md#probable-edges).
 func (b *builder) addProbable() {
 	if len(b.loose) == 0 && !slices.ContainsFunc(b.stacks, func(s Stack) bool { return s.OtherReads != nil }) {
 		return
 	}
 	index := indexAddresses(b.stacks)
-	defer b.addOtherReads(index) // once all edges are known
+	defer b.addOtherReads(index) // deferred, because it needs all edges to be known
 	var guesses []guess
 	for i, r := range b.loose {
 		owners := b.narrowToWorkspace(r.patterns, index.findOwners(r.patterns))
@@ -82,7 +82,8 @@ func (b *builder) addOtherReads(index addressIndex) {
 		for _, r := range s.OtherReads {
 			patterns := addressesOf(r.Patterns...)
 			owners := index.findOwners(patterns)
-			if len(owners) == 0 { // the known parts are too generic for the index
+			// The index finds nothing if the known parts of the address are too generic, so compare with every stack.
+			if len(owners) == 0 {
 				for i := range b.stacks {
 					if anyPair(patterns, b.stacks[i].stateAddresses(), compatibleAddresses) {
 						owners = append(owners, i)
@@ -136,8 +137,8 @@ func (g Graph) hasEdge(from, to int) bool {
 	return slices.ContainsFunc(g.needs[from], func(n need) bool { return n.to == to })
 }
 
-// chooseProducer returns the one stack that a read means, or none. Among the instances of
-// one directory, that is the one with the reader's name.
+// chooseProducer returns the one stack among owners whose state the stack from reads, or none. Among the instances of
+// one directory, it chooses the instance that has the reader's instance name.
 func (g Graph) chooseProducer(from int, owners []int) int {
 	if len(owners) == 0 {
 		return none
@@ -150,7 +151,7 @@ func (g Graph) chooseProducer(from int, owners []int) int {
 	if hasNamesake && slices.Contains(owners, namesake) {
 		return namesake
 	}
-	// If app has dev and prod but net only has dev, app:prod hardly reads net:dev.
+	// If app has the instances dev and prod but net has only dev, app:prod is unlikely to read net:dev.
 	_, hasSibling := g.Stack(Key{Path: reader.Path, Instance: first.Instance})
 	if len(owners) > 1 || hasSibling && !hasNamesake {
 		return none
@@ -158,8 +159,8 @@ func (g Graph) chooseProducer(from int, owners []int) int {
 	return owners[0]
 }
 
-// warnUnresolved reports a read without an edge, unless the stack's settings name
-// a stack that it may mean.
+// warnUnresolved warns about a remote state read that got no dependency edge. It stays silent if the reader's settings
+// declare or ignore a stack that may own the state.
 func (b *builder) warnUnresolved(r looseRead, owners []int, index addressIndex) {
 	named := b.ignoredStacks(r.from)
 	for _, n := range b.needs[r.from] {
@@ -175,7 +176,7 @@ func (b *builder) warnUnresolved(r looseRead, owners []int, index addressIndex) 
 	subject, problem := r.block, "cannot determine which state it reads"
 	if r.block == "" {
 		if len(owners) == 0 && !anyPair(r.patterns, index.vague, compatibleAddresses) {
-			return // a state of another repository
+			return // no stack matches, so the state belongs to another repository and needs no warning
 		}
 		subject, problem = b.keys[r.from], fmt.Sprintf("cannot determine which stack owns the state %s %s", r.state.Type, r.state.ID)
 	}
@@ -186,11 +187,11 @@ func (b *builder) warnUnresolved(r looseRead, owners []int, index addressIndex) 
 	b.warnings[len(b.warnings)-1].patterns = r.patterns
 }
 
-// HasLooseReads reports whether any read lacks an exact owner. Only then can a
-// state's former address matter to [Affected].
+// HasLooseReads reports whether any stack reads a remote state whose address equals no stack's state exactly. Only then
+// can a state's former address matter to [Affected].
 func (g Graph) HasLooseReads() bool { return len(g.loose) > 0 }
 
-// includeOrphanedReaders brings in the readers of states that moved or whose stack was deleted.
+// includeOrphanedReaders marks as affected the stacks that read a state which has moved, or whose stack was deleted.
 func (s *search) includeOrphanedReaders(former []Stack) (warnings []Warning) {
 	former = slices.DeleteFunc(slices.Clone(former), func(was Stack) bool {
 		now, ok := s.g.Stack(was.Key)

@@ -12,7 +12,7 @@ import (
 
 // A Reference names stacks in another stack's settings.
 type Reference struct {
-	Stack    string // as written and rendered
+	Stack    string // the stack key or pattern, with templates rendered
 	Position string `json:"-"` // file:line
 }
 
@@ -28,8 +28,9 @@ func (in Input) Errorf(code api.Code, format string, args ...any) *problem.Error
 	return problem.New(code, "%s: inputs.%s: %w", in.Position, in.Variable, fmt.Errorf(format, args...))
 }
 
-// PickInstance returns the index of the instance that k means to the stack from, or -1. A bare
-// directory means the instance of the same name, or the stack with exactly that key, or its only stack.
+// PickInstance returns the index of the instance that the key k means when the stack from names it, or -1. A bare
+// directory means the instance with the same name as from's, or the stack with exactly that key, or the directory's
+// only stack.
 func PickInstance(from, k Key, instances []string) int {
 	at := slices.Index(instances, k.Instance)
 	switch same := slices.Index(instances, from.Instance); {
@@ -65,7 +66,8 @@ func (g Graph) InputSources(k Key) []string {
 	return sortedTexts(keys)
 }
 
-// Ordered returns the graph with an edge for each entry of after. Those edges give an order, and nothing else.
+// Ordered returns the graph with an edge for each entry of the stacks' after settings. Those edges only order the
+// stacks.
 func (g Graph) Ordered() Graph {
 	if g.ordered == nil {
 		return g
@@ -130,7 +132,8 @@ func (b *builder) addDangling(i int, ref Reference) {
 	b.addWarning(unknownDependency, i, "%s: %s names %s, which is not a stack in this repository", ref.Position, k, ref.Stack)
 }
 
-// findAll returns the one stack that text names for from, or else all that it selects.
+// findAll returns the stacks that text names in the settings of the stack from: one stack if text resolves to a key, or
+// else every stack that text selects as a directory or glob.
 func (b *builder) findAll(from Key, text string) []int {
 	if k, ok := b.Resolve(from, text); ok {
 		return []int{b.byKey[k.String()]}
@@ -158,7 +161,7 @@ func (b *builder) buildOrder() {
 	b.ordered, b.warnings = &ordered, ordered.warnings
 }
 
-// addOrder returns a copy of the graph in which each node of follows has an edge to those of its entry.
+// addOrder returns a copy of the graph with further edges: from each node i to the nodes in follows[i].
 func (g Graph) addOrder(follows map[int][]int, positions map[[2]int]string) Graph {
 	o := builder{Graph: g, positions: positions}
 	o.needs, o.cycles, o.cycleAt = slices.Clone(g.needs), maps.Clone(g.cycles), maps.Clone(g.cycleAt)

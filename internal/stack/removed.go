@@ -28,7 +28,7 @@ func (s *search) removedStacks(c Changes) []api.RemovedStack {
 	for _, k := range c.Deleted {
 		here := s.g.byPath[k.Path]
 		if _, ok := s.g.Stack(k); ok || k.Instance == "" && len(here) > 0 {
-			continue // reported as removed, but still present
+			continue // the stack is listed as deleted, but still exists
 		}
 		for _, key := range []string{k.String(), k.Path} {
 			if i, ok := s.g.byKey[key]; ok && i >= len(s.g.stacks) {
@@ -65,7 +65,8 @@ func (s *search) findStateUser(removed Key, former []Stack) string {
 // omitted, because a wrong match would give a stack another's state.
 func (s *search) movedDirectories(gone []string, c Changes) map[string]string {
 	isCopy := func(name string) bool { _, found := slices.BinarySearch(c.Copies, name); return found }
-	votes, targets := map[string]map[string]int{}, map[string]bool{} // votes by former directory, then by new one
+	// votes counts the evidence for each move, by former directory and then by new directory.
+	votes, targets := map[string]map[string]int{}, map[string]bool{}
 	for _, dir := range gone {
 		for _, r := range c.Renamed {
 			to := r.movedDir(dir)
@@ -81,10 +82,11 @@ func (s *search) movedDirectories(gone []string, c Changes) map[string]string {
 			}
 		}
 	}
-	claims := map[string]map[string]int{} // by new directory, then by former one
+	claims := map[string]map[string]int{} // the votes of the best matches, by new directory and then by former directory
 	for dir, own := range votes {
 		onlyCopies := len(own) == 0
-		for to := range targets { // names decide between directories with the same files
+		// Among new directories with the same files, prefer the one that has the former directory's base name.
+		for to := range targets {
 			if path.Base(to) == path.Base(dir) && (onlyCopies || own[to] > 0) || len(votes) == 1 && len(targets) == 1 {
 				own[to]++
 			}
@@ -146,8 +148,8 @@ func soleMaximum(counts map[string]int) string {
 	return best
 }
 
-// movedDir returns dir's new path if it moved like r: with itself or an ancestor, or with a file in it
-// that kept the rest of its path. It returns "" if r does not involve dir.
+// movedDir returns the new path of dir that the rename r implies. r may rename dir, an ancestor of dir, or a file in
+// dir that keeps the rest of its path. It returns "" if r does not involve dir.
 func (r Rename) movedDir(dir string) string {
 	if rest, ok := strings.CutPrefix(dir+"/", r.From+"/"); ok {
 		return strings.TrimSuffix(r.To+"/"+rest, "/")
@@ -159,7 +161,7 @@ func (r Rename) movedDir(dir string) string {
 	return ""
 }
 
-// The codes of the warnings about a removed stack, whose key is their subject.
+// These are the codes of the warnings about a removed stack. The subject of such a notice is the stack's key.
 const (
 	Moved   problem.NoticeCode = "stack_moved"
 	Deleted problem.NoticeCode = "stack_deleted"
@@ -181,7 +183,8 @@ func (g Graph) RemovalNotices(removed []api.RemovedStack, former []Stack) (notic
 			}
 		case r.StateUsedBy != "":
 			n.Message = fmt.Sprintf("stack %s was removed from the repository, but %s uses its state: do not destroy it", r.Key, r.StateUsedBy)
-		default: // a state address is not always known
+		// The message is cautious, because another stack may use the state at an address that is not known.
+		default:
 			n.Message = fmt.Sprintf("stack %s was removed from the repository, but its resources may still exist: unless another stack uses its state, "+
 				"check out the base and run assize destroy %s, or move the resources to another stack", r.Key, formerKeys(r, former))
 		}
@@ -195,7 +198,8 @@ func (g Graph) ListRemovalNotices(removed []api.RemovedStack, c Changes) []probl
 	return slices.DeleteFunc(g.RemovalNotices(removed, c.Former), func(n problem.Notice) bool { return c.ReadsDeletedStates && n.Code == Deleted })
 }
 
-// formerKeys returns the arguments that name a removed stack at the base, where a directory may have had instances.
+// formerKeys returns the keys that a removed stack had at the base commit, as command-line arguments. A removed
+// directory has a key for each of its instances.
 func formerKeys(r api.RemovedStack, former []Stack) string {
 	var keys []string
 	for _, old := range former {
@@ -208,7 +212,8 @@ func formerKeys(r api.RemovedStack, former []Stack) string {
 
 const sameAddress = "its state address is the same"
 
-// describeStateMove returns "" unless the stack keeps a known address, or has one in a backend before and after.
+// describeStateMove returns advice about the state of a renamed stack. It returns "" unless the state keeps a known
+// address, or is in a backend both before and after the rename.
 func (g Graph) describeStateMove(r api.RemovedStack, former []Stack) string {
 	var moves []string
 	found := false
@@ -235,7 +240,7 @@ func (g Graph) describeStateMove(r api.RemovedStack, former []Stack) string {
 	return "move the state too, " + Abbreviate(moves, 3) + ", or its resources will be created again"
 }
 
-// StatesLeftBehind maps each renamed stack whose address in a backend has changed to its former one.
+// StatesLeftBehind returns the former state address of each renamed stack whose address in a backend has changed.
 func (g Graph) StatesLeftBehind(removed []api.RemovedStack, former []Stack) map[Key]State {
 	left := map[Key]State{}
 	for _, r := range removed {

@@ -17,8 +17,8 @@ func (g Graph) StateUsers(state State, except Key) []Key {
 	users := g.users[state.canonical()]
 	if scanned, _ := g.Stack(except); scanned.State != state {
 		users = slices.Concat(users, g.initialised[state.canonical()])
-		// The scan knew only part of this state's store. A copy of the stack would have been scanned with the same
-		// partial store.
+		// The scan knew only part of the settings that locate this state. A copy of the stack would have been scanned
+		// with the same partial settings, so the stacks under that partial state count too.
 		if scanned.State.Address() == state.Address() {
 			users = append(users, g.users[scanned.State.canonical()]...)
 		}

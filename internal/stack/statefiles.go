@@ -6,8 +6,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// readStateFiles brings in the stacks that read a changed state file by its name. A stack's
-// own state counts only between commits, because every local apply writes it.
+// readStateFiles marks as affected the stacks that read a changed state file by its name. A stack's own state counts
+// only in a comparison between commits, because every local apply writes it.
 func (s *search) readStateFiles(c Changes) {
 	c.Ignore = func(name string) bool { return !IsStateFile(name) }
 	for _, name := range c.CountedPaths() {

@@ -33,21 +33,23 @@ const (
 type Target struct {
 	Workspace string // never empty
 	ChosenBy  Chooser
-	DataDir   string // absolute, or relative to the tool's directory; "" if it is an unknown InstanceDir
+	// DataDir is absolute, or relative to the tool's working directory. It is "" if it would be
+	// [TargetFacts.InstanceDir] and that is unknown.
+	DataDir string
 }
 
 // TargetFacts are the inputs of [ResolveTarget]. Any of them may be zero.
 type TargetFacts struct {
 	Instance         string
 	Workspace        string            // the workspace setting
-	Env              map[string]string // the env setting, for one mode
+	Env              map[string]string // the stack's env setting, for either plan or apply
 	EnvHasWorkspace  bool              // the env setting has TF_WORKSPACE in any mode
 	HasBackendConfig bool
 	UnitWorkspace    string
 
 	InstanceDir string                      // the data directory that Assize provides for an instance
 	Process     func(name string) string    // returns an inherited variable
-	Selection   func(dataDir string) string // returns the workspace that is selected there
+	Selection   func(dataDir string) string // returns the workspace that is selected in a data directory
 }
 
 // Getenv returns the value that the env setting or else the process gives a variable.
@@ -84,7 +86,8 @@ func (f TargetFacts) chooseWorkspace(dataDir string) (string, Chooser) {
 		return f.Workspace, BySetting
 	case f.Env[WorkspaceVariable] != "":
 		return f.Env[WorkspaceVariable], ByEnv
-	case f.HasBackendConfig && !f.EnvHasWorkspace: // a selection may be left from another backend
+	case f.HasBackendConfig && !f.EnvHasWorkspace:
+		// Use the default workspace, because an earlier "workspace select" may have been for another backend.
 		return DefaultWorkspace, ByBackendConfig
 	case f.Getenv(WorkspaceVariable) != "":
 		return f.Getenv(WorkspaceVariable), ByProcess
@@ -98,7 +101,8 @@ func (f TargetFacts) chooseWorkspace(dataDir string) (string, Chooser) {
 	return DefaultWorkspace, ByDefault
 }
 
-// Named returns the workspace, or "" for a default one that the repository does not ask for by name.
+// Named returns the workspace's name. It returns "" for the default workspace, unless the repository asks for that
+// workspace by name.
 func (t Target) Named() string {
 	if t.Workspace == DefaultWorkspace && t.ChosenBy < ByEnv {
 		return ""

@@ -4,9 +4,10 @@ import "slices"
 
 // Observed holds the facts that planning a stack revealed.
 type Observed struct {
-	State      State   // zero if it cannot be named
-	Reads      []State // the states that the plan read
-	Incomplete bool    // some read was deferred or cannot be named
+	State State   // the stack's own state; zero if its address could not be determined
+	Reads []State // the states that the plan read
+	// Incomplete is set if a read of another state was deferred until apply, or its address could not be determined.
+	Incomplete bool
 
 	StoredReads []State // the states that the stack's last apply read
 }

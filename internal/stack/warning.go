@@ -14,7 +14,7 @@ type Warning struct {
 	Dir   string // the directory concerned; "" for the whole repository
 	Text  string
 
-	patterns []address // of an unresolved read
+	patterns []address // the possible addresses of a remote state read whose owner is unknown
 }
 
 // A Cause describes a group of warnings and how to fix them.
@@ -78,13 +78,15 @@ func groupWarnings(warnings []Warning) []string {
 	var out []string
 	for cause, members := range byCause {
 		texts := Texts(members)
-		isFrequent := len(texts) >= groupMin || cause == Terragrunt && len(texts) > 1 // one setting enables all units
+		// One setting enables all Terragrunt units, so two such warnings are already summarized.
+		isFrequent := len(texts) >= groupMin || cause == Terragrunt && len(texts) > 1
 		if !isFrequent || cause == (Cause{}) {
 			out = append(out, texts...)
 			continue
 		}
 		where, limit := "", 5
-		if cause == LeftOut || cause == CalledStack { // each may be infrastructure that is never planned
+		// List every directory, because each may hold infrastructure that is never planned.
+		if cause == LeftOut || cause == CalledStack {
 			limit = len(members)
 		}
 		if len(dirs[cause]) > 0 {
@@ -126,24 +128,30 @@ func (g Graph) Warnings(keys []Key, changed []string) []string {
 	}
 	return groupWarnings(slices.DeleteFunc(slices.Clone(g.warnings), func(w Warning) bool {
 		switch {
-		case w.Cause == Terragrunt: // changed units are reported by name
+		case w.Cause == Terragrunt:
+			// In a comparison, changed Terragrunt units are reported by name, so this warning is left out.
 			return changed != nil || len(keys) < len(g.stacks) && !dirs[w.Dir]
 		case dirs[w.Dir], w.Cause == Unreadable:
 			return false
-		case w.Cause == UnusedSettings: // it was probably meant for the stacks below it
+		case w.Cause == UnusedSettings:
+			// An unused settings file was probably meant for the stacks below its directory.
 			below := func(k Key) bool { return w.Dir == "." || strings.HasPrefix(k.Path, w.Dir+"/") }
 			return !slices.ContainsFunc(keys, below) && (changed != nil || len(keys) < len(g.stacks))
-		case w.Cause == LeftOut: // it may use the changed code, or read a changed state
+		case w.Cause == LeftOut:
+			// A directory that was left out may use the changed code, or read a changed state.
 			return !code && len(keys) < len(g.stacks)
 		case w.Cause == UnknownState:
 			return len(keys) == 0 || w.patterns != nil && !anyPair(w.patterns, states, compatibleAddresses)
-		case w.Cause == unknownDependency: // it may be a typo for one of the stacks
+		case w.Cause == unknownDependency:
+			// The unknown dependency may be a typo for any of the selected stacks.
 			return len(keys) == 0
 		case w.Cause == UnknownFile:
 			return !data
 		case w.Cause == UnknownModule:
 			return !code && !data
-		case w.Cause == OutsideFile: // such changes are never among the paths
+		case w.Cause == OutsideFile:
+			// A change to a file outside the root is never among the changed paths, so every comparison shows the
+			// warning.
 			return changed == nil
 		}
 		return true
@@ -153,7 +161,8 @@ func (g Graph) Warnings(keys []Key, changed []string) []string {
 // KnowsFiles reports whether every change to a file that the stack reads would affect it.
 func (g Graph) KnowsFiles(s Stack) bool {
 	return s.OpaqueRead == "" && !s.UnknownPaths && !slices.ContainsFunc(g.warnings, func(w Warning) bool {
-		_, inStack := g.byPath[w.Dir] // otherwise in a module, which it may call
+		// A warning that is not about a stack is about a module, which s may call.
+		_, inStack := g.byPath[w.Dir]
 		return (w.Cause == UnknownFile || w.Cause == UnknownModule) && (w.Dir == s.Key.Path || !inStack)
 	})
 }

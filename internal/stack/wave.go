@@ -18,7 +18,8 @@ func Waves(g Graph, keys []Key) [][]Key {
 	return out
 }
 
-// markKeys marks the nodes of those keys that are stacks of this repository.
+// markKeys returns a flag for each node of the graph, which is set if the node is a stack of this repository and is
+// among keys.
 func (g Graph) markKeys(keys []Key) []bool {
 	in := make([]bool, len(g.keys))
 	for _, k := range keys {

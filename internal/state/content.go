@@ -19,8 +19,8 @@ type Contents struct {
 	Format    int    // "version" in the file, or 0
 	Serial    *int64 // nil if absent
 	Lineage   string
-	Tool      string // version of the tool that wrote it
-	Encrypted bool   // an envelope of OpenTofu's state encryption
+	Tool      string // the version of OpenTofu or Terraform that wrote the state
+	Encrypted bool   // the file is an envelope of OpenTofu's state encryption
 	Partial   bool   // some part exceeds the parsing limits
 	Outputs   []Output
 	Resources []Resource // may be truncated
@@ -78,7 +78,7 @@ func Read(r io.Reader) (Contents, error) {
 	if err == nil {
 		_, err = s.dec.ReadToken()
 		if err == nil {
-			err = errShape // something follows the object
+			err = errShape // more JSON follows the state's top-level object
 		} else if errors.Is(err, io.EOF) {
 			err = nil
 		}
@@ -96,7 +96,7 @@ func Read(r io.Reader) (Contents, error) {
 	return c, err
 }
 
-// tool matches a tool version. Other text is discarded.
+// tool matches a version of OpenTofu or Terraform. Any other text in a state's version field is discarded.
 var tool = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9A-Za-z.+_-]{1,100}$`) })
 
 // A skimmer feeds bytes to a decoder, and stops if the decoder would buffer too many.
@@ -175,7 +175,7 @@ func (s *skimmer) readMember(c *Contents, name string) error {
 	return s.dec.SkipValue()
 }
 
-// readScalar reads a short value. One of another type is treated as absent.
+// readScalar decodes a JSON scalar into the variable into. A value of another type is treated as absent.
 func readScalar[T any](s *skimmer, into *T) error {
 	if k := s.dec.PeekKind(); k == '{' || k == '[' {
 		return s.dec.SkipValue()
@@ -291,7 +291,7 @@ func (s *skimmer) resourceMember(r *Resource, name string) error {
 	return s.dec.SkipValue()
 }
 
-// readInstances counts a list and keeps only its keys, since the values contain secrets.
+// readInstances counts a resource's instances and keeps only their keys, since their values contain secrets.
 func (s *skimmer) readInstances(r *Resource) error {
 	if s.dec.PeekKind() != '[' {
 		return s.dec.SkipValue()

@@ -66,16 +66,18 @@ type Decision string
 
 // The possible decisions on a write.
 const (
-	Accept   Decision = "accept"
-	Replay   Decision = "replay"   // a repeat of the current version
-	Override Decision = "override" // a deliberate write that does not follow; needs its own permission
+	Accept Decision = "accept"
+	Replay Decision = "replay" // a repeat of the current version
+	// Override is a deliberate write whose serial or lineage conflicts with the current version. It needs its own
+	// permission.
+	Override Decision = "override"
 	Refuse   Decision = "refuse"
 )
 
 // A Reason explains why a write does not follow the current version, or why its content was rejected.
 type Reason string
 
-// The reasons. They appear in the database, the audit log and responses.
+// These are the reasons for rejecting a state write. Their values appear in the database, the audit log and responses.
 const (
 	Fits    Reason = ""
 	Serial  Reason = "serial"  // the serial is not above the current version's
@@ -109,7 +111,8 @@ func CheckWrite(head *Head, w Write, seen bool) (Decision, Reason) {
 	return Refuse, reason
 }
 
-// checkSuccessor returns the reason why w cannot follow h. An unspecified lineage matches any.
+// checkSuccessor returns the reason why the write w cannot follow the current state version h, or Fits. An empty
+// lineage matches any lineage.
 func (h Head) checkSuccessor(w Write) Reason {
 	switch {
 	case w.Lineage != "" && h.Lineage != "" && w.Lineage != h.Lineage:
@@ -120,7 +123,8 @@ func (h Head) checkSuccessor(w Write) Reason {
 	return Fits
 }
 
-// Next returns the lineage that w gets on top of head.
+// Next returns the lineage of the state after the write w. A write without a lineage keeps the lineage of the current
+// version, head.
 func (w Write) Next(head *Head) string {
 	if w.Lineage == "" && head != nil {
 		return head.Lineage
@@ -175,7 +179,8 @@ func (r Reason) toError(head *Head, w Write) *problem.Error {
 	return problem.New(api.Internal, "state write rejected for an unknown reason")
 }
 
-// Over returns the check that forcing w on top of head overrides, or "" if w follows head.
+// Over returns the check, of lineage or serial, that a forced write w would override given the current version head. It
+// returns "" if w is a valid successor of head.
 func (w Write) Over(head *Head) Reason {
 	if head == nil {
 		return Fits

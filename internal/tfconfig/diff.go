@@ -110,7 +110,8 @@ func (b codeBlock) addBody(body *hclsyntax.Body, codeAt func(hcl.Range) string) 
 	}
 }
 
-// addLocal splits an object literal by key, unless a key is computed or repeated.
+// addLocal records the code of a local value. An object literal is recorded key by key, unless a key is computed or
+// repeated.
 func (b codeBlock) addLocal(a *hclsyntax.Attribute, codeAt func(hcl.Range) string) {
 	object, isObject := a.Expr.(*hclsyntax.ObjectConsExpr)
 	if isObject && b.addItems(object.Items, codeAt) {

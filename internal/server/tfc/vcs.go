@@ -38,7 +38,8 @@ func (r *request) warnAboutLink(v *postgres.View, resource, organisation, target
 	return err
 }
 
-// createLinkedModule also serves an older path, where the body names the organisation.
+// createLinkedModule creates a registry module that is linked to a repository. It also serves an older API path, where
+// the request body names the organisation.
 func createLinkedModule(r *request) (apiResponse, error) {
 	var sent moduleDoc
 	settings, err := r.decodeChange(&sent)

@@ -98,7 +98,8 @@ func createWorkspace(r *request) (apiResponse, error) {
 	return createdResponse(doc), err
 }
 
-// updateTags changes the tags of a stack with the rest of it.
+// updateTags applies the tags and tag bindings of a workspace request to its stack, in the same update as the other
+// settings.
 func (r *request) updateTags(u *postgres.Update, s postgres.Stack, c workspaceChange) (*workspaceDoc, error) {
 	if _, all := c.settings.relations["tag-bindings"]; all {
 		if err := u.ReplaceBindings(r.Context(), r.who, s.ID, tagsOf(c.Bindings)); err != nil {

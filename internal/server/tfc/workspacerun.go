@@ -23,7 +23,8 @@ func (r *request) addCurrentRuns(v *postgres.View, organisation string, docs []*
 	for _, x := range current {
 		d := byID[x.Stack.ID]
 		d.CurrentRun, d.RunsCount = r.newRunDoc(x.Run), x.Total
-		// The encoder would include these references instead of the documents with the same IDs.
+		// Clear the run's stub relations, because the JSON:API encoder would include them instead of the full documents
+		// with the same IDs.
 		d.CurrentRun.Workspace = nil
 		if !r.includesRelation("current_run.configuration_version") {
 			d.CurrentRun.Configuration = nil

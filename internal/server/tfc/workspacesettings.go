@@ -46,7 +46,7 @@ type workspaceChange struct {
 	Tags     []*tagDoc     `jsonapi:"relation,tags"`
 	Bindings []*bindingDoc `jsonapi:"relation,tag-bindings"`
 	settings change
-	cli      string // of [request.cliName]
+	cli      string // tofu or terraform if that CLI sent the request, and otherwise ""
 }
 
 // A projectRef points to a project.
@@ -81,7 +81,7 @@ func (c workspaceChange) applyTo(s *postgres.Stack) error {
 	if w.VCSRepo, err = vcslink.MergeRepo(was.VCSRepo, w.VCSRepo); err != nil {
 		return err
 	}
-	w.SSHKey = was.SSHKey // assigned through its own endpoint
+	w.SSHKey = was.SSHKey // keep the SSH key, which has its own API endpoint
 	w.completeTriggers(was)
 	if w.ExecutionMode, err = c.executionMode(w.ExecutionMode); err != nil {
 		return err
@@ -92,7 +92,9 @@ func (c workspaceChange) applyTo(s *postgres.Stack) error {
 		w.VersionFromInit = c.cli != ""
 	}
 	if w.Tool == "" && w.TerraformVersion != was.TerraformVersion {
-		w.Tool = c.cli // the version is the CLI's own, and both tools use the same numbers
+		// A CLI sends its own version, and the number alone does not tell OpenTofu from Terraform, so record which CLI
+		// it is.
+		w.Tool = c.cli
 		w.TerraformRelease = c.cli == "" && w.TerraformVersion != "latest"
 	}
 	s.Settings, err = json.Marshal(w)

@@ -11,10 +11,11 @@ import (
 
 // A Setting is an attribute value, or a whole resource type, that has no effect.
 type Setting struct {
-	Resource  string   // JSON:API type
-	Attribute string   // dots separate nested names; empty for the whole resource
-	Values    []string // the unsupported values; nil means any but false, zero and empty
-	Reason    string
+	Resource  string // JSON:API type
+	Attribute string // dots separate nested names; empty for the whole resource
+	// Values lists the unsupported values. nil means every value except false, zero and the empty value.
+	Values []string
+	Reason string
 }
 
 // String returns the warning for s. It contains no user input.

@@ -22,7 +22,7 @@ func (s *server) auditQuery(r *request) (q postgres.AuditQuery, err error) {
 	}
 	q = postgres.AuditQuery{Organisation: r.org.ID, Routine: r.queryValue("routine") != "", Before: math.MaxInt64, Limit: auditSearchMax}
 	if q.Stack, err = s.readStackFilter(r); isNotFound(err) && identity.IsID(identity.StackID, r.queryValue("stack")) {
-		q.Stack = r.queryValue("stack") // it was deleted
+		q.Stack = r.queryValue("stack") // the stack was deleted, but its audit entries remain
 	} else if err != nil {
 		return q, err
 	}
@@ -30,7 +30,8 @@ func (s *server) auditQuery(r *request) (q postgres.AuditQuery, err error) {
 	return q, err
 }
 
-// searchAudit returns the entries of q that contain the words of ?q=. If q's limit was reached, next is where to go on.
+// searchAudit returns the audit entries of the query q that contain the words in the URL's ?q= parameter. If the query
+// has reached its limit, next is the cursor at which the search continues.
 func (s *server) searchAudit(r *request, q postgres.AuditQuery) (matches []auditLine, next int64, err error) {
 	found, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).AuditList, q)
 	if err != nil {
@@ -39,7 +40,7 @@ func (s *server) searchAudit(r *request, q postgres.AuditQuery) (matches []audit
 	words := r.searchWords()
 	for _, e := range found.Entries {
 		line := describeEntry(e, found.Names)
-		// An entry holds the names from when it was written, so the current names are searched too.
+		// An audit entry holds the names that objects had when it was written, so search their current names too.
 		text := fmt.Sprintln(line.Sentence, e.Action, e.Principal.Name, e.Object, e.Outcome, slices.Collect(maps.Values(e.Detail)),
 			e.Scope.Stack, found.Names[e.Scope.Stack], found.Names[e.Object])
 		if containsWords(text, words) {

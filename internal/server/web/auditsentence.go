@@ -119,7 +119,8 @@ var auditPhrases = map[string]string{
 	"variable_set:remove":       "remove variable set {name} from {from}",
 }
 
-// runEventPhrases complete "A run of stack NAME", for the stages that no person chooses.
+// runEventPhrases holds the phrases that complete the sentence "A run of stack NAME", for the stages that a run reaches
+// without a person's decision.
 var runEventPhrases = map[string]string{
 	"run:queued": "was queued", "run:plan_queued": "waited for a runner to plan", "run:planning": "began to plan",
 	"run:checking": "began its policy checks", "run:needs_override": "waited for an override", "run:needs_approval": "waited for approval",
@@ -143,14 +144,15 @@ func pastTense(verb string) string {
 	return verb + "ed"
 }
 
-// An auditLine is an entry with its description.
+// An auditLine is an audit log entry with the sentence that describes it.
 type auditLine struct {
 	identity.Entry
 	Sentence string
 	Result   string // "" for an ordinary success
 }
 
-// describeEntry writes an entry as a sentence. names replace the IDs in it.
+// describeEntry writes an audit log entry as a sentence. names maps the IDs in the entry to the names that replace
+// them.
 func describeEntry(e identity.Entry, names map[string]string) auditLine {
 	line := auditLine{Entry: e, Result: auditResult(e)}
 	if phrase := runEventPhrases[e.Action]; phrase != "" && e.Outcome == "done" {
@@ -172,7 +174,7 @@ func describeEntry(e identity.Entry, names map[string]string) auditLine {
 	return line
 }
 
-// clausesOf returns a phrase for each thing that an entry did.
+// clausesOf returns a phrase for each change that an audit log entry records.
 func clausesOf(e identity.Entry) (clauses []string) {
 	add := func(applies bool, clause string) {
 		if applies {
@@ -195,7 +197,7 @@ func clausesOf(e identity.Entry) (clauses []string) {
 		add(to, "apply it to {to}")
 		add(from, "remove it from {from}")
 	case "team:change":
-		// Only the entry for a change of the team's group mapping lacks the new name.
+		// An entry without the team's new name ("now") records a change of the team's group mapping.
 		add(renamed(e.Detail, "name"), "rename team {name} to {now}")
 		add(e.Detail["now"] == "" && e.Detail["group"] != "", "map group {group} to team {name}")
 		add(e.Detail["now"] == "" && e.Detail["group"] == "", "remove the group of team {name}")
@@ -215,12 +217,14 @@ func clausesOf(e identity.Entry) (clauses []string) {
 	return clauses
 }
 
-// renamed reports whether an entry has a new name that differs from the one under key.
+// renamed reports whether an audit entry's details have a new name that differs from the former name, which is under
+// key.
 func renamed(detail map[string]string, key string) bool {
 	return detail["now"] != "" && detail["now"] != detail[key]
 }
 
-// stackChangeClauses returns a phrase for each part of a stack's change.
+// stackChangeClauses returns a phrase for each part of an audit entry about a changed stack: its name, project and
+// settings.
 func stackChangeClauses(detail map[string]string) (clauses []string) {
 	if detail["was"] != "" && detail["was"] != detail["name"] {
 		clauses = append(clauses, "rename stack {was} to {name}")
@@ -237,14 +241,16 @@ func stackChangeClauses(detail map[string]string) (clauses []string) {
 	return clauses
 }
 
-// settingsClause gives the new values that an entry has.
+// settingsClause returns a phrase that lists the stack settings which an audit entry changed, with the new values that
+// the entry records.
 func settingsClause(detail map[string]string) string {
 	var parts []string
 	hasValues := false
 	for key := range strings.SplitSeq(detail["settings"], ", ") {
 		switch detail["settings."+key] {
 		case "":
-			parts = append(parts, strings.NewReplacer("{", "", "}", "").Replace(key)) // a client can choose a key
+			// A client can choose the key, so remove braces, which would be read as a placeholder.
+			parts = append(parts, strings.NewReplacer("{", "", "}", "").Replace(key))
 			continue
 		case "true":
 			parts = append(parts, key+" to on")
@@ -317,7 +323,7 @@ func fillPhrase(phrase string, e identity.Entry, names map[string]string) string
 			word = name(e.Detail[key])
 		}
 		if strings.HasPrefix(e.Action, "module") {
-			word = strings.TrimPrefix(word, control.PrivateRegistry+"//") // as in the module's stored name
+			word = strings.TrimPrefix(word, control.PrivateRegistry+"//") // hide the registry in a module's stored name
 		}
 		if word != "" {
 			words = append(words, word+punctuation)

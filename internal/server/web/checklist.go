@@ -12,7 +12,7 @@ import (
 // A checklist leads from an empty organisation to its first applied run.
 type checklist struct {
 	Stack string // the path of a stack to plan; "" until there is one
-	Local bool   // the server does not run that stack
+	Local bool   // the server does not execute the runs of the stack in the field Stack
 	Run   string // the path at which the latest plan is applied; "" until there is one
 }
 

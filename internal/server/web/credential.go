@@ -37,7 +37,7 @@ func (s *server) onProfile(h handler) handler {
 
 type credentialPage struct {
 	Profiles []v1.CredentialProfile
-	Profile  v1.CredentialProfile // zero on the list
+	Profile  v1.CredentialProfile // zero on the page that lists the profiles
 	Form     editForm
 	Projects []postgres.Project
 	Writable bool
@@ -113,7 +113,8 @@ func credentialEditor(r *request, name string) editor {
 func (s *server) saveCredential(r *request) error {
 	in := v1.SaveCredentialProfile{Organisation: r.org.Name, CredentialSettings: v1.CredentialSettings{Name: r.formField("name"), Cloud: r.formField("cloud"),
 		Alias: r.formField("alias"), Plan: r.formField("plan"), Apply: r.formField("apply"), Speculative: r.formField("speculative")}}
-	switch in.Cloud { // the other clouds' fields are hidden, but sent
+	// Read only the chosen cloud's fields. The browser also sends the hidden fields of the other clouds.
+	switch in.Cloud {
 	case "azure":
 		in.Tenant = r.formField("tenant")
 	case "gcp":

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	driftGroupsMax  = 200 // of one section
+	driftGroupsMax  = 200 // the maximum number of groups in one section of the drift page
 	failedChecksMax = 500
 )
 
@@ -59,7 +59,7 @@ func (g driftGroup) Title() string {
 	return g.Type + "." + g.Attribute
 }
 
-// Effect says what happened outside, or what an apply would do.
+// Effect returns a label for the drift: what was done outside Terraform, or what an apply would do.
 func (g driftGroup) Effect() string {
 	switch {
 	case g.Cause == api.DriftOutside && g.Action == "delete":
@@ -147,7 +147,7 @@ type driftView struct {
 	Outside, Configuration, Ignored driftSection
 	Truncated                       bool
 	Failures                        []checkFailure
-	Failed                          int          // stacks
+	Failed                          int          // the number of stacks whose drift check failed
 	Unstarted                       []v1.Rollout // checks of a repository that failed before they planned a stack
 }
 
@@ -181,7 +181,8 @@ func (s *server) showDrift(r *request) error {
 	return r.renderPage("drift", page{Title: "Drift", Section: "Drift", Data: d})
 }
 
-// unstartedChecks returns each repository's last drift check if it has an error of its own.
+// unstartedChecks returns the last drift check of each repository, if that check failed as a whole rather than in a
+// stack.
 func (s *server) unstartedChecks(r *request, q postgres.ListQuery, c listControls) (failed []v1.Rollout, err error) {
 	for _, repository := range c.Repositories {
 		if q.Stack != "" || q.Repository != "" && q.Repository != repository.ID || q.Project != "" && q.Project != repository.Project {

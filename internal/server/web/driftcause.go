@@ -34,7 +34,7 @@ func (v driftCauseView) MayApply(d postgres.StackDrift) bool {
 	return v.r.can(identity.RunApply, identity.Scope{Organisation: v.r.org.ID, Project: d.Project, Stack: d.Stack})
 }
 
-// MayIgnore reports whether the form has a stack to select.
+// MayIgnore reports whether the user can ignore this drift in at least one listed stack.
 func (v driftCauseView) MayIgnore() bool {
 	return v.Type != "" && slices.ContainsFunc(v.Open.Shown, v.MayApply)
 }
@@ -63,12 +63,13 @@ func (s *server) showDriftCause(r *request) error {
 }
 
 func (s *server) ignoreDrift(r *request) error {
-	days, _ := strconv.Atoi(r.formField("days")) // the use case rejects 0
+	days, _ := strconv.Atoi(r.formField("days")) // an invalid number becomes 0, which IgnoreDrift rejects
 	err := s.control.IgnoreDrift(control.WithPrecondition(r.ctx, r.checkNotIgnored), r.who, r.org.ID, r.PostForm["check"], postgres.DriftIgnore{DriftKind: r.driftKind(), Reason: r.formField("reason"), Days: days})
 	return r.finishForm(err, "/drift/cause"+r.filterQuery(), "Drift ignored.")
 }
 
-// checkNotIgnored keeps an old page from replacing the reason and the expiry that another user has given since.
+// checkNotIgnored returns a conflict if another user has ignored the drift since the page was opened, so that the form
+// does not replace that user's reason and expiry.
 func (r *request) checkNotIgnored(v *postgres.View) error {
 	all, err := v.Drift(r.ctx, r.who, postgres.ListQuery{Organisation: r.org.ID, Limit: exportMax})
 	kind, open := r.driftKind(), map[string]bool{}

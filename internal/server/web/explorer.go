@@ -31,11 +31,11 @@ func (s *server) explorerRoutes() []route {
 // An explorerPage is the data of the Explorer's templates.
 type explorerPage struct {
 	List   string // resources, versions, uses, changes or duplicates
-	Found  any    // a listing of postgres.Found
+	Found  any    // the page of results: a listing of postgres.Found
 	Status v1.IndexStatus
-	Export string // URL
+	Export string // the URL of the CSV export
 
-	Controls listControls // has only the projects
+	Controls listControls // of its filter choices, only the projects are filled in
 
 	// Unknown lists the versions that the version filter cannot compare.
 	Unknown excerpt[postgres.Found[postgres.VersionCount]]
@@ -107,7 +107,8 @@ func (s *server) explorerQuery(r *request, list string) (postgres.ExplorerQuery,
 		return q, err
 	}
 	stack, err := s.findNamedStack(r, r.queryValue("stack"))
-	if isNotFound(err) { // it may have been deleted or renamed
+	// The stack may have been deleted or renamed, so filter by the text as it was given.
+	if isNotFound(err) {
 		q.Stack = r.queryValue("stack")
 		return q, nil
 	}

@@ -11,7 +11,7 @@ import (
 
 // An exportFormat turns the entries of one of the Explorer's lists into CSV.
 type exportFormat[T any] struct {
-	header string // separated by commas
+	header string // the column names, separated by commas
 	rows   func(T) [][]string
 }
 

@@ -32,7 +32,7 @@ func (s *server) listForges(r *request) error {
 	return r.renderPage("forges", adminPage("Forges", all))
 }
 
-// findForge returns zero if the organisation has no forge with the name.
+// findForge returns the organisation's forge with the given name, or the zero value if there is none.
 func (s *server) findForge(r *request, name string) (forge.Connection, error) {
 	all, err := s.control.Connections(r.ctx, r.who, r.org.Name)
 	for _, c := range all {
@@ -43,7 +43,8 @@ func (s *server) findForge(r *request, name string) (forge.Connection, error) {
 	return forge.Connection{}, err
 }
 
-// saveForge stores c with the submitted secrets of its kind.
+// saveForge stores the forge connection c with the secrets from the form: a private key and a webhook secret for
+// GitHub, or else a token.
 func (s *server) saveForge(r *request, c forge.Connection) error {
 	in := v1.SaveForge{Organisation: r.org.Name, Name: c.Name, Kind: c.Kind, URL: c.URL, AppID: c.AppID}
 	if c.Kind == forge.GitHub {

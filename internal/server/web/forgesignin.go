@@ -22,7 +22,7 @@ func (s *server) forgeSignInRoutes() (routes []route) {
 	return routes
 }
 
-// signInForge returns the forge that users sign in with, if it is of that kind.
+// signInForge returns the forge that users sign in with. It returns an error if that forge is not of the given kind.
 func (s *server) signInForge(r *request, kind string) (control.OpenForge, error) {
 	f, err := s.control.SignInForge(r.ctx)
 	if err == nil && f.Kind != kind {

@@ -31,7 +31,7 @@ func orgPath(org string) string { return "/orgs/" + url.PathEscape(org) }
 
 func stackPath(org, stack string) string { return orgPath(org) + "/stacks/" + url.PathEscape(stack) }
 
-// runPath is the path that tofu and terraform print.
+// runPath returns the path of a run's page, in the form that tofu and terraform print.
 func runPath(org, stack, id string) string {
 	return "/app/" + url.PathEscape(org) + "/" + url.PathEscape(stack) + "/runs/" + strings.Replace(id, "_", "-", 1)
 }

@@ -35,7 +35,8 @@ func (r *request) startFlow(cookie string, values url.Values) string {
 	return values.Get("state")
 }
 
-// resumeFlow returns the values of the flow that this browser started.
+// resumeFlow returns the values that startFlow stored in a cookie before it sent the browser to the forge. It fails
+// unless the state parameter matches the cookie.
 func (r *request) resumeFlow(cookie string) (url.Values, error) {
 	values, err := url.ParseQuery(r.cookieValue(cookie))
 	if state := r.formField("state"); err != nil || state == "" || subtle.ConstantTimeCompare([]byte(state), []byte(values.Get("state"))) != 1 {
@@ -47,7 +48,7 @@ func (r *request) resumeFlow(cookie string) (url.Values, error) {
 type setupData struct {
 	Organisations    []postgres.Organisation
 	OfferSignIn      bool
-	Action, Manifest string // of the second step
+	Action, Manifest string // the URL and the App manifest of the form that is posted to GitHub
 	NoWebhook        bool
 	Installed        bool
 }
@@ -71,7 +72,8 @@ func (s *server) setupPage(r *request) error {
 	return r.renderSetup(setupData{OfferSignIn: user.SiteAdmin && noSignIn != nil})
 }
 
-// installedPage ignores installation_id, which anyone can put in a link.
+// installedPage is the page that follows the installation of the GitHub App. It ignores the installation_id parameter,
+// which anyone can put in a link.
 func (s *server) installedPage(r *request) error { return r.renderSetup(setupData{Installed: true}) }
 
 func (s *server) prepareApp(r *request, form url.Values) (forge.Connection, error) {
@@ -96,7 +98,8 @@ func (s *server) showManifest(r *request) error {
 	if err != nil {
 		return err
 	}
-	// form-action also covers redirects, and GitHub may redirect to a single sign-on provider.
+	// Allow any HTTPS origin in the CSP's form-action, because that directive also covers redirects, and GitHub may
+	// redirect to a single sign-on provider.
 	r.w.Header().Set("Content-Security-Policy", contentSecurityPolicy+" https: "+c.URL+"/")
 	return r.renderSetup(setupData{Manifest: string(manifest), NoWebhook: !github.AcceptsWebhook(c, s.URL),
 		Action: github.ManifestURL(c.URL, r.formField("owner"), r.startFlow(setupCookie, form))})

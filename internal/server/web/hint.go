@@ -10,11 +10,13 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A pageHint replaces an action with the page that does the same.
+// A pageHint replaces a suggested CLI command with the web page that does the same.
 type pageHint struct {
 	verb       problem.Verb
 	flag, text string
-	path       string // below the organisation, or with "stack" in front below the page's stack
+	// path is the page to link to, relative to the organisation. If it starts with "stack", it is relative to the
+	// current page's stack.
+	path string
 }
 
 var pageHints = []pageHint{
@@ -67,7 +69,8 @@ func (v view) Hint(err *problem.Error) link {
 	return link{h.text, v.Base + h.path}
 }
 
-// rewordRefusals replaces the commands in a rollout's blockers with the buttons that do the same.
+// rewordRefusals rewrites the reasons that block a rollout, so that their hints name the web UI's buttons instead of
+// CLI commands.
 func rewordRefusals(x v1.Rollout, refusals []problem.Notice) []api.Refusal {
 	reworded := problem.Refusals(refusals)
 	for i, n := range refusals {
@@ -88,7 +91,8 @@ func rewordRefusals(x v1.Rollout, refusals []problem.Notice) []api.Refusal {
 	return reworded
 }
 
-// rewordLinkProblem replaces the command in a link's problem with the form that does the same.
+// rewordLinkProblem rewrites a problem with a stack's repository link, so that it names a web form instead of a CLI
+// command.
 func rewordLinkProblem(n problem.Notice) string {
 	switch a := n.Action; {
 	case isAction(a, problem.LinkRepo, "--branch"):
@@ -105,7 +109,7 @@ func rewordLinkProblem(n problem.Notice) string {
 	return n.Message
 }
 
-// isAction reports whether a has the verb, and the flag unless that is "".
+// isAction reports whether the action a has the given verb and flag. An empty flag matches any action with the verb.
 func isAction(a problem.Action, verb problem.Verb, flag string) bool {
 	return a.Verb == verb && (flag == "" || slices.Contains(a.Flags, flag))
 }

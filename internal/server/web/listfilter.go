@@ -17,7 +17,8 @@ import (
 // A listKind says how a list can be filtered and sorted.
 type listKind struct {
 	Statuses []string
-	sorts    []string // the first is the default; "-" marks those that start descending
+	// sorts lists the sort keys, the default first. A leading "-" marks a key that sorts in descending order at first.
+	sorts []string
 }
 
 // parsePeriod returns ?from= and ?to=, which are whole days in UTC, as the first moment and the one after the last.
@@ -45,7 +46,8 @@ func (r *request) parseDay(name string) (time.Time, error) {
 	return day, nil
 }
 
-// scopeQuery returns the filters that select stacks by where they are. more names the list's other filters.
+// scopeQuery returns a query with the URL's project, repository, tag, pattern and stack filters. more names the other
+// filters that the list accepts.
 func (s *server) scopeQuery(r *request, more ...string) (q postgres.ListQuery, err error) {
 	q = postgres.ListQuery{Organisation: r.org.ID}
 	if err := r.checkQuery(append([]string{"project", "repository", "tag", "pattern", "stack"}, more...)...); err != nil {
@@ -155,7 +157,8 @@ func (c listControls) Column(title, key, class string) sortHeader {
 		next = "-" + key
 	}
 	h.Query = c.r.filterQuery("sort", next)
-	if c.r.rejected != nil { // a relative link would lead to the form's action
+	// After a rejected form, omit the sort link: it is relative, and would lead to the form's action URL.
+	if c.r.rejected != nil {
 		h.Query = ""
 	}
 	return h

@@ -109,7 +109,7 @@ func (s *server) showModule(r *request) error {
 func (s *server) publishModule(r *request) error {
 	archive := r.archive
 	if archive == nil {
-		archive = strings.NewReader("") // refused as an invalid archive
+		archive = strings.NewReader("") // without a file, publishing fails as for an invalid archive
 	}
 	at := v1.ModuleAddress{Organisation: r.org.Name, Name: r.formField("name"), Provider: r.formField("provider")}
 	_, err := s.control.PublishModule(r.ctx, r.who, at, strings.TrimPrefix(r.formField("number"), "v"), archive)

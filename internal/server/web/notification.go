@@ -23,7 +23,7 @@ var notificationEvents = []choice{
 
 // A notificationOwner is a stack or a project.
 type notificationOwner struct {
-	ID, URL string // the URL of its notifications
+	ID, URL string // URL is the page that lists the owner's notifications
 	render  func(content any) error
 }
 
@@ -81,14 +81,14 @@ func (s *server) notificationEditor(r *request, id string) editor {
 func (s *server) listNotifications(r *request, owner notificationOwner) (err error) {
 	d := struct {
 		URL     string
-		Stack   postgres.Stack // zero for a project
+		Stack   postgres.Stack // zero if the notifications belong to a project
 		Rows    []v1.Notification
 		Editing v1.Notification
 		Form    editForm
 		Events  []choice
 		Mail    bool
 
-		Inherited  []v1.Notification // of a stack's project, if the user may list them
+		Inherited  []v1.Notification // the notifications of the stack's project, if the user may list them
 		ProjectURL string
 	}{URL: owner.URL, Stack: r.stack, Events: notificationEvents, Mail: s.control.SendsMail()}
 	if d.Rows, err = s.control.Notifications(r.ctx, r.who, owner.ID); err != nil {

@@ -21,11 +21,13 @@ type listing[T any] struct {
 	From, To, Total       int // positions from 1; zero if the list is not counted
 }
 
-// paginateRows takes up to rowsPerPage+1 rows. The cursor of the last row shown becomes ?after=.
+// paginateRows returns one page of a list. rows may have one row more than rowsPerPage, which shows that there is a
+// next page. The link to that page has the cursor of the last row shown in ?after=.
 func paginateRows[T any](r *request, rows []T, cursor func(T) any) listing[T] {
 	l := listing[T]{Rows: rows[:min(len(rows), rowsPerPage)]}
 	if r.Method == http.MethodPost {
-		return l // relative links would lead to the form's action
+		// After a POST, omit the paging links: they are relative, and would lead to the form's action URL.
+		return l
 	}
 	if trail := r.URL.Query()["after"]; len(trail) > 0 {
 		l.First, l.Previous = r.pageURL(), r.pageURL(trail[1:]...)
@@ -36,7 +38,8 @@ func paginateRows[T any](r *request, rows []T, cursor func(T) any) listing[T] {
 	return l
 }
 
-// nextPageURL keeps the cursors of earlier pages after the new one, as the way back.
+// nextPageURL returns the URL of the next page. It keeps the cursors of earlier pages after the new cursor, so that the
+// user can page back.
 func (r *request) nextPageURL(cursor any) string {
 	trail := append([]string{fmt.Sprint(cursor)}, r.URL.Query()["after"]...)
 	return r.pageURL(trail[:min(len(trail), cursorsMax)]...)
@@ -57,7 +60,8 @@ func (r *request) pageOffset() int {
 	return int(n)
 }
 
-// countedPage takes the up to rowsPerPage rows that start at [request.pageOffset] in a list of total rows.
+// countedPage returns one page of a list whose total length is known. rows has at most rowsPerPage rows, and starts at
+// [request.pageOffset].
 func countedPage[T any](r *request, rows []T, total int) listing[T] {
 	offset := min(r.pageOffset(), total)
 	l := listing[T]{Rows: rows, From: offset + 1, To: offset + len(rows), Total: total}
@@ -84,7 +88,8 @@ func searchRows[T any](r *request, rows []T, text func(T) string) listing[T] {
 	return countedPage(r, rest[:min(len(rest), rowsPerPage)], len(rows))
 }
 
-// descendingCursor returns ?after= for a list that counts down.
+// descendingCursor returns the cursor in ?after= for a list in descending order, or the largest int64 for the first
+// page.
 func (r *request) descendingCursor() int64 {
 	if n, err := strconv.ParseInt(r.formField("after"), 10, 64); err == nil && n > 0 {
 		return n
@@ -95,7 +100,8 @@ func (r *request) descendingCursor() int64 {
 // Filtered reports whether an empty list may be due to the page's query.
 func (v view) Filtered() bool { return v.r.URL.RawQuery != "" }
 
-// ListPath returns the action of a filter. After a rejected form, the browser's own URL accepts only POST.
+// ListPath returns the URL path to which a list's filter form is submitted. After a rejected form it is not the current
+// path, which accepts only POST.
 func (v view) ListPath() string {
 	if v.r.Method != http.MethodPost {
 		return v.Path

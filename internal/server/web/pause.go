@@ -20,10 +20,11 @@ func (s *server) pauseRoutes() []route {
 // A pauseNotice describes a pause.
 type pauseNotice struct {
 	Text string
-	ID   string // only of a pause of selected stacks, which the organisation's pages can end
+	ID   string // set only for a pause of selected stacks, which the organisation's pages can end
 }
 
-// PauseNotices describes the pauses of the page's organisation. The layout shows the pause after a restore.
+// PauseNotices describes the pauses that affect the page's organisation. It leaves out the pause that follows a restore
+// from a backup, because the page layout shows that pause.
 func (v view) PauseNotices() (notices []pauseNotice) {
 	for _, p := range v.Pauses {
 		siteWide := p.Selection == nil && (p.PauseRuns || p.PauseApplies || len(p.OnlyStacks) > 0)
@@ -42,7 +43,8 @@ func (s *server) mayPause(r *request) (bool, error) {
 	return user.SiteAdmin, err
 }
 
-// isPausable reports whether a list shows exactly a selection, so that a pause would cover the listed stacks and no others.
+// isPausable reports whether a list is filtered only by project, tag or pattern, so that a pause of that selection
+// would cover the listed stacks and no others.
 func isPausable(q postgres.ListQuery) bool {
 	hasOtherFilters := q.Repository != "" || q.Stack != "" || len(q.Search)+len(q.Statuses) > 0 || !q.From.IsZero() || !q.To.IsZero()
 	return !q.StackSelection.IsZero() && !hasOtherFilters
@@ -71,7 +73,9 @@ func (s *server) pauseApplies(r *request) error {
 
 func (s *server) endPause(r *request) error {
 	id := r.formField("pause")
-	if id == v1.RestorePause { // the command line first shows what has changed since the backup
+	// The pause after a restore can be ended only on the command line, which first shows what has changed since the
+	// backup.
+	if id == v1.RestorePause {
 		return problem.New(api.Refused, wait.RestoredCause).WithHint(wait.RestoredHint)
 	}
 	err := s.control.Update(r.ctx, func(u *postgres.Update) error { return u.EndPause(r.ctx, r.who, id) })

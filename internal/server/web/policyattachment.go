@@ -25,13 +25,14 @@ func (s *server) attachmentRoutes() []route {
 	}
 }
 
-// An attachmentPanel lists, adds and removes the attachments of a stack or a policy set.
+// An attachmentPanel is the part of a page that lists, adds and removes the policy attachments of a stack or a policy
+// set.
 type attachmentPanel struct {
 	URL         string
-	Stack       string // ID; "" on a set's page
+	Stack       string // the stack's ID; "" on the page of a policy set
 	Writable    bool
 	Attachments []v1.PolicyAttachment
-	Versions    []postgres.PolicyVersion // published
+	Versions    []postgres.PolicyVersion // the published versions of policy sets
 	Projects    []postgres.Project
 }
 

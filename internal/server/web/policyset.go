@@ -18,7 +18,8 @@ const policySetRoute = orgRoute + "/policy-sets/{set}"
 
 func (s *server) policySetRoutes() []route {
 	publish := postRoute(policySetRoute+"/versions", s.publishPolicy, nil)
-	publish.bodyMax = 101 << 20 // above the limit that control enforces and explains
+	// This exceeds the archive limit of package control, so that the user gets that package's error message.
+	publish.bodyMax = 101 << 20
 	return []route{
 		getRoute(orgRoute+"/policy-sets", s.listPolicySets),
 		postRoute(orgRoute+"/policy-sets", s.createPolicySet, s.listPolicySets),
@@ -33,7 +34,8 @@ func (s *server) policySetRoutes() []route {
 
 func (s *server) listPolicySets(r *request) (err error) {
 	var all []control.PolicySetStatus
-	if r.can(identity.PolicyRead, r.orgScope()) { // without this permission, the page explains where to look
+	// Without this permission the list stays empty, and the page explains where to look instead.
+	if r.can(identity.PolicyRead, r.orgScope()) {
 		if all, err = s.control.PolicySets(r.ctx, r.who, r.org.ID, 1); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 
 const (
 	filterMax      = 400 // characters; a tag's key and value together have up to 385
-	repeatsMax     = 25  // of one filter
+	repeatsMax     = 25  // the number of times that a URL may repeat one filter
 	searchWordsMax = 10
 )
 
@@ -45,7 +45,8 @@ func (r *request) mergeRepeatedFilters() error {
 		}
 		r.URL.RawQuery = query.Encode()
 	}
-	if len(r.searchWords()) > searchWordsMax && r.PathValue("run") == "" { // a run's page searches as the user types
+	// A run's page is exempt from the limit, because it searches as the user types.
+	if len(r.searchWords()) > searchWordsMax && r.PathValue("run") == "" {
 		return invalidFilter("a search takes at most %d words", searchWordsMax).WithHint("remove some")
 	}
 	return nil
@@ -106,7 +107,8 @@ func (r *request) resolveFilter(name string, list func() ([]choice, error)) (str
 // queryValue returns a parameter of the URL. Unlike formField, it ignores a rejected form.
 func (r *request) queryValue(name string) string { return strings.TrimSpace(r.URL.Query().Get(name)) }
 
-// queryValues returns the distinct, non-empty values of a parameter, or one more than repeatsMax of them.
+// queryValues returns the distinct, non-empty values of a URL parameter. It stops after repeatsMax+1 values, which is
+// enough to show that there are too many.
 func (r *request) queryValues(name string) (values []string) {
 	for _, value := range r.URL.Query()[name] {
 		if value = strings.TrimSpace(value); value != "" && len(values) <= repeatsMax && !slices.Contains(values, value) {
@@ -128,7 +130,8 @@ func containsWords(text string, words []string) bool {
 // QueryValues returns the values of a filter that can be repeated.
 func (v view) QueryValues(name string) []string { return v.r.queryValues(name) }
 
-// DateInput returns the type of a filter's input. A date input would drop an age such as 7d.
+// DateInput returns the HTML input type for a date filter. It is "text" if the current value is not a date, because a
+// date input would drop an age such as 7d.
 func (v view) DateInput(name string) string {
 	if _, err := time.Parse(time.DateOnly, v.Query(name)); err != nil && v.Query(name) != "" {
 		return "text"
@@ -136,10 +139,11 @@ func (v view) DateInput(name string) string {
 	return "date"
 }
 
-// FilterQuery returns "?" and the page's filters, without its position, after setting names to values.
+// FilterQuery returns "?" and the page's filters, without the paging cursor. Its arguments are pairs of a filter's name
+// and its new value.
 func (v view) FilterQuery(pairs ...string) string { return v.r.filterQuery(pairs...) }
 
-// NarrowQuery is FilterQuery with one more tag.
+// NarrowQuery returns "?" and the page's current filters, with one more tag to filter by.
 func (v view) NarrowQuery(tag string) string {
 	query := v.r.currentFilters()
 	if !slices.Contains(query["tag"], tag) {
@@ -148,7 +152,8 @@ func (v view) NarrowQuery(tag string) string {
 	return "?" + query.Encode()
 }
 
-// UnfilteredPath returns the page of a refused URL without its filters, or "".
+// UnfilteredPath returns the path of the current page without its filters, for the error page of a refused URL. It
+// returns "" if there is no such page.
 func (v view) UnfilteredPath() string {
 	if v.r.Method == http.MethodPost || v.r.org.ID == "" || v.r.URL.RawQuery == "" {
 		return ""

@@ -24,11 +24,11 @@ type section struct{ Name, Path, Icon string }
 type page struct {
 	Title   string
 	Section string // name of the current section
-	Crumbs  []link // between the organisation and the title
+	Crumbs  []link // the breadcrumbs between the organisation and the title
 	Data    any
 }
 
-// A view is the dot of a page's template.
+// A view is the data with which a page's template is executed.
 type view struct {
 	page
 	postgres.BrowserSession
@@ -37,7 +37,7 @@ type view struct {
 	Path     string
 	Sections []section
 	Notice   string
-	Error    *problem.Error // of a rejected form
+	Error    *problem.Error // the error of a rejected form
 	r        *request
 }
 
@@ -77,7 +77,8 @@ func (f form) Value(name string, initial any) any {
 	return initial
 }
 
-// Has is Value for checkboxes and options.
+// Has reports whether a checkbox or option is selected: by the user's input if the form was rejected, and otherwise by
+// initial.
 func (f form) Has(name, value string, initial bool) bool {
 	if f.Rejected {
 		return slices.Contains(f.values[name], value)

@@ -19,7 +19,7 @@ import (
 const (
 	formMax = 1 << 20
 
-	// form-action is last so that a page can append an origin.
+	// The form-action directive comes last, so that a page can append another allowed origin to it.
 	contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 		"base-uri 'none'; frame-ancestors 'none'; form-action 'self'"
 )
@@ -31,7 +31,7 @@ type request struct {
 	who      identity.Principal
 	session  postgres.BrowserSession
 	org      postgres.Organisation // named by {org}
-	stack    postgres.Stack        // of {stack}, or else of ?stack=; may be zero
+	stack    postgres.Stack        // the stack that the path's {stack} or else ?stack= names; may be zero
 	archive  io.Reader             // the file of a multipart form, if any
 	rejected error                 // why the submitted form is shown again
 }
@@ -160,7 +160,7 @@ func (r *request) editedText(name, stored string) string {
 	return text
 }
 
-// editedProse is formText, but returns stored if the field is untouched.
+// editedProse is like formText, but returns the stored text if the user has not edited the field.
 func (r *request) editedProse(name, stored string) string {
 	text, shown := r.formText(name), strings.TrimSpace(normaliseText(stored))
 	if text == shown {
@@ -169,7 +169,7 @@ func (r *request) editedProse(name, stored string) string {
 	return text
 }
 
-// editedLine is editedProse for an input, which drops line breaks.
+// editedLine is like editedProse, but for a single-line input, from which browsers drop line breaks.
 func (r *request) editedLine(name, stored string) string {
 	if r.formField(name) == strings.TrimSpace(strings.ReplaceAll(normaliseText(stored), "\n", "")) {
 		return stored
@@ -193,7 +193,8 @@ func (r *request) setAttachment(name, contentType string) {
 	r.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
 }
 
-// can decides which controls to show. Use cases enforce the permission.
+// can reports whether the user has a permission. It only decides which controls a page shows; package control enforces
+// the permission.
 func (r *request) can(p identity.Permission, at identity.Scope) bool {
 	return identity.Allowed(r.session.Grants, p, at)
 }

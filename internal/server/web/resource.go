@@ -10,13 +10,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A resourceRow is an instance in the current state or, if its attributes cannot be read, a block.
+// A resourceRow is one resource instance of the current state. If the state's attributes cannot be read, it is a whole
+// resource block instead.
 type resourceRow struct {
 	Address, Provider string
 	ID                string
 	Attributes        []statediff.Attribute
-	Instances         int            // of a block
-	Observed          v1.Observation // only of a row from the index of the Explorer
+	Instances         int            // the number of instances, if the row is a whole resource block
+	Observed          v1.Observation // set only if the row comes from the Explorer's resource index
 }
 
 // searchText returns the address and the values that identify the object, which are already masked.
@@ -54,7 +55,8 @@ func (s *server) readResources(r *request, k stackPage) ([]resourceRow, error) {
 		blocks, providers[row.Address] = append(blocks, row), row.Provider
 	}
 	contents, err := s.control.DiffStates(r.ctx, r.who, k.ID, "", k.State.ID)
-	if err != nil && problem.Code(err) == api.Invalid { // too large, encrypted or in an old format
+	// The state is too large, encrypted or in an old format, so list only its resource blocks.
+	if err != nil && problem.Code(err) == api.Invalid {
 		return blocks, nil
 	}
 	var rows []resourceRow

@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/group"
 )
 
-// reviewLinkRoutes are public, because the link is the reader's credential. The server logs no wildcard that is named secret.
+// reviewLinkRoutes are public, because the link is the reader's credential. The server does not log the value of a path
+// wildcard that is named {secret}.
 func (s *server) reviewLinkRoutes() []route {
 	return []route{publicRoute(getRoute("/reviews/{rollout}/{secret}", s.showLinkedReview))}
 }
@@ -34,8 +35,8 @@ func (s *server) showLinkedReview(r *request) error {
 	return r.renderPage("review", page{Title: "Review of " + x.RepositoryName, Data: linkedReview{Rollout: x, Report: group.Rollout(x), Stack: key}})
 }
 
-// readLinkedReview reads one review at a time. Anyone can have the link of a public repository, and must not
-// take the capacity that runs need.
+// readLinkedReview loads the review that a review link names, one request at a time. Anyone can have the link of a
+// public repository, so these requests must not use up the capacity that runs need.
 func (s *server) readLinkedReview(r *request, key string) (v1.Rollout, error) {
 	s.reviewing.Lock()
 	defer s.reviewing.Unlock()

@@ -83,11 +83,11 @@ type rolloutView struct {
 	repositoryPage
 	v1.Rollout
 	Report *group.Report
-	Failed []v1.RolloutStack // listed before the waves, and not in them
+	Failed []v1.RolloutStack // the failed stacks, which the page lists before the waves instead of in them
 	Waves  map[int][]v1.RolloutStack
 	Total  api.Summary
-	Latest v1.Rollout // set if this one is superseded
-	Locks  []string   // keys of the stacks that its pull request holds
+	Latest v1.Rollout // the latest rollout, set only if this rollout is superseded
+	Locks  []string   // the keys of the stacks that the rollout's pull request has locked
 }
 
 // Link returns the path of a stack's run, or else of the stack, or "".
@@ -101,7 +101,8 @@ func (rolloutView) Link(org string, k v1.RolloutStack) string {
 	return ""
 }
 
-// IsFindings reports whether a part holds sentences rather than diffs.
+// IsFindings reports whether a part of the rollout's report holds sentences, such as policy findings, rather than
+// diffs.
 func (v rolloutView) IsFindings(p *group.Part) bool { return v.Report.IsProse(p) }
 
 // StartsOpen reports whether a change is unfolded at first. Long ones and most creations are not.
@@ -159,12 +160,12 @@ type rolloutRows struct {
 	ShowWave bool
 }
 
-// List returns the view with the stacks of one list.
+// List returns the data for the template rollout-stacks, which shows the given stacks.
 func (v rolloutView) List(rows []v1.RolloutStack, showWave bool) rolloutRows {
 	return rolloutRows{v, rows, showWave}
 }
 
-// latestRollout returns zero if there is none.
+// latestRollout returns a repository's most recent rollout of a kind, or the zero value if there is none.
 func (s *server) latestRollout(r *request, repository, kind string, pullRequest int) (v1.Rollout, error) {
 	found, err := s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Repository: repository, Kind: kind, PullRequest: pullRequest, Limit: 1})
 	if len(found) == 0 {
@@ -173,7 +174,8 @@ func (s *server) latestRollout(r *request, repository, kind string, pullRequest 
 	return found[0], err
 }
 
-// lockedKeys includes the stacks that earlier rollouts of the pull request locked.
+// lockedKeys returns the keys of the stacks that a pull request has locked, including those that its earlier rollouts
+// locked.
 func (s *server) lockedKeys(r *request, repository string, pullRequest int) (keys []string, err error) {
 	g, err := s.control.RepositoryGraph(r.ctx, r.who, repository, "")
 	for _, k := range g.Stacks {

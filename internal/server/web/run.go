@@ -27,7 +27,7 @@ func (s *server) runRoutes() []route {
 		getRoute(runPattern+"/logs/{phase}/events", s.withRun(s.streamLog)),
 		getRoute(runPattern+"/evidence", s.withRun(s.downloadEvidence)),
 
-		// Other addresses that clients of the Terraform Cloud API print.
+		// These routes serve the other URLs that clients of the Terraform Cloud API print.
 		getRoute("/app/{org}", func(r *request) error { return r.redirectTo(orgPath(r.org.Name), "") }),
 		getRoute("/app/{org}/{stack}", toStack),
 		getRoute("/app/{org}/{parent}/{stack}", func(r *request) error {
@@ -65,10 +65,11 @@ type runView struct {
 	FailedChecks      excerpt[review.Item]
 	Total             int
 	Changes           changeList
-	Approved          *postgres.Run // the baseline of the "since" tab
+	Approved          *postgres.Run // the last approved run, with which the "since" tab compares this plan
 	Attempts          []v1.Attempt
-	Upload            postgres.Configuration // zero in a rollout
-	Latest            v1.Rollout             // of its pull request; zero if there is none that the viewer can see
+	Upload            postgres.Configuration // the run's uploaded configuration; zero if the run is part of a rollout
+	// Latest is the latest rollout of the run's pull request, or zero if there is none that the viewer can see.
+	Latest v1.Rollout
 }
 
 // An excerpt is the start of a list.
@@ -85,7 +86,9 @@ func excerptOf[T any](all []T, n int) excerpt[T] {
 func (s *server) runPage(r *request) error { return s.withRun(s.renderRun)(r) }
 
 func (s *server) renderRun(r *request, x *postgres.Run) error {
-	if err := s.control.MaskReports(r.ctx, x); err != nil { // cancel and recover must still work
+	// Render the page without the reports if they cannot be masked, because the cancel and recover buttons must still
+	// work.
+	if err := s.control.MaskReports(r.ctx, x); err != nil {
 		s.Failed(r.Request, err)
 		x.Report.Diagnostics, x.Report.Sections, x.Report.Apply = nil, nil, nil
 	}
@@ -110,7 +113,9 @@ func (s *server) renderRun(r *request, x *postgres.Run) error {
 		}
 	}
 	if v.HasPlan {
-		if err := s.loadChanges(r, v, verdicts); err != nil { // the logs, cancel and recover must still work
+		// Render the page even if the plan cannot be loaded, because the logs and the cancel and recover buttons must
+		// still work.
+		if err := s.loadChanges(r, v, verdicts); err != nil {
 			s.Failed(r.Request, err)
 			v.HasPlan, v.PlanError, v.Verdict.Approve = false, publicError(err).Message, ""
 			for i := range v.Verdict.Blockers {
@@ -167,7 +172,7 @@ func (v *runView) Link(query ...string) string {
 // A runStep is an entry of the run's timeline.
 type runStep struct {
 	run.Event
-	Took time.Duration // of a finished plan or apply
+	Took time.Duration // the duration of a finished plan or apply
 }
 
 // History omits the queueing steps.
@@ -194,9 +199,9 @@ func (v *runView) History() (steps []runStep) {
 // A policyResult is one policy's verdict on a run.
 type policyResult struct {
 	api.Verdict
-	Result   string // digest
+	Result   string // the digest of the policy's result
 	Listed   excerpt[api.Finding]
-	Override *api.Override // the latest
+	Override *api.Override // the latest override of this policy's result
 }
 
 // RuleGroups returns the listed findings, those of one rule together.

@@ -71,7 +71,7 @@ var instanceKeys = lazy.Regexp(`\[.*?\]`)
 type changeList struct {
 	Items                []review.Item
 	Search, Kind         string
-	Unsearched           []string // the words beyond the limit
+	Unsearched           []string // the search words that are ignored, because there are too many
 	Filters              []changeFilter
 	First, Last, Matched int
 	Previous, Next       string // offsets; "" if there is no such page

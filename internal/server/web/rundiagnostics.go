@@ -22,7 +22,7 @@ type runReport struct {
 
 	Apply   *api.ApplyResult
 	Tally   string
-	Partial []resourceGroup // of an apply that did not finish
+	Partial []resourceGroup // the resources of an apply that did not finish, grouped by outcome
 }
 
 // A resourceGroup lists the resources with one outcome.
@@ -32,7 +32,7 @@ type resourceGroup struct {
 	excerpt[string]
 }
 
-const openErrors = 3 // the others are folded
+const openErrors = 3 // the number of errors that the run page shows expanded; the rest are collapsed
 
 func reportOf(x *postgres.Run) runReport {
 	r := runReport{Omitted: x.Report.Omitted, Apply: x.Report.Apply}

@@ -75,13 +75,13 @@ type runGroup struct {
 	Rows  []runRow
 }
 
-// A runRow leaves out what its page or its group says.
+// A runRow is one run in a list. It leaves out the stack or the title if the page or the row's group already shows it.
 type runRow struct {
 	Run                  *postgres.Run
 	ShowStack, ShowTitle bool
 }
 
-// groupRuns gathers the runs of each pull request at the place of its first.
+// groupRuns groups the runs of each pull request, at the position of that pull request's first run in the list.
 func groupRuns(runs []*postgres.Run) (groups []*runGroup) {
 	byKey := map[string]*runGroup{}
 	for _, x := range runs {
@@ -101,7 +101,8 @@ func groupRuns(runs []*postgres.Run) (groups []*runGroup) {
 	return groups
 }
 
-// Groups returns the list's rows. A chosen order, and the history of one stack, stay as they are.
+// Groups returns the list's rows, grouped by pull request. The rows stay ungrouped if the user has chosen a sort order,
+// or if the page shows one stack.
 func (l runList) Groups() (groups []*runGroup) {
 	r := l.Controls.r
 	ofAllStacks := r.PathValue("stack") == ""

@@ -39,7 +39,9 @@ func (s *server) startRun(r *request, k stackPage) (err error) {
 	}
 	q := run.Request{Source: run.FromUI, Message: r.formField("message"), PlanOnly: r.isChecked("plan_only"), AutoApply: new(false),
 		RefreshOnly: r.formField("mode") == "refresh_only", Destroy: r.formField("mode") == "destroy", Targets: r.formLines("targets"), Replace: r.formLines("replace")}
-	if k.Can(identity.RunPlan) { // anyone else gets an audited refusal
+	// Check the form only for a user who may plan. Any other user must reach the permission check, which audits the
+	// refusal.
+	if k.Can(identity.RunPlan) {
 		if err := checkNewRun(k, q); err != nil {
 			return err
 		}
@@ -94,7 +96,7 @@ func (s *server) planRepositoryStack(r *request, k stackPage) error {
 	return r.showQueuedPlan(err, k.Source.Repository.ID, id)
 }
 
-// showQueuedPlan redirects to a rollout of the default branch, or to their list if id is "".
+// showQueuedPlan redirects to a rollout of the default branch, or to the list of rollouts if id is "".
 func (r *request) showQueuedPlan(err error, repository, id string) error {
 	if id != "" {
 		return r.finishForm(err, "/rollouts/"+id, "")

@@ -24,15 +24,15 @@ const streamLife = 20 * time.Second
 // An event is one server-sent event. The zero event means that nothing happened.
 type event struct{ name, id, data string }
 
-// streamEvents sends events until next has none or returns "end". The first call does not wait,
-// so that its error can become the response.
+// streamEvents sends the server-sent events that next returns, until next has no event, an event is named "end", or
+// streamLife has passed. The first call of next does not wait, so that its error can become the HTTP response.
 func (s *server) streamEvents(r *request, next func(wait time.Duration) (event, error)) error {
 	e, err := next(0)
 	if err != nil {
 		return err
 	}
 	r.w.Header().Set("Content-Type", "text/event-stream")
-	r.w.Header().Set("X-Accel-Buffering", "no") // nginx
+	r.w.Header().Set("X-Accel-Buffering", "no") // stops nginx from buffering the stream
 	fmt.Fprint(r.w, ": connected\n\n")
 	for deadline := time.Now().Add(streamLife); ; {
 		if e.name != "" {
@@ -55,7 +55,8 @@ func (r *request) lastEventID() string {
 	return cmp.Or(r.Header.Get("Last-Event-ID"), r.formField("after"))
 }
 
-// runVersion changes whenever the run page would. Blockers and agents also change without an event.
+// runVersion returns a text that changes whenever the run's page would change. Counting the run's events is not enough,
+// because its blockers and its wait for an agent can change without an event.
 func runVersion(x *postgres.Run) string {
 	return fmt.Sprintf("%d.%d.%d", len(x.Events), len(x.Blockers(x.Now, time.Now())), crc32.ChecksumIEEE([]byte(x.Wait.String())))
 }

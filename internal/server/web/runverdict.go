@@ -29,7 +29,7 @@ type runVerdict struct {
 
 type runBlocker struct {
 	Title, Remedy string
-	Code          string // of the gate's refusal, if it is one
+	Code          string // the code of the gate's refusal, if the blocker is such a refusal
 	Findings      excerpt[api.Finding]
 	Override      string // digest of the result that the viewer may override
 }
@@ -124,7 +124,8 @@ func runHeadline(x *postgres.Run) string {
 	}[x.Stage], humanize(x.Stage))
 }
 
-// runError omits the parts of an uncertain run's error that the headline and the recovery form replace.
+// runError returns the run's error for display. If the apply's result is unknown, it returns only the summary, because
+// the page's headline and recovery form give the rest.
 func runError(x *postgres.Run) string {
 	if x.Stage != run.StageUncertain {
 		return x.Error
@@ -176,7 +177,8 @@ func describeApprovers(rule gate.ApprovalRule, teams []string) string {
 	return text + " can approve."
 }
 
-// approveAction returns the button's label, which says whether it starts the apply, or why there is none.
+// approveAction returns the label of the approve button, which says whether approving starts the apply. If the user
+// cannot approve, it returns the reason instead.
 func approveAction(who identity.Principal, x *postgres.Run, onlyBlocker bool) (button, whyNot string) {
 	review := x.Review(x.Now)
 	approvals, _ := review.Count(x.Warrant)

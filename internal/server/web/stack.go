@@ -27,8 +27,8 @@ type stackPage struct {
 	postgres.Stack
 	Source         postgres.StackSource
 	Status         postgres.StackStatus
-	Link           *postgres.VCSLink // nil unless it names a repository
-	InRepository   bool              // even if the user cannot see its Source
+	Link           *postgres.VCSLink // nil unless the stack is linked to a repository
+	InRepository   bool              // the stack comes from a repository, even if the user cannot see its Source
 	URL, Mode, Tab string
 	Content        any
 	r              *request
@@ -148,7 +148,7 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 	var d struct {
 		runList
 		Host, CloudBlock, Configuration string
-		Upload                          postgres.Configuration // the one named by Configuration
+		Upload                          postgres.Configuration // the uploaded configuration that the field Configuration names
 		LacksHTTPS                      bool
 	}
 	if d.runList, err = s.findRuns(r); err != nil {

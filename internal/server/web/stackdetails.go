@@ -51,7 +51,8 @@ func (s *server) saveStackDetails(r *request, k stackPage) error {
 	}
 	if moves && err == nil {
 		after, err := s.control.EffectiveVariables(postgres.AsProbe(r.ctx), r.who, k.ID)
-		if err != nil || unread != nil { // the move is saved, so this is no failure of the form
+		// The stack has already moved to the other project, so a failure to read its variables must not fail the form.
+		if err != nil || unread != nil {
 			notice += " The move may have changed the stack’s variables."
 		} else {
 			notice += describeMovedVariables(before, after)

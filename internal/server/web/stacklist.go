@@ -94,7 +94,8 @@ func (s *server) stackCells(r *request, k postgres.StackStatus) []string {
 	var tags []string
 	for _, t := range k.EffectiveTags() {
 		text := tagText(t)
-		if strings.Contains(text, ",") { // without quotes, it would read as two tags
+		// Quote a tag with a comma, which would otherwise look like two tags.
+		if strings.Contains(text, ",") {
 			text = strconv.Quote(text)
 		}
 		tags = append(tags, text)

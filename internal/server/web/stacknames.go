@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-const stackNamesMax = 1000 // in one field
+const stackNamesMax = 1000 // the maximum number of stacks that one form field may list
 
 // joinStackNames returns the value of a field that lists stacks, without those that the user cannot see.
 func (r *request) joinStackNames(v *postgres.View, ids []string) (string, error) {

@@ -45,7 +45,8 @@ func withChoices(choices []choice, selected ...string) []choice {
 	return choices
 }
 
-// withNames returns the editor with the labels of choices, for its list of changes.
+// withNames returns the editor with the labels of the given choices, so that its list of concurrent changes shows
+// labels instead of IDs.
 func (e editor) withNames(choices ...[]choice) editor {
 	e.names = map[string]string{}
 	for _, c := range slices.Concat(choices...) {
@@ -158,16 +159,17 @@ func (s *server) saveStackSettings(r *request, k stackPage) error {
 	}
 	rule := &gate.ApprovalRule{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.isChecked("no_self_approval")}
 	if !k.Can(identity.PolicyAdmin) {
-		rule = nil // its fields are disabled
+		rule = nil // the form disables the approval rule's fields for this user
 	}
 	err = s.control.ChangeRunSettings(r.ifUnchanged(settingsEditor(r, k)), r.who, k.ID, rule, func(x *run.Settings) {
-		if r.formField("mode") != r.loadedValues().Get("mode") { // an inherited mode stays inherited
+		// Set the execution mode only if the user has changed it, so that an inherited mode stays inherited.
+		if r.formField("mode") != r.loadedValues().Get("mode") {
 			x.ExecutionMode, x.AgentPool, _ = strings.Cut(r.formField("mode"), ":")
 		}
 		x.Tool, x.TerraformVersion = r.formField("tool"), cmp.Or(r.formField("version"), run.DefaultSettings().TerraformVersion)
 		x.SSHKey, x.AllowDestroyPlan = r.formField("ssh_key"), r.isChecked("allow_destroy")
 		if k.InRepository {
-			return // its repository has the other settings
+			return // the remaining settings come from the stack's repository
 		}
 		x.AutoApply, x.AutoApplyRunTrigger = r.isChecked("auto_apply"), r.isChecked("auto_apply_triggered")
 		x.WorkingDirectory, x.AssessmentsEnabled = r.formField("directory"), r.isChecked("drift")

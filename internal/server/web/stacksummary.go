@@ -8,12 +8,12 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// summaryMax is the length of each list of a summary.
+// summaryMax is the maximum length of each list in the summary at the top of a stack's page.
 const summaryMax = 6
 
 // A stackSummary is the top of a stack's page.
 type stackSummary struct {
-	LastApply            []*postgres.Run // at most one
+	LastApply            []*postgres.Run // the stack's last applied run; at most one element
 	Pending              []*postgres.Run
 	MorePending          int
 	Upstream, Downstream []neighbour

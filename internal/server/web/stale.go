@@ -23,8 +23,8 @@ const loadedField = "loaded"
 // An editor describes a form that edits a stored object. The page shows it with
 // [server.openForm], and its handler saves with the context of [request.ifUnchanged].
 type editor struct {
-	action string      // the end of the form's path
-	fields []editField // those that the user changes or relies on
+	action string      // the end of the path to which the form is submitted
+	fields []editField // the fields that the user changes or relies on
 
 	// read returns the values of the unedited form. It is nil for a new object, whose form starts with initial.
 	read    func(*postgres.View) (url.Values, error)
@@ -35,18 +35,19 @@ type editor struct {
 
 type editField struct {
 	name, label string
-	secretIf    string // the checkbox that makes its value a secret
+	secretIf    string // the name of the checkbox that makes this field's value a secret
 	list        listFormat
 	hidden      bool // the user cannot edit it, but relies on it: a secret that the form replaces, or a disabled input
 }
 
-// An editForm is the state of an editor's form. Its template must include "loaded".
+// An editForm is the state of a form that edits a stored object. The form's template must include the template
+// "loaded".
 type editForm struct {
 	Rejected    bool
 	Loaded      string
-	Changes     []fieldChange // since the rejected page was opened
-	LostSecrets bool          // the user has to enter one again
-	Input       form          // as submitted, for the fields that are not the editor's
+	Changes     []fieldChange // the changes that others have saved since the rejected form was opened
+	LostSecrets bool          // the user has to enter a secret value again
+	Input       form          // the submitted values, for the form fields that the editor does not manage
 	values      url.Values
 }
 
@@ -71,8 +72,8 @@ func (r *request) ifUnchanged(e editor) context.Context {
 	})
 }
 
-// loadedValues returns the abridged values of the submitted page. If they are missing or
-// damaged, stored values count as changed.
+// loadedValues returns the abridged values that the form showed when its page was opened, which the browser sends back
+// in a hidden field. If they are missing or damaged, the stored values count as changed.
 func (r *request) loadedValues() url.Values {
 	values, _ := url.ParseQuery(r.PostForm.Get(loadedField))
 	return values
@@ -133,7 +134,7 @@ func (r *request) mergeInput(e editor, current url.Values, form *editForm) {
 		case edited || !stale:
 			form.values[f.name] = r.PostForm[f.name]
 		}
-		// A stored secret is skipped here, because a separate hidden field reports its change.
+		// Do not list a change to a stored secret here, because a separate hidden field reports that change.
 		if !stale || secret && current.Has(f.secretIf) {
 			continue
 		}
@@ -151,11 +152,11 @@ func (r *request) mergeInput(e editor, current url.Values, form *editForm) {
 	}
 }
 
-const abridgedLength = 2000 // characters
+const abridgedLength = 2000 // the number of characters that abridgeValues keeps of a long value
 
 func isAbridged(value string) bool { return utf8.RuneCountInString(value) > abridgedLength }
 
-// abridgeValues returns a field's non-empty values, sorted. A long one ends in its digest instead.
+// abridgeValues returns a field's non-empty values, sorted. A long value is cut short, and followed by its digest.
 func abridgeValues(values []string) (abridged []string) {
 	for _, value := range values {
 		value = normaliseText(value)

@@ -10,7 +10,7 @@ type listFormat int
 
 const (
 	noList    listFormat = iota
-	checkList            // checkboxes of one name
+	checkList            // several checkboxes that share one name
 	nameList             // separated by commas or spaces
 	lineList             // one per line
 	tagList              // one KEY or KEY=VALUE per line
@@ -42,8 +42,8 @@ func (f listFormat) join(items []string) []string {
 	return items
 }
 
-// merge applies the user's additions and removals to the current list. It fails if the loaded
-// list was abridged, or if both gave one tag different values.
+// merge applies the user's additions and removals to the currently stored list. It fails if the list that the form
+// loaded was abridged, or if the user and a concurrent edit gave one tag different values.
 func (f listFormat) merge(loaded, current, submitted []string) (merged []string, ok bool) {
 	if f == noList || slices.ContainsFunc(loaded, isAbridged) {
 		return nil, false

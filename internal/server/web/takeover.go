@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// Takeovers returns the repositories' waiting requests for the stack.
+// Takeovers returns the pending requests of repositories to take over this stack.
 func (k stackPage) Takeovers() ([]v1.Takeover, error) {
 	if k.InRepository {
 		return nil, nil

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// archiveMax is above the limit that control enforces and explains.
+// archiveMax limits the body of an upload, in bytes. It exceeds the archive limit of package control, so that the user
+// gets that package's error message.
 const archiveMax = 102 << 20
 
 // withArchive lets a route accept a multipart form that ends with a file.
@@ -22,7 +23,8 @@ func withArchive(rt route) route {
 		}
 		err := handle(r)
 		if err != nil {
-			_, _ = io.Copy(io.Discard, r.Body) // a browser that is still sending would not show the error
+			// Drain the body, because a browser that is still sending would not show the error page.
+			_, _ = io.Copy(io.Discard, r.Body)
 		}
 		return err
 	}
@@ -56,7 +58,8 @@ func (r *request) readUntilFile() error {
 		if err != nil {
 			return invalid
 		}
-		left -= int64(len(part.FormName())+len(value)) + 100 // also limits the number of fields
+		// Charging 100 extra bytes for each field also limits the number of fields.
+		left -= int64(len(part.FormName())+len(value)) + 100
 		r.PostForm.Add(part.FormName(), string(value))
 		r.Form.Add(part.FormName(), string(value))
 	}

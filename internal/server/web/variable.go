@@ -44,8 +44,8 @@ type variablePanel struct {
 
 type variableRow struct {
 	control.Variable
-	Own        bool // not inherited
-	Overridden bool // by a priority set
+	Own        bool // the variable is not inherited from a variable set
+	Overridden bool // a priority variable set overrides the variable
 }
 
 func (s *server) variableEditor(r *request, owner, id string) editor {
@@ -59,7 +59,8 @@ func (s *server) variableEditor(r *request, owner, id string) editor {
 		x, err := s.control.ReadVariable(r.ctx, v, r.who, owner, id)
 		values := url.Values{"key": {x.Key}, "category": {x.Category}, "value": {x.Shown}, "description": {x.Description}, "revision": {"plain text"}}
 		if x.Sensitive {
-			// The fingerprint is of the ciphertext, which changes only when the value is edited.
+			// Identify a sensitive value by a fingerprint of its ciphertext, which changes only when the value is
+			// edited.
 			values.Set("revision", "revision "+shortFingerprint(x.Value))
 		}
 		return withChecks(values, map[string]bool{"hcl": x.HCL, "sensitive": x.Sensitive}), err
@@ -67,7 +68,8 @@ func (s *server) variableEditor(r *request, owner, id string) editor {
 	return e
 }
 
-// openVariables lists an owner's own variables, with the form of {variable} or of a new one.
+// openVariables returns the panel that lists the variables of a stack or variable set, without inherited ones. Its form
+// edits the variable that the path's {variable} names, or else a new variable.
 func (s *server) openVariables(r *request, owner variableOwner, writable bool) (variablePanel, error) {
 	p := variablePanel{variableOwner: owner, Writable: writable}
 	own, err := s.control.Variables(r.ctx, r.who, owner.ID)

@@ -15,12 +15,12 @@ import (
 
 // Options configure the UI.
 type Options struct {
-	URL    string                     // of the server, as browsers see it
+	URL    string                     // the server's URL, as browsers see it
 	OIDC   bool                       // /oauth/start can sign users in
 	Failed func(*http.Request, error) // logs an error with its causes
 
-	Version string // of the program
-	Manual  fs.FS  // its pages; may be nil
+	Version string // the version of Assize
+	Manual  fs.FS  // the manual's pages; may be nil
 }
 
 type server struct {
@@ -28,7 +28,7 @@ type server struct {
 	control     *control.Control
 	reviews     reviewCache
 	manualPages sync.Map   // manualpage.Page by name
-	reviewing   sync.Mutex // held while the review of a link is read
+	reviewing   sync.Mutex // held while the page of a review link loads its review
 }
 
 type handler func(*request) error
@@ -39,7 +39,7 @@ type route struct {
 	handle  handler
 	form    handler // renders the page again when handle rejects its form; may be nil
 	public  bool
-	bodyMax int64 // 0 means formMax
+	bodyMax int64 // the maximum size of the request body, in bytes; 0 means formMax
 }
 
 func getRoute(path string, h handler) route { return route{pattern: "GET " + path, handle: h} }

@@ -22,7 +22,7 @@ import (
 
 const (
 	bodyMax = 25 << 20 // GitHub drops larger events
-	// Bodies are buffered before they can be authenticated, so few may be large at once.
+	// A request body is buffered before it can be authenticated, so only a few large bodies may be read at once.
 	largeBody   = 1 << 20
 	largeBodies = 4
 )

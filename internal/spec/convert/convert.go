@@ -34,7 +34,7 @@ type Stack struct {
 type Backend struct {
 	Kind      string // local, s3 and so on
 	Config    map[string]any
-	Workspace string // that is selected
+	Workspace string // the selected workspace
 }
 
 // Named reports whether the state belongs to a non-default workspace.
@@ -60,7 +60,7 @@ type Converted struct {
 type Omission struct {
 	Address string // the tool's address of a resource, output or provider
 	What    string
-	Do      string // "" if no action is needed
+	Do      string // what the user has to do about the omission; "" if no action is needed
 }
 
 // String formats the item as one or two lines.
@@ -86,7 +86,8 @@ func Convert(s Stack) (*Converted, error) {
 	}
 	c.collectProviders()
 	c.recordMissing()
-	// The first pass finds the omissions, and the needed and conflicting names; the second writes.
+	// Render twice. The first pass only finds the omissions, and the names that are needed or conflict. The second pass
+	// produces the text.
 	_ = c.renderSpecification()
 	c.assignAliases()
 	text, err := format.Source([]byte(c.renderSpecification()))

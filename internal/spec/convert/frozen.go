@@ -24,7 +24,9 @@ func (c *converter) recordFrozenBlock(i *item, at string, source *native.Body, b
 			}
 		}
 		path := joinPath(at, name)
-		if !i.omitted[path] || len(source.Split()) > 1 { // another block may still have the attribute
+		// Skip an attribute that is already reported as omitted, unless another block of the same type may still have
+		// it.
+		if !i.omitted[path] || len(source.Split()) > 1 {
 			c.recordFrozen(i.Address, path, terms, c.itemOrigin(i), i.taken[path])
 		}
 	}
@@ -71,7 +73,8 @@ func (c *converter) recordFrozen(address, what string, terms []*native.Term, o o
 	}
 }
 
-// recordLoops records the count and for_each, of an item and of the modules around it, that have inputs.
+// recordLoops reports each count and for_each, of a resource and of the modules around it, that reads a variable or
+// another input. The converted specification no longer follows those inputs.
 func (c *converter) recordLoops(i *item) {
 	address := i.Address
 	if i.Index != nil {

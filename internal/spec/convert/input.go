@@ -11,21 +11,22 @@ import (
 // An input is something that an expression reads and that can change while the HCL stays the same: a
 // variable of the root module, a resource, a data source, the workspace, a file or the time.
 type input struct {
-	name     string // as the source writes it
-	source   string // equal to the source of the candidates that stand for it
+	name     string // the input's name, as the HCL source writes it
+	source   string // identifies the input; equals candidate.source of a reference to it
 	computed bool   // the expression computes with the input, so a plain reference cannot replace it
-	repeated bool   // it is read once for each element of a collection
+	repeated bool   // the input is read once for each element of a collection
 }
 
-// An origin is the block in which a term is written.
+// An origin is the module instance and block in which an HCL expression is written.
 type origin struct {
 	at    scope
-	block *native.Body // its for_each defines each.value
+	block *native.Body // the enclosing block, whose for_each defines each.value
 	key   any          // the value of each.key
 	depth int          // the number of definitions that were followed to get here
 }
 
-// anyEntry selects every entry of an object, and noEntry only its keys.
+// anyEntry is the path step that selects every entry of an object. noEntry is the step that selects only the object's
+// keys.
 var anyEntry, noEntry = step{key: native.AnyKey}, step{}
 
 // callOrigin returns the module block that calls a module instance other than the root.
@@ -66,7 +67,8 @@ func (c *converter) findDefinition(ref []step, from origin) (t *native.Term, o o
 	return t, o, rest
 }
 
-// findInputs returns the inputs of the part of a term that rest selects, once for each use.
+// findInputs returns the variables, resources and other inputs that an HCL expression reads, once for each use. It
+// examines only the part of the expression that the path rest selects.
 func (c *converter) findInputs(t *native.Term, o origin, rest []step) []input {
 	var all []input
 	for _, operand := range t.Operands {
@@ -92,7 +94,7 @@ func (c *converter) findInputs(t *native.Term, o origin, rest []step) []input {
 	return all
 }
 
-// selectEntries returns the entries of an object that the first step selects, and the other steps.
+// selectEntries returns the entries of an object that the first step of a path selects, and the remaining steps.
 func selectEntries(object *native.Term, steps []step) ([]*native.Term, []step) {
 	if len(steps) == 0 {
 		return object.Parts, nil
@@ -112,13 +114,14 @@ func (c *converter) referenceInputs(name string, o origin, rest []step) []input 
 		return c.findInputs(t, inner, steps)
 	}
 	kind := ref[0].name
-	if kind == "each" || kind == "count" { // recordLoop covers the keys
+	// each and count are no inputs here, because recordLoop reports the inputs of for_each and count.
+	if kind == "each" || kind == "count" {
 		return nil
 	}
 	if len(parseSteps(name)) == 1 || slices.Contains([]string{"path", "terraform", "tofu"}, kind) {
 		return []input{{name: name}}
 	}
-	length := 2 // of a variable's or resource's address
+	length := 2 // the number of steps in a variable's or resource's address
 	if kind == native.Data {
 		length = min(3, len(ref))
 	}

@@ -32,7 +32,7 @@ func (c *converter) itemText(i *item) string {
 	return text + " & " + cueStruct(fields)
 }
 
-// sourceKey returns the key of an item in the details of its module's source.
+// sourceKey returns mode.type.name, the key under which native.Source lists the item's block.
 func (i *item) sourceKey() string { return i.Mode + "." + i.Type + "." + i.Name }
 
 func (c *converter) sourceOf(i *item) *native.Body {

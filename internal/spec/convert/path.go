@@ -20,13 +20,13 @@ type item struct {
 	config   *native.ResourceConfig
 	schema   *schema.Schema
 	provider *provider
-	path     []step // in the specification
+	path     []step // the resource's CUE path in the specification
 	used     []*item
 
 	fromSource  [][]string          // the references in blocks that the plan does not describe
 	taken       map[string][]string // by attribute path, the source of each reference that was written
 	omitted     map[string]bool     // the attribute paths that are recorded as omitted
-	hasComments bool                // its omissions are written within it, and not at the top of the file
+	hasComments bool                // comments about its omitted parts are written inside the resource, not at the top of the file
 }
 
 // A scope is an instance of a module.

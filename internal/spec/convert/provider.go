@@ -13,9 +13,9 @@ import (
 
 // A provider is one configuration of a provider, as a field of the specification.
 type provider struct {
-	key    string // in the plan's configuration
+	key    string // the provider's key in the configuration section of the plan JSON
 	source string
-	name   string // of the field, with its $
+	name   string // the name of the provider's CUE field, including the leading $
 	pkg    string // the import's name
 	config *native.ProviderConfig
 	at     scope // the module instance in which its references are resolved
@@ -72,7 +72,7 @@ func (c *converter) providerConfiguration(i *item) *provider {
 	if p.config == nil {
 		p.config = &native.ProviderConfig{}
 	}
-	// A module's configuration is also inherited by the modules that it calls.
+	// A provider configuration is inherited by called modules, so walk up to the module that declares it.
 	module, name, inModule := strings.Cut(p.key, ":")
 	if !inModule {
 		module, name = "", p.key

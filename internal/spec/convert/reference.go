@@ -17,12 +17,12 @@ type candidate struct {
 	value     any
 	source    string // the variable, or the resource's address without keys
 	sensitive bool
-	of        *item // nil for a variable
+	of        *item // the resource instance that has the value; nil for a variable
 	whole     bool  // match only the whole value, since the reference names no attribute
 	write     func() string
 }
 
-// A reach holds the targets of some references.
+// A reach holds the values and the resource instances that a set of HCL references points to.
 type reach struct {
 	all   []candidate
 	items []*item // every referenced instance
@@ -88,7 +88,7 @@ func (c *converter) followVariable(r *reach, name string, at scope, i *item, dep
 	}})
 }
 
-// followOutput follows an output of a module into it: net.id, net["a"].id.
+// followOutput follows a reference to a module's output, such as net.id or net["a"].id, into that module.
 func (c *converter) followOutput(r *reach, all []step, at scope, i *item, depth int) {
 	call := at.module.Calls[all[0].name]
 	if call == nil || call.Module == nil {
@@ -138,7 +138,8 @@ func (c *converter) followResource(r *reach, mode string, all []step, at scope, 
 		found = slices.DeleteFunc(found, func(other *item) bool { return other.Index != rest[0].key })
 		rest = rest[1:]
 	}
-	if i != nil { // prefer the instance with the same key
+	// Prefer the instance that has the same key as the referring instance i.
+	if i != nil {
 		slices.SortStableFunc(found, func(a, b *item) int { return sameIndexScore(b, i) - sameIndexScore(a, i) })
 	}
 	r.items = append(r.items, found...)
@@ -186,7 +187,8 @@ func (c *converter) attributeCandidates(i *item, way []step) []candidate {
 	value, sensitive := any(i.Values), any(i.Sensitive)
 	path := slices.Clone(i.path)
 	attributes, blocks := i.schema.Block.Attributes, i.schema.Block.Blocks
-	one, set := false, true // whether an index is omitted; whether the configuration sets the value
+	// one is set if the path omits an index, and set tells whether the configuration sets the value.
+	one, set := false, true
 	for n, s := range way {
 		if value = valueAt(value, s); value == nil {
 			return nil

@@ -83,13 +83,14 @@ func hasSensitivePart(a *schema.Attribute) bool {
 type termWriter struct {
 	valueWriter
 	asText bool // constants become strings, because CUE does not convert them as HCL does
-	merges bool // calls the tool's merge function
-	failed bool // has a part that cannot be translated
+	merges bool // the translated expression calls OpenTofu's merge function
+	failed bool // the expression has a part that cannot be translated
 }
 
-// writeTerm translates the part of a term that rest selects.
+// writeTerm translates an HCL expression to CUE, or only the part of the expression that the path rest selects.
 func (w *termWriter) writeTerm(t *native.Term, o origin, rest []step) string {
-	if w.secret { // stop before a variable is written to the specification for this value
+	// The value is secret, so stop before a variable that it reads is written to the specification.
+	if w.secret {
 		return ""
 	}
 	switch {
@@ -171,7 +172,8 @@ func (w *termWriter) writeReference(name string, o origin, rest []step) string {
 	return text
 }
 
-// cueInterpolation joins CUE expressions to a string, and takes those that are strings out of their quotes.
+// cueInterpolation joins CUE expressions into one interpolated string. A string literal among them is inserted without
+// its quotes.
 func cueInterpolation(parts []string) string {
 	var b strings.Builder
 	for _, part := range parts {

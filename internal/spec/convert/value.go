@@ -28,7 +28,8 @@ func (c *converter) formatLiteral(v any) (text string, isSecret bool) {
 // hasSecretName reports whether the name of a setting, or of a value within it, suggests a secret.
 func (c *converter) hasSecretName(name string, v any) bool {
 	switch v := v.(type) {
-	case nil, bool: // such as skip_credentials_validation
+	case nil, bool:
+		// A boolean is never a secret, even if it has a name such as skip_credentials_validation.
 		return false
 	case map[string]any:
 		for key, e := range v {
@@ -100,7 +101,9 @@ func (w *valueWriter) findReference(v, marks any) string {
 		if !equalJSON(candidate.value, v) {
 			continue
 		}
-		if candidate.of == nil && isMarked(marks) { // a variable's value is written to the specification
+		// Do not refer to a variable for a sensitive value, because the variable's value would be written to the
+		// specification.
+		if candidate.of == nil && isMarked(marks) {
 			continue
 		}
 		return w.takeCandidate(candidate)

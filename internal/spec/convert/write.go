@@ -21,7 +21,7 @@ func (c *converter) renderSpecification() string {
 	}
 	fields := root.renderLines(c)
 	outputs := c.renderOutputs()
-	// The referenced variables are known only now.
+	// Render the variables only now, because rendering the other fields determines which variables are referred to.
 	for _, name := range slices.Sorted(maps.Keys(c.variables)) {
 		body = append(body, c.renderVariable(name))
 	}
@@ -38,7 +38,8 @@ func (c *converter) renderVariable(name string) string {
 	if !equalJSON(value, c.doc.Configuration.Root.Variables[name].Default) {
 		c.recordOmission("var."+name, "", "its current value is set outside the HCL, and is now fixed in the field %s", c.variables[name])
 	}
-	text, _ := c.formatLiteral(value) // a variable that holds a secret is never referred to
+	// The result needs no check for secrets, because the specification never refers to a variable that holds one.
+	text, _ := c.formatLiteral(value)
 	return c.variables[name] + ": " + text
 }
 
@@ -147,7 +148,7 @@ func (t *tree) nodeAt(path []step) *tree {
 	return t
 }
 
-// renderLines returns the fields of the package.
+// renderLines formats each field of the tree as CUE text, with its alias if it has one.
 func (t *tree) renderLines(c *converter) []string {
 	var out []string
 	for _, child := range t.children {

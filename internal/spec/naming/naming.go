@@ -18,7 +18,8 @@ func Tool(path string) string {
 		switch c := path[i]; {
 		case c == '.':
 			b.WriteString("--")
-		case i == 0 && c == '_' && len(path) > 1 && !isPlainByte(path[1]): // otherwise it would look like the prefix from start
+		case i == 0 && c == '_' && len(path) > 1 && !isPlainByte(path[1]):
+			// Escape this leading underscore, which would otherwise look like the prefix from fixLeadingDash.
 			fmt.Fprintf(&b, "_-%02x", c)
 		case isPlainByte(c) && (i > 0 || c < '0' || c > '9'):
 			b.WriteByte(c)

@@ -11,7 +11,7 @@ import (
 
 // A Package selects the CUE package to generate.
 type Package struct {
-	Name   string // of the package
+	Name   string // the name of the CUE package
 	Source string // the provider's address, such as registry.opentofu.org/hashicorp/random
 
 	// Wanted limits the types to those that a specification names: the largest providers have over
@@ -89,8 +89,8 @@ func (w *writer) close(end string) {
 	w.writeLine("%s", end)
 }
 
-// surveyDefault gives a computed string a placeholder value in a survey, so that it leaves nothing
-// incomplete.
+// surveyDefault returns CUE text that gives a computed string a placeholder value in the survey, the first evaluation,
+// so that expressions with the string are not incomplete. Otherwise it returns "".
 func (w *writer) surveyDefault() string {
 	if w.pkg.Survey {
 		return ` & "_"`
@@ -237,8 +237,8 @@ func (w *writer) writeNested(name, mark string, n nesting, at string, body func(
 // A nesting describes how objects are nested.
 type nesting struct {
 	mode     Mode
-	one      bool // they are written as one struct
-	computed bool // the provider may compute them
+	one      bool // the specification writes the nested objects as a single struct
+	computed bool // the provider may compute the nested objects
 }
 
 // OneOf returns the address of the single object in a block of this mode, which a specification

@@ -21,14 +21,14 @@ import (
 type State struct {
 	Document  api.StateDocument
 	specified bool
-	addresses []string // the tool's, of the resources of the document
+	addresses []string // the OpenTofu address of each resource in Document
 	secrets   secret.Set
 }
 
 // A Source is where a state comes from.
 type Source struct {
 	At            api.State      // empty if there is no state yet
-	Specification bool           // objects are named by CUE paths
+	Specification bool           // the state belongs to a CUE specification, so objects are named by CUE paths
 	Secrets       secret.Catalog // other values to mask wherever they occur
 }
 
@@ -137,7 +137,7 @@ func parseError() error {
 	return problem.New(api.Unavailable, "cannot parse the state printed by the tool").WithHint("check the output of `tofu show -json`")
 }
 
-// fillDocument writes the document.
+// fillDocument builds s.Document from a state's resources and outputs, with secrets masked.
 func (s *State) fillDocument(from Source, resources []resource, outputs map[string]output) {
 	d := api.StateDocument{Format: api.StateFormat, Lineage: from.At.Lineage, Serial: from.At.Serial, Resources: []api.Held{}, Outputs: map[string]any{}}
 	called := func(address string) string {

@@ -8,9 +8,10 @@ import (
 type Instance struct {
 	Address, Type string
 	Managed       bool
-	// Attributes hold marked values in an opaque type. Other secrets are only in Secrets.
+	// Attributes wraps each value that is marked as sensitive in an opaque type. Unmarked secrets are not wrapped, and
+	// are only listed in Secrets.
 	Attributes map[string]any
-	Secrets    secret.Collector // marked, or named like a secret
+	Secrets    secret.Collector // the values that are marked as sensitive, or are named like a secret
 }
 
 // Instances returns the objects of a state, and the values of its sensitive outputs.

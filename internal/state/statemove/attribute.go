@@ -17,7 +17,7 @@ const (
 	editable role = iota
 	naming        // the attribute is the object's own name
 	owning        // the attribute names the object's owner, such as the bucket of a bucket policy
-	fixed         // another value means another object, but providers may respell the value or fill it in
+	fixed         // a different value means a different object, but providers may respell the value or fill it in
 	exact         // any edit forces a replacement, including setting or removing the value
 	trigger       // any edit forces a replacement, and only this value tells helpers such as null_resource apart
 )

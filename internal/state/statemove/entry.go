@@ -35,7 +35,7 @@ func (e Entry) Move() api.StateMove {
 	return api.StateMove{Source: e.Source, Destination: e.Destination, From: e.From, To: e.To, Renamed: e.Gone}
 }
 
-// Bare returns only the entry's stacks and addresses, for comparisons.
+// Bare returns a copy of the moved entry with only its stacks and addresses, for comparisons.
 func (e Entry) Bare() Entry { return EntryOf(e.Move(), "") }
 
 // Errorf returns an error at the entry's position.

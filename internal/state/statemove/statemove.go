@@ -94,7 +94,8 @@ func (r *Resolution) addEntry(e Entry, mayBeAbsent bool) error {
 
 // readSource reads the entry's source state. It returns an empty state if the entry can take nothing from that source.
 func (r *Resolution) readSource(e Entry, from Side) (*State, error) {
-	if e.Gone && e.From != "" { // the source stack's settings are gone, so nobody can approve taking part of its state
+	// The source stack's settings no longer exist, so nobody can approve taking a part of its state.
+	if e.Gone && e.From != "" {
 		return &State{}, nil
 	}
 	if e.Settled && e.Destination == r.key && r.stacks.FindDeclaration(r.key, e.To) == Absent {

@@ -62,7 +62,8 @@ func suggestStep(key string, arrivals []match) string {
 		step += fmt.Sprintf(", and %d more; one entry can name a whole module", more)
 	}
 	for _, m := range arrivals {
-		if !m.from.hasID && m.from.isEditedBy(m.to.profile) { // [Resolution.CheckPlan] would refuse this edit
+		// [Resolution.CheckPlan] would refuse to move an object without an ID whose values also change.
+		if !m.from.hasID && m.from.isEditedBy(m.to.profile) {
 			return step + "; objects without an ID, such as " + m.to.shown + ", must move unchanged, so edit them in a later change"
 		}
 	}

@@ -14,8 +14,8 @@ import (
 type counterpart struct {
 	place
 	entry   Entry  // the last of the moved entries that lead to this counterpart
-	via     Side   // the other state that this entry names
-	named   string // the address that this entry names in the counterpart's state
+	via     Side   // the state at the other end of that moved entry
+	named   string // the address that the moved entry names in the counterpart's state
 	dropped bool   // one of the entries that lead to this counterpart is not in the work tree
 }
 
@@ -56,7 +56,8 @@ func (c counterpart) findDeclaration(stacks Stacks) Presence {
 	return presence
 }
 
-// isDestinationOf reports whether an entry of the work tree moves an object directly from the place own to the counterpart.
+// isDestinationOf reports whether a moved entry in the current settings moves an object directly from the state of own
+// to the state of c.
 func (c counterpart) isDestinationOf(own place) bool {
 	source, destination := c.entry.Sides()
 	return !c.dropped && source == own.Side && destination == c.Side

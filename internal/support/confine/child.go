@@ -68,7 +68,8 @@ func serveRequests(handle Handler, r io.Reader, w io.Writer, orphaned func()) er
 			head, raw, err := readPair(r)
 			if err != nil {
 				ended <- err
-				orphaned() // called at once, even while a request is being handled
+				// Report the end of the input at once, even while a request is being handled.
+				orphaned()
 				return
 			}
 			select {

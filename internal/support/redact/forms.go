@@ -49,7 +49,8 @@ var encodings = []struct {
 
 // Forms returns every way in which the encodings of the given kinds can write the secret s.
 func Forms(s string, kinds Kind) (forms []string) {
-	if kinds == Escaped && strings.Trim(s, alphanumeric+" _-.,:=+") == "" { // a shortcut for most of a large plan's secrets
+	// Shortcut: a secret of only these characters has no escaped forms, which is true of most secrets in a large plan.
+	if kinds == Escaped && strings.Trim(s, alphanumeric+" _-.,:=+") == "" {
 		return []string{s}
 	}
 	for _, e := range encodings {

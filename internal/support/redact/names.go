@@ -15,7 +15,7 @@ type Name uint8
 // The kinds of name.
 const (
 	Setting        Name = iota // the name of an environment variable, an option or a backend setting
-	Member                     // a name in or beside a sensitive value; a match is never dismissed as a coincidence
+	Member                     // a name in or beside a sensitive value; a matching name's value always counts as a secret
 	Group                      // the name of an object whose members are all secrets; "credentials" does not match
 	Attribute                  // an attribute that a plan does not mark as sensitive; kms_key_arn and secret_name do not match
 	StateAttribute             // an attribute in a state, where older tools do not record what a provider's schema marks

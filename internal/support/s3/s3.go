@@ -39,7 +39,8 @@ func Open(ctx context.Context, p Location) (*blob.Bucket, error) {
 		return nil, problem.New(api.Invalid, "invalid S3 configuration: %w", err)
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
-		o.DisableLogOutputChecksumValidationSkipped = true // package artifact does stronger checks
+		// Do not log skipped checksum validations, because package artifact does stronger checks of its own.
+		o.DisableLogOutputChecksumValidationSkipped = true
 		// S3 asks clients to retry these 409 responses to concurrent writes, but the SDK does not do so by default.
 		o.Retryer = retry.AddWithErrorCodes(o.Retryer, "ConditionalRequestConflict", "OperationAborted")
 		if p.Endpoint != "" {

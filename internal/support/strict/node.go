@@ -71,7 +71,7 @@ func readJSON(src []byte) (Node, error) {
 func notJSON(src []byte, err error) error {
 	line, column := 1, 1
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
-		// Offset counts the bytes read, the offending one included.
+		// SyntaxError.Offset counts the bytes read, including the offending byte.
 		line, column = advancePosition(1, 1, src[:max(0, min(int(e.Offset)-1, len(src)))])
 	}
 	return &parseError{line: line, column: column, message: "not JSON: " + err.Error()}

@@ -23,7 +23,7 @@ type Source struct {
 
 // A Lifecycle is a resource's lifecycle block.
 type Lifecycle struct {
-	True      []string // settings that are true
+	True      []string // the names of the lifecycle settings that are true
 	IgnoreAll bool
 	Ignore    []string // attributes whose changes are ignored
 	Left      []string // settings with no equivalent in a specification
@@ -111,7 +111,8 @@ func notConverted(blockType string) *hcl.BodySchema {
 	return &hcl.BodySchema{}
 }
 
-// body returns the body with a key of Bodies. The bodies of override files are added to it.
+// body returns the block body that s.Bodies has under key, and creates it if necessary. The bodies of override files
+// are added to the same entry.
 func (s *Source) body(key string) *Body {
 	if s.Bodies[key] == nil {
 		s.Bodies[key] = &Body{merged: true}
@@ -119,7 +120,7 @@ func (s *Source) body(key string) *Body {
 	return s.Bodies[key]
 }
 
-// Body returns the body with a key of Bodies, or nil.
+// Body returns the block body that s.Bodies has under key, or nil. s may be nil.
 func (s *Source) Body(key string) *Body {
 	if s == nil {
 		return nil
@@ -146,7 +147,8 @@ func formatTraversal(t hcl.Traversal) string {
 			b.WriteString("." + part.Name)
 		case hcl.TraverseIndex:
 			key, _ := evaluateScalar(hcl.StaticExpr(part.Key, part.SrcRange))
-			if flag, isBool := key.(bool); isBool { // HCL converts it to a string
+			// HCL converts a boolean index to a string.
+			if flag, isBool := key.(bool); isBool {
 				key = strconv.FormatBool(flag)
 			}
 			b.WriteString(Bracket(key))
@@ -169,7 +171,7 @@ func (s *Source) readProvider(b *hcl.Block) {
 func (s *Source) readResource(mode string, b *hcl.Block) {
 	key := mode + "." + strings.Join(b.Labels, ".")
 	s.body(key).add(b.Body)
-	l := cmp.Or(s.Lifecycles[key], &Lifecycle{}) // an override file adds to the original
+	l := cmp.Or(s.Lifecycles[key], &Lifecycle{}) // a lifecycle block in an override file adds to the original block
 	content, _, _ := b.Body.PartialContent(ofResource)
 	for _, inner := range content.Blocks {
 		l.readBody(inner.Body)

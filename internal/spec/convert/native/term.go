@@ -15,9 +15,9 @@ import (
 // A Term is an expression in the source. Unlike a plan's [Expression], it shows how its references are used.
 type Term struct {
 	Form     Form
-	Name     string   // a reference, the steps of a selection, or a function
-	Value    any      // of a constant
-	Keys     []string // of an object, one for each part
+	Name     string   // the text of a reference, the steps of a selection, or a function's name
+	Value    any      // the value of a constant
+	Keys     []string // the keys of an object, one for each element of Parts
 	Parts    []*Term  // the terms whose values the result contains unchanged
 	Operands []*Term  // the terms that the result is computed from
 	Position string   // FILE:LINE, if the term is an attribute's whole expression
@@ -30,8 +30,8 @@ type Form int
 const (
 	Computation Form = iota
 	Constant         // a string, a number, a bool or null
-	Reference        // also the call of a function that reads more than its arguments, such as "file()"
-	Selection        // an attribute or element of its only part
+	Reference        // a reference, or a call of a function that reads more than its arguments, such as "file()"
+	Selection        // an attribute or element of the term in Parts[0]
 	Template
 	List
 	Object
@@ -93,7 +93,8 @@ func parseObject(entries []hcl.KeyValuePair) *Term {
 		object.Keys = append(object.Keys, fmt.Sprint(key.Value))
 		object.Parts = append(object.Parts, parseTerm(entry.Value))
 	}
-	if len(object.Operands) > 0 { // any entry may be the one that is selected
+	// If a key is computed, a selection from the object may yield any of its entries.
+	if len(object.Operands) > 0 {
 		return &Term{Parts: []*Term{{Form: List, Parts: object.Parts}}, Operands: object.Operands}
 	}
 	return object
