@@ -11,8 +11,8 @@ import (
 // IsSavedByCLI reports whether the run is a plan that tofu or terraform has saved to a file.
 func (r *Remote) IsSavedByCLI() bool { return r.Request.SavePlan && r.Request.Source == FromCLI }
 
-// IsRequested reports whether the run's creator wants it applied. A plan that is
-// saved to a file may be made only to look, until its creator applies or approves it.
+// IsRequested reports whether the run's creator wants the run applied. A plan that the CLI has saved to a file may be
+// meant only for inspection, so it counts as requested only once its creator applies or approves it.
 func (r *Remote) IsRequested() bool {
 	return !r.IsSavedByCLI() || slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == r.Creator.ID })
 }

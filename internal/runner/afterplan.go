@@ -6,15 +6,15 @@ import (
 	"github.com/assize-iac/assize/internal/runner/hooks"
 )
 
-// AfterPlan has the steps that a driver (a checkout or a remote job) supplies for a finished
-// plan. [Stack.FinishPlan] runs them in order after [Stack.PlanAt].
+// AfterPlan has the steps that follow a successful plan. The caller, which plans in a checkout or in a remote job,
+// supplies them. [Stack.FinishPlan] runs them in order after [Stack.PlanAt].
 type AfterPlan struct {
 	RunID string
 	File  string // the plan file
 	// Show returns the plan's JSON. It is called only if there is a post-plan hook.
 	Show func(context.Context) ([]byte, error)
 
-	// Check runs the driver's checks of the plan, before the policies are evaluated.
+	// Check runs the caller's checks of the plan, before the policies are evaluated.
 	Check Step
 	// Evaluate runs the policies. A denial is not an error here, because the hooks also run for a denied plan.
 	Evaluate Step

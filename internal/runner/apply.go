@@ -101,7 +101,8 @@ func (s *Stack) verifyAfterHooks(v *Saved, d gate.Decision) error {
 	if err := s.Binder.VerifyTargets(planned); err != nil {
 		return err
 	}
-	err := s.Recheck(planned, planned) // the tool itself compares the state's serial
+	// The state is not read again, because the tool itself compares the state's serial with the plan's.
+	err := s.Recheck(planned, planned)
 	return s.explainRefusal(err, planned, planned, s.hasApplyHooks())
 }
 

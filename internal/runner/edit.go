@@ -41,7 +41,7 @@ func (s *Stack) openState(ctx context.Context) error {
 	if err := s.Init.Run(ctx); err != nil {
 		return err
 	}
-	return s.Wrapper.Continue() // a hook may select the workspace
+	return s.Wrapper.Continue() // Terragrunt's before hooks must run, because a hook may select the workspace.
 }
 
 // readState reads the state with the tool's show command. That output has no serial, so the

@@ -109,7 +109,7 @@ func (s *Stack) pushHint(files []string) string {
 			strings.Join(files, " and "), s.Work.Key(), s.Session().CommandWithDirs())
 	}
 	file := "that file"
-	if s.IsUnit() { // a unit's file is in Terragrunt's cache
+	if s.IsUnit() { // The hint gives the full path for a Terragrunt unit, whose errored.tfstate is in Terragrunt's cache.
 		file = s.Unit.FromUsersDir(s.Work.ResolvePath(files[0]))
 	}
 	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session().UserCommand(), files[0], file)

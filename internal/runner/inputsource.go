@@ -73,7 +73,7 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	up.Secrets.Mask(s.Secrets.Given().Texts()...)
 	if s.Inputs.Upstreams.StoredOutputs == nil {
 		err = up.Tool.Find(ctx)
-	} else { // a sandbox has only the run's tool
+	} else { // a remote run reads the upstream with its own tool, the only one in its sandbox
 		up.Tool.Pin(session.Tool(), session.KnownVersion())
 	}
 	if err != nil {
@@ -118,7 +118,9 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	}
 
 	session := s.Session()
-	if content != nil { // Terraform 1.15 installs a configuration's providers before its backend
+	// init runs on a minimal configuration in scratch, because Terraform 1.15 installs a configuration's providers
+	// before it initialises the backend.
+	if content != nil {
 		session = session.WithDir(scratch).WithVariables(nil)
 		if err := disk.WriteFile(filepath.Join(scratch, name), content); err != nil {
 			return err
@@ -128,7 +130,8 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	if err != nil && initdir.AboutWorkspace().Match(output) { // the workspace is new, or its state is a file in the stack's own directory
 		output, err = session.WithEnv(stack.WorkspaceVariable+"=").InitBackend(ctx, flags)
 	}
-	if err != nil && content != nil { // the backend may name a file by a relative path
+	// init is retried in the stack's own directory, because the backend may name a file by a relative path.
+	if err != nil && content != nil {
 		if _, retryErr := s.Session().InitBackend(ctx, flags); retryErr == nil {
 			return nil
 		}

@@ -37,7 +37,7 @@ func (s *Stack) Log(e identity.Entry) error {
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
 		return disk.WriteError(path, errors.Join(err, disk.ErrIrregular))
 	}
-	// Without file locks, the state lock still serialises applies of one stack.
+	// A failure to lock the log is ignored, because the state lock still serialises the applies of one stack.
 	_ = filelock.Lock(f, filelock.Exclusive)
 	last, size, err := lastEntry(f)
 	if err != nil {

@@ -46,7 +46,7 @@ type PlanRequest struct {
 
 	Speculative bool // the plan is never applied
 	KeepsScope  bool // Flags come from an earlier plan, and the environment does not add to them
-	KeepsInputs bool // the inputs have just been read and verified
+	KeepsInputs bool // the upstream outputs have just been read and verified, so they are not read again
 }
 
 // A Stage describes where the tool's plan command runs: in the stack's directory, or in the
@@ -113,7 +113,7 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 		return made, err
 	}
 
-	// A unit was upgraded at Terragrunt's own init.
+	// For a Terragrunt unit, -upgrade has already taken effect in the init that Terragrunt called.
 	s.Init.SetUpgrade(slices.Contains(made.Flags.Options, "-upgrade") && !s.IsUnit())
 	if err := site.Init(ctx); err != nil {
 		return made, err
@@ -132,7 +132,8 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 		return made, err
 	}
 	defer func() {
-		if err != nil { // from here on, the report may quote secrets that only the plan reveals
+		// After a failure from here on, the report is masked, because it may quote secrets that only the plan reveals.
+		if err != nil {
 			s.Secrets.RedactWithoutPlan(ctx, stage.File, stage.Show)
 		}
 	}()
@@ -230,10 +231,12 @@ func (s *Stack) explainProtected(err error, args []string) error {
 // findStateUpdate says why a saved plan without changes must be applied all the same, or
 // returns "" (docs/reference/runs.md#plans-that-only-update-the-state).
 func (s *Stack) findStateUpdate(ctx context.Context, saved []byte) (string, error) {
-	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) { // the plan's review already describes the moves
+	// Moves between stacks need an apply too, but the plan's review already says so.
+	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) {
 		return "", nil
 	}
-	// The tool does not reveal which method decrypted the state.
+	// The tool does not reveal which encryption method decrypted the state, so a stack with a fallback method always
+	// needs the apply.
 	if s.Work.HasStateFallback() {
 		return "The plan changes no resources, but the state's encryption has a fallback method. " +
 			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil

@@ -26,7 +26,8 @@ import (
 // Options configure a plan.
 type Options struct {
 	Flags plan.Flags
-	Salt  string // the salt of another binding, to make their digests comparable; "" for a new salt
+	// Salt is the salt of another plan's input digests, so that the two plans can be compared. "" selects a new salt.
+	Salt string
 
 	Provenance api.Provenance // where the plan is made, as the caller claims; stored in the binding unchecked
 
@@ -36,7 +37,8 @@ type Options struct {
 	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
 	// The plan keeps the variables that were restored for it.
 	Verified *api.Binding
-	// Deferred is, for a deferred stack's first plan, the result of [Stack.Defer].
+	// Deferred is the result of [Stack.Defer]. It is set for the first plan of a stack that could not be previewed
+	// before its upstream stacks were applied.
 	Deferred *api.DeferredPlan
 
 	// BeforePlan, if set, is called after init with the selected workspace.
@@ -193,7 +195,7 @@ func (c *checkoutSite) EnterUnit(ctx context.Context, command []string) error {
 	if err := s.Unit.Start(ctx, command); err != nil {
 		return err
 	}
-	if c.options.Verified == nil { // init needs variables, and a replan already has them
+	if c.options.Verified == nil { // init needs the input variables. A replan has already loaded them.
 		if err := s.Variables.LoadUnchecked(nil); err != nil {
 			return err
 		}
@@ -357,14 +359,16 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 
 	p.Binding.Document = p.Plan.Digest
 	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
-	p.Reads, err = plan.StateReads(raw) // raw still has the previewed state reads, which c.native removes
+	// The reads of other states are taken from the raw plan JSON, because c.native removes the previewed reads.
+	p.Reads, err = plan.StateReads(raw)
 	return err
 }
 
 // discard removes the working copy of a plan that has failed.
 func (c *checkoutSite) discard() {
 	c.planned.Close()
-	if c.initBegan && !c.planned.Conditional { // a damaged data directory may be the cause
+	// The next plan runs init again, because a damaged data directory may have caused the failure.
+	if c.initBegan && !c.planned.Conditional {
 		c.stack.Init.Forget()
 	}
 }

@@ -29,7 +29,8 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 	concerns := func(what ...string) bool {
 		return slices.ContainsFunc(refused.Refusals, func(n problem.Notice) bool { return slices.Contains(what, n.What) })
 	}
-	if concerns("upstream", "unit") { // a changed upstream or unit explains the other differences
+	// A changed upstream output or Terragrunt unit explains the other differences, so no advice is added.
+	if concerns("upstream", "unit") {
 		return err
 	}
 

@@ -54,7 +54,8 @@ func (s *Stack) HidePrivate(others ...string) (warnings []string, err error) {
 // listedDirectories returns the directories whose files the configuration lists, as with
 // fileset, as far as they are known before the plan.
 func (s *Stack) listedDirectories() []scan.FileInput {
-	if s.Specified() || s.IsUnit() { // the tool works in another directory
+	// For a CUE specification or a Terragrunt unit, the tool does not run in the stack's own directory.
+	if s.Specified() || s.IsUnit() {
 		return nil
 	}
 	defer s.Variables.LoadTemporarily()()
@@ -64,8 +65,9 @@ func (s *Stack) listedDirectories() []scan.FileInput {
 	return slices.DeleteFunc(inputs, func(in scan.FileInput) bool { return in.Pattern == "" || in.Guessed })
 }
 
-// privateOwners returns the directories whose .assize a file listing might reach: the stack's
-// directory, others, and each directory below the listing's path that already has a .assize.
+// privateOwners returns the directories whose .assize directory could be read by a file listing such as fileset. They
+// are the stack's directory, the directories in others, and each directory below the listing's path that already has a
+// .assize.
 func (s *Stack) privateOwners(in scan.FileInput, others []string) (dirs []string) {
 	for _, dir := range append([]string{s.Dir()}, others...) {
 		dirs = append(dirs, disk.RealPath(dir))

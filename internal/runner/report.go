@@ -28,7 +28,8 @@ func (s *Stack) Report() diagnostic.Report {
 	if s.Console.Recorder == nil {
 		return diagnostic.Report{}
 	}
-	r := s.Console.Recorder.Report.Merge(diagnostic.Report{Timings: s.Console.Stopwatch.Timings()}) // a copy
+	// Merge returns a copy, so the edits below leave the recorder unchanged.
+	r := s.Console.Recorder.Report.Merge(diagnostic.Report{Timings: s.Console.Stopwatch.Timings()})
 	for i, d := range r.Diagnostics {
 		if position := s.Spec.Positions()[d.Address]; position.File != "" {
 			r.Diagnostics[i].File = diagnostic.Relative(s.Work.Root, s.Dir())(position.File)
@@ -115,7 +116,7 @@ func (s *Stack) newestStates(ctx context.Context, v *Saved) []*statediff.Content
 	for _, file := range s.UnsavedStates() {
 		states = append(states, decodeState(disk.ReadRegular(file)))
 	}
-	if len(states) == 0 { // the tool could not write that file either
+	if len(states) == 0 { // the tool could not write errored.tfstate either
 		return []*statediff.Contents{nil}
 	}
 	return states

@@ -74,7 +74,8 @@ func (s *Stack) Discard(file string) (bool, error) {
 // rememberWaitingRun records a server's run for [Stack.Discard]. It ignores the zero Bookmark.
 func (s *Stack) rememberWaitingRun(b cloudrun.Bookmark) {
 	if b.Run != "" {
-		_ = cloudrun.RememberWaiting(s.Work.Home(), b) // the command's own error names the run
+		// A failure to record the run is ignored, because the command's own error tells the user which run is waiting.
+		_ = cloudrun.RememberWaiting(s.Work.Home(), b)
 	}
 }
 
@@ -158,7 +159,8 @@ func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) 
 	if err != nil {
 		return nil, s.Variables.ExplainEncrypted(err)
 	}
-	// The tool prints the copies of secrets that it does not track, such as a sensitive output of another state.
+	// The text is masked, because the tool prints secrets that it does not know to be sensitive, such as a sensitive
+	// output of another state.
 	return []byte(s.Secrets.MaskLog(string(s.Secrets.MaskPlanText(text)))), nil
 }
 

@@ -14,7 +14,8 @@ import (
 // hidesCommand reports whether a backend's request for a lock is the same for a plan and for an apply.
 func hidesCommand(backend string) bool { return backend == "cloud" || backend == "remote" }
 
-// readLockStatus returns "" unless an Assize server holds the stack's state.
+// readLockStatus asks the Assize server that stores the stack's state for the status of its lock. It returns "" if no
+// Assize server stores the state.
 func (s *Stack) readLockStatus(ctx context.Context, workspace string) (state.LockStatus, error) {
 	target, err := s.Work.ServerStack(workspace)
 	if err != nil || s.FindToken == nil { // the backend names no server

@@ -35,8 +35,8 @@ import (
 // A Stack is one directory of configuration, or one instance of it, and the tool that runs in it.
 // Its parts keep their own data, and its methods put their steps in order. Create one with [Open] or [New].
 type Stack struct {
-	// The stack's driver, which is a checkout or a remote job, owns the following fields. The
-	// packages below runner cannot write them.
+	// The caller, which runs the stack in a checkout or in a remote job, owns the following fields. The packages below
+	// runner cannot write them.
 	Console  tofu.Console
 	Step     func(doing string) // receives the current activity for the progress line; may be nil
 	Defaults tofu.Options       // the options that every other source overrides

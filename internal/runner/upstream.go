@@ -41,7 +41,8 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 	if err == nil {
 		digests, err = s.Binder.HashOutputs(current, planned.Salt)
 	}
-	// With flags such as -target, a plan may hold old values that it did not read.
+	// The outputs are read with a plan if the direct read failed, or if they differ and the saved plan had flags such
+	// as -target, with which it may hold old values that it did not read.
 	if err != nil || (len(narrowingFlags(planned)) > 0 && !maps.Equal(digests, planned.Outputs)) {
 		if current, err = s.readByPlanning(ctx, v, p); err == nil {
 			current = slices.DeleteFunc(current, func(c plan.StateRead) bool {
@@ -85,7 +86,8 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 		}
 		blocks[name] = block
 	}
-	// A variable's default is literal in JSON syntax, so no value is read as a template.
+	// The arguments are passed as a variable's default, which JSON syntax takes literally, so that no value is read as
+	// a template.
 	config, err := json.Marshal(map[string]any{
 		"variable": map[string]any{"assize_reads": map[string]any{"default": arguments}},
 		"data":     map[string]any{"terraform_remote_state": blocks},
@@ -168,7 +170,7 @@ func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 	o.State = s.Work.InitialisedState()
 	o.Reads = s.locateReads(p.Reads)
 	o.Incomplete = len(narrowingFlags(p.Binding)) > 0 || len(o.Reads) < len(p.Reads)
-	previous, _ := tofu.ReadPreviousState(p.File()) // the tool has just read the file
+	previous, _ := tofu.ReadPreviousState(p.File()) // an error is ignored, because the tool has just read the plan file
 	o.StoredReads = s.StoredReads(previous)
 	return o
 }

@@ -119,7 +119,8 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 	cmd.Dir = s.Work.ToolDir()
 	cmd.Env = append(env, search, "PWD="+s.Work.ToolDir())
 
-	// A unit or specification keeps its lock file outside the tool's directory.
+	// A Terragrunt unit or a CUE specification keeps its lock file outside the tool's working directory, so a lock file
+	// that the command has changed is copied back.
 	lockFile := s.Work.ResolvePath(tfconfig.LockFileName)
 	before, _ := hashing.File(lockFile) // "" if there is no lock file
 	err = run(cmd)

@@ -44,13 +44,16 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		var observed api.Binding
 		if observed, err = s.Observe(ctx, query); err == nil {
 			refusals := gate.Compare(planned, observed)
-			if !s.hasApplyHooks() { // with hooks, the comparison waits, because a hook may still log in to the cluster or project
+			// If there are apply hooks, the providers' clusters and projects are compared only after the hooks, because
+			// a hook may still log in to them.
+			if !s.hasApplyHooks() {
 				refusals = append(refusals, gate.CompareTargets(planned.Targets, observed.Targets)...)
 			}
 			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.UnitDetails.AtCommand())
 		}
 	}
-	// A changed input is the more useful explanation of a failed init.
+	// If init failed and an input has changed since the plan, the change is reported, because it is the more useful
+	// explanation.
 	early = append(early, gate.CompareConfiguration(planned, now)...)
 	if len(early) > 0 && ctx.Err() == nil {
 		return now, run.Refuse(early)

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The cause of the pause after a restore, and the next step.
+// These messages explain why the server is paused after a restore from a backup, and how to resume it.
 const (
 	RestoredCause = "the server was restored from a backup, so applies, rollouts and writes to forges are paused"
 	RestoredHint  = "a site administrator must review `assize run resume --dry-run`, then run `assize run resume`"

@@ -1,5 +1,5 @@
-// Package wait explains why a remote run does not go on. The command line, the tools' output,
-// comments and the web UI all show its words.
+// Package wait explains why a remote run is waiting. The command line, the output of tofu and terraform, pull request
+// comments and the web UI all show its messages.
 package wait
 
 import (
@@ -14,7 +14,7 @@ import (
 // A Cause is a condition of the scheduler that a run does not meet. Metrics use it as a label.
 type Cause string
 
-// The causes.
+// These are the reasons for which a run can wait.
 const (
 	Locked     Cause = "lock"      // a user or a token holds the stack
 	RunAhead   Cause = "run_ahead" // another run holds the stack
@@ -69,7 +69,8 @@ type Lock struct {
 	Expires        time.Time // when a reservation expires
 }
 
-// A Pool is an agent pool, counting only the agents that fit the run's placement.
+// A Pool describes the agent pool of a waiting run. Only the agents that can execute that run count as online or
+// draining.
 type Pool struct {
 	Name                          string
 	AllowsStack, Online, Draining bool

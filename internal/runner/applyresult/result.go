@@ -78,7 +78,8 @@ func (a Facts) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
 	silentlyIncomplete := a.Progress.Empty() && !complete
 	blamed := a.Blamed[c.Address] && (len(deposed) == 0 || silentlyIncomplete)
 	tainted := a.State != nil && a.State.IsTainted(c.Address) && slices.Contains(calls, "create")
-	if tainted && c.Reason == "replace_because_tainted" { // the taint may still belong to the old object
+	// When a tainted object is replaced, the taint in the state may belong to the old object instead of the new one.
+	if tainted && c.Reason == "replace_because_tainted" {
 		tainted = completed("delete") || a.State.HasOtherDeposed(c.Address, deposed)
 	}
 	switch {

@@ -91,7 +91,7 @@ func (bd *Binder) backendDigest(b api.Binding) (string, error) {
 	for _, name := range credentials {
 		delete(config, name)
 	}
-	settings, err := json.Marshal(config) // sorted by key
+	settings, err := json.Marshal(config) // Marshal sorts the keys, so the digest is stable
 	if err != nil {
 		return "", problem.New(api.Internal, "cannot encode the backend settings: %w", err)
 	}

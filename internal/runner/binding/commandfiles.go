@@ -49,13 +49,14 @@ func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
 	if dirs == nil { // only an unreadable module list is fatal; after a scan error, the inputs that were found still count
 		return err
 	}
-	// findOutputFiles gets no plan, because no resource has written a file in this sandbox yet.
+	// findOutputFiles is called without a plan, because no resource has written a file in the remote run's sandbox yet.
 	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(nil, inputs) })
 	for _, in := range inputs {
 		namesOneFile := !in.Guessed && in.Pattern == ""
 		switch {
 		case !namesOneFile || !disk.Exists(in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
-		case disk.IsInside(bd.work.Session().DataDir(), in.Path): // downloaded modules are stored with the plan
+		// a file of a downloaded module needs no digest, because modules are stored with the plan
+		case disk.IsInside(bd.work.Session().DataDir(), in.Path):
 		case in.Mentioned && disk.IsInside(bd.work.Root, in.Path) && isReadByCommand(in, pausedAt, outputs),
 			!in.Mentioned && disk.IsInside(bd.work.CopyRoot(), in.Path) && !disk.ModifiedSince(in.Path, pausedAt):
 			b.Reads = append(b.Reads, api.FileRead{Path: bd.portablePath(in.Path)})

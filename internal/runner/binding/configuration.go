@@ -119,7 +119,7 @@ func (bd *Binder) RefusePipes(varFiles []string) error {
 	files := slices.Concat([]string{tfconfig.LockFileName, "terraform.tfstate"}, varFiles)
 	dirs, err := bd.work.LocalModules()
 	if err != nil {
-		dirs = []string{"."} // init will rewrite the unreadable module manifest
+		dirs = []string{"."} // the module manifest is unreadable, which is no error because init rewrites it
 	}
 	for _, dir := range dirs {
 		names, err := bd.work.ListFiles(dir, func(name string) bool { return tfconfig.IsConfiguration(name) || tfconfig.IsAutoVarFile(name) })

@@ -104,7 +104,8 @@ func (bd *Binder) fileInputs(p *Result) ([]scan.FileInput, scan.Watched, error) 
 	}
 	for i, in := range inputs {
 		if in.Guessed && !bd.work.IsUnit() && in.Path == disk.RealPath(bd.work.ToolDir()) {
-			// A specification's files are in its own directory, not where the tool runs.
+			// For a CUE specification, a guessed path is looked for in the stack's own directory, which has its files,
+			// and not where the tool runs.
 			inputs[i].Path = disk.RealPath(bd.work.Own())
 		}
 	}
@@ -267,7 +268,8 @@ func (bd *Binder) ReadOutside(root string, edited ...string) (*scan.FileInput, e
 	}
 	m := bd.work.Module()
 	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.work.Tool().Variables(), bd.work.Session().Variables())))
-	available := append(slices.Collect(maps.Values(dirs)), root) // an installed module can be a link
+	// Module directories count in addition to the root, because an installed module can be a link that leaves the root.
+	available := append(slices.Collect(maps.Values(dirs)), root)
 	for _, in := range inputs {
 		readsOneFile := in.Pattern == "" && !in.Guessed && !in.Mentioned
 		readsEdited := readsOneFile && filepath.Dir(in.Path) == disk.RealPath(bd.work.ToolDir()) && slices.Contains(edited, filepath.Base(in.Path))

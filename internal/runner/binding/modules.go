@@ -39,7 +39,8 @@ func (bd *Binder) packageFiles(called func(key string) bool) (map[string][]strin
 // bindModules records the remote modules whose content a plan depends on. Files that the plan
 // wrote into a module, such as archives, are excluded, because a new download does not have them.
 func (bd *Binder) bindModules(p *Result, started time.Time) error {
-	packages, err := bd.packageFiles(func(key string) bool { // modules.json also lists the module calls that were removed
+	// Only the modules that the plan calls count, because modules.json also lists module calls that were removed.
+	packages, err := bd.packageFiles(func(key string) bool {
 		prefix := tfconfig.ModulePrefix(key)
 		return slices.ContainsFunc(p.Plan.Modules, func(c plan.ModuleCall) bool { return c.Address+"." == prefix })
 	})

@@ -42,7 +42,8 @@ func (bd *Binder) HashOutputs(reads []plan.StateRead, salt string) (map[string]s
 // that a remote job reports. Outputs beyond the limit count as used.
 const unusedOutputsMax = 800
 
-// usedOutputs returns a test for the outputs of a state read that the configuration refers to.
+// usedOutputs returns a function that reports whether the configuration refers to an output of the other state that r
+// reads.
 func usedOutputs(graph *tfconfig.Graph, r plan.StateRead) func(name string) bool {
 	names, all := graph.UsedOutputs(tfconfig.StateRead{Module: r.Module, Type: r.Type, Name: r.Name, Key: r.Key})
 	return func(name string) bool { return all || slices.Contains(names, name) }

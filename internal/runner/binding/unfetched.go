@@ -47,7 +47,9 @@ func (bd *Binder) CheckFetched(ctx context.Context) (u Unfetched, err error) {
 		return u, nil
 	}
 	dirs := scan.LocalModules(bd.work.ModuleDir(), bd.work.Tool().Name)
-	if bd.work.IsUnit() { // if a unit's source were empty, only the generated files would be planned
+	// A unit's own module source is checked too: if it were an empty submodule, only Terragrunt's generated files would
+	// be planned.
+	if bd.work.IsUnit() {
 		dirs = append(dirs, bd.work.ModuleDir())
 	}
 	return u, u.checkModules(dirs)
@@ -80,7 +82,7 @@ func (u Unfetched) CheckPlan(p *Result) error {
 	}
 	warnings := p.Warnings
 	inputs, _, err := bd.fileInputs(p)
-	p.Warnings = warnings // binding the plan has already added the same warnings
+	p.Warnings = warnings // fileInputs repeats warnings that the plan already has, so they are dropped.
 	if err != nil {
 		return err
 	}

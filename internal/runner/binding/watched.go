@@ -31,7 +31,7 @@ type FirstApply struct{ at atomic.Pointer[time.Time] }
 // clock, may be behind the real time.
 const fileClockLag = 10 * time.Millisecond
 
-// Begin records the time, unless an apply has begun before.
+// Begin records the current time as the start of the first apply, unless a start is already recorded.
 func (f *FirstApply) Begin() {
 	if f != nil {
 		f.at.CompareAndSwap(nil, new(time.Now().Add(-fileClockLag)))
@@ -62,7 +62,7 @@ func (l listing) filesBelow(dir string) (map[string]tracking, error) {
 	if files, listed := l[dir]; listed || !disk.IsDirectory(dir) {
 		return files, nil
 	}
-	l[dir] = nil // ends a cycle of links
+	l[dir] = nil // marks dir as visited, so that a cycle of symbolic links ends
 
 	files, err := listSources(dir)
 	if err != nil {
@@ -170,7 +170,8 @@ func (bd *Binder) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
 			switch {
 			case !filepath.IsLocal(rel) || slices.ContainsFunc(strings.Split(filepath.ToSlash(rel), "/"), disk.IsWorkingDir):
 			case p.Source != scan.FromSetting && p.Path != disk.RealPath(bd.work.Own()) && disk.IsInside(p.Path, disk.RealPath(bd.work.Own())):
-				// A mention of a directory above the stack is taken for a working directory, and is not watched.
+				// A directory above the stack that the configuration only mentions is assumed to be a command's working
+				// directory, so its files are not watched.
 			case p.Pattern != "" || disk.IsDirectory(p.Path):
 				paths = append(paths, scan.WatchedPath{Path: p.Path, Pattern: cmp.Or(p.Pattern, "**"), Source: p.Source})
 			case disk.Exists(p.Path):

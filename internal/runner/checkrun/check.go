@@ -99,7 +99,9 @@ func (c Check) runOnce(ctx context.Context, scratch string) checkspec.Result {
 	}
 	inputs := c.watchInputs()
 	code, err := c.executeCommand(ctx, script, env, stdout, stderr)
-	if names := inputs.listChanges(); len(names) > 0 { // the check's report is then not about the planned code
+	// If the plan's input files changed while the check ran, the check fails, because its report is not about the
+	// planned code.
+	if names := inputs.listChanges(); len(names) > 0 {
 		result := checkspec.Failure(c.changedInputsError(names))
 		result.Error = secrets.Text(result.Error)
 		result.ChangedInputs = true
@@ -157,12 +159,14 @@ func (c Check) prepareEnvironment(scratch string, planJSON []byte) (env []string
 		}
 		env = append(env, "ASSIZE_PLAN_JSON="+shown)
 	}
-	// Cloud SDKs would otherwise find credentials in the home directory or on the machine.
+	// These variables point to a path without credentials, so that cloud SDKs find none in the home directory or on the
+	// machine.
 	for _, name := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AZURE_CONFIG_DIR", "CLOUDSDK_CONFIG"} {
 		env = append(env, name+"="+filepath.Join(scratch, "no-credentials"))
 	}
 	env = append(env, search, "AWS_EC2_METADATA_DISABLED=true", "CKV_PARSE_ERROR_FAIL=true", "ASSIZE_STACK="+c.Key,
-		// The name of a check from an outer assize.yaml starts with the path to that file's directory.
+		// ASSIZE_ROOT is the directory of the assize.yaml that defines the check. For an outer assize.yaml, the check's
+		// name starts with the path to that directory.
 		"ASSIZE_ROOT="+filepath.Join(c.Root, filepath.Dir(c.Name)),
 		"ASSIZE_REPORT="+reportFile(scratch))
 	return env, secret.Given(values...).ForLog(), nil
@@ -256,8 +260,9 @@ func (c Check) readReport(script checkScript, text []byte, code int, secrets *re
 			WithHint("run checkov with -o cli to see the file; rewrite it, or exclude it with --skip-path")
 	}
 	scratch := script.scratch
-	var printed []byte                                                                   // a second report on standard output
-	if _, err := (check.Report{Format: check.ExitCode}).WithExitCode(code); err != nil { // a missing program explains a missing report
+	var printed []byte // a second report on standard output
+	// An exit code that means a missing program is reported first, because it explains why there is no report.
+	if _, err := (check.Report{Format: check.ExitCode}).WithExitCode(code); err != nil {
 		return check.Report{}, err
 	}
 	if code == 0 {
@@ -288,7 +293,8 @@ func (c Check) readReport(script checkScript, text []byte, code int, secrets *re
 		text = addPrintedReport(text, printed)
 	}
 	if (len(c.Secrets) > 0 || c.Format == check.ExitCode) && len(text) <= check.MaxReportSize {
-		// Masking must not shorten a truncated report to less than the limit.
+		// A truncated report is not masked, because masking could shorten it below the size limit and let it pass as
+		// complete.
 		text = []byte(secrets.Text(string(text)))
 	}
 	report, err := check.Parse(c.Format, bytes.NewReader(text))
@@ -316,9 +322,11 @@ var sarifRuns = lazy.Regexp(`"runs"\s*:`)
 // If standard output already includes the file's report, that report is not added twice.
 func addPrintedReport(file, printed []byte) []byte {
 	switch {
-	case len(printed) == 0, !sarifRuns().Match(file): // the printed report must not hide that the file holds no report
+	// A file that is not SARIF is returned alone, so that a valid report on standard output cannot hide that error.
+	case len(printed) == 0, !sarifRuns().Match(file):
 		return file
-	case len(printed) > check.MaxReportSize: // the printed report was truncated, and must stay above the limit
+	// Standard output was truncated. It is returned as it is, so that parsing rejects it as too large.
+	case len(printed) > check.MaxReportSize:
 		return printed
 	}
 	printed, _ = splitOutput(printed)

@@ -22,7 +22,8 @@ func (c Check) Run(ctx context.Context, scratch string) checkspec.Result {
 		return result
 	}
 	if c.PlanJSON == nil || !strings.Contains(c.Command, "ASSIZE_PLAN_JSON") {
-		// A command that ignores the plan gives two equal estimates, which would pass any limit.
+		// A command that ignores the plan is not run again for the prior cost: both estimates would be equal, and so
+		// pass any limit on the increase.
 		return checkspec.Failure(check.NoPriorCost())
 	}
 
@@ -52,13 +53,14 @@ func (c Check) RunWithoutChanges(ctx context.Context, scratch string) checkspec.
 // runOnCopyOfBase runs the check on a temporary copy of the base commit. The copy gets the
 // checkout's downloaded modules, because a check cannot run init.
 func (c Check) runOnCopyOfBase(ctx context.Context, scratch string) checkspec.Result {
-	top, err := os.MkdirTemp("", "assize-base-") // scanners skip hidden directories, such as scratch
+	top, err := os.MkdirTemp("", "assize-base-") // The copy is not made in scratch, because scanners skip hidden directories.
 	if err != nil {
 		return checkspec.Failure(err)
 	}
 	defer os.RemoveAll(top)
 
-	// The copy is as deep as the root, so that no ../ leads to the shared temporary directory.
+	// The copy of the base commit is nested as deeply as the repository's root, so that no ../ in a path leads to the
+	// shared temporary directory.
 	root := disk.RealPath(c.Root)
 	base := filepath.Join(disk.RealPath(top), root[len(filepath.VolumeName(root)):])
 	if err := c.CopyBase(ctx, base); err != nil {

@@ -35,7 +35,8 @@ func (edits *insertions) requirePrograms(script string, statement *syntax.Stmt, 
 	if !isCall || commandName(call) == "" || mayEndScript(call) || commandName(call) == "exec" {
 		return
 	}
-	// A brace group must not follow a redirection, and a call of assize_need would change PIPESTATUS.
+	// Some commands get no check that their program exists. The check needs a brace group, which cannot follow a
+	// redirection, and its call of assize_need would change PIPESTATUS.
 	followsRedirection := len(statement.Redirs) > 0 && call.Pos().After(statement.Redirs[0].Pos())
 	text := script[call.Pos().Offset():call.End().Offset()]
 	if followsRedirection || strings.Contains(text, "PIPESTATUS") || strings.Contains(text, "PATH=") {

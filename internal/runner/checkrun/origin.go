@@ -40,7 +40,7 @@ func wrapScanners(scratch, search string, format check.Format) (string, error) {
 		return "", err
 	}
 	for name, end := range scannerWrappers {
-		if format != check.SARIF && end != tflintWrapper { // the other wrappers are needed only for a SARIF report
+		if format != check.SARIF && end != tflintWrapper { // only tflint is wrapped if the report is not SARIF
 			continue
 		}
 		for _, dir := range filepath.SplitList(dirs) {

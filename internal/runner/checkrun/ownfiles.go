@@ -37,7 +37,8 @@ func (c Check) describeOwnFiles(before map[string]ownFile) checkspec.FileState {
 	isCertain := c.CertainOwner()
 	for name, now := range c.readOwnFiles() {
 		if now != before[name] && !now.executable && !isCertain(name) {
-			outputs = append(outputs, path.Base(name)) // only the base name counts, because other stacks write files of that name too
+			// An output is recorded by its base name, because the check writes a file of that name in other stacks too.
+			outputs = append(outputs, path.Base(name))
 		}
 	}
 	outputs = slices.Compact(slices.Sorted(slices.Values(outputs)))
@@ -58,7 +59,7 @@ func digestOwnFiles(files map[string]ownFile, outputs []string) string {
 // branch, and the files outside the root that the command names. A file that cannot be read is left out, as if deleted.
 func (c Check) readOwnFiles() map[string]ownFile {
 	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // the command gets this directory as $ASSIZE_ROOT
-	c.Scans = nil                                       // a script belongs to the check even if it is also scanned
+	c.Scans = nil                                       // a script counts as the check's own file even if the check also scans it
 	files := map[string]ownFile{}
 	owns := c.Owner()
 	walked := map[string]bool{}
@@ -84,7 +85,9 @@ func (c Check) readOwnFiles() map[string]ownFile {
 		}
 	}
 	visit(root, ".", fs.ModeDir)
-	owns = checkspec.Definition{Command: c.Command}.Owner() // globs start at the root
+	// Files outside the root count only if the command names them, because the check's glob patterns match only below
+	// the root.
+	owns = checkspec.Definition{Command: c.Command}.Owner()
 	home := c.Tool.Getenv("HOME")
 	for _, word := range c.Words() {
 		file := strings.NewReplacer("$ASSIZE_ROOT", root, "$HOME", home, "~/", home+"/").Replace(word)
@@ -99,7 +102,7 @@ func (c Check) readOwnFiles() map[string]ownFile {
 }
 
 func readOwnFile(file string) (ownFile, bool) {
-	const maxHashed = 4 << 20 // a larger file is a program, such as a plugin
+	const maxHashed = 4 << 20 // a larger file is taken to be a program, such as a plugin, and is not hashed
 	info, err := os.Stat(file)
 	if err != nil || !info.Mode().IsRegular() {
 		return ownFile{}, false

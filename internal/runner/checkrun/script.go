@@ -28,9 +28,9 @@ const (
 	missingFile    = "missing"     // a program was not found
 	unparsedFile   = "unparsed"    // checkov could not parse a file
 	fixFile        = "fix"         // tflint was asked to rewrite files
-	lastFile       = "last"        // the last command has started
+	lastFile       = "last"        // created when the script's last command starts
 	earlyFile      = "early"       // $ASSIZE_REPORT was written before the last command started
-	endedFile      = "ended"       // the shell has exited
+	endedFile      = "ended"       // created when the script's shell exits
 	lastOutputMark = "assize-last" // precedes the last command's output, between two 0x1e bytes
 )
 
@@ -59,7 +59,9 @@ func (s checkScript) buildArguments(sh shell) (args []string) {
 	}
 	prelude += needFunction
 	tested := strings.ReplaceAll(s.command, "\\\n", " ")
-	if s.format == check.ExitCode { // in other formats, a nonzero code may only mean that the scanner has findings
+	// tee and cat stages are ignored only for the exit-code format. In other formats, a scanner's nonzero exit code may
+	// only mean that it has findings.
+	if s.format == check.ExitCode {
 		tested = copyingStage().ReplaceAllString(tested, "$1 ")
 	}
 	if !testedPipeline().MatchString(tested) {
@@ -70,7 +72,8 @@ func (s checkScript) buildArguments(sh shell) (args []string) {
 		prelude += `assize_mark() { set -- $?; : >"$assize_scratch/` + lastFile + `"; ` +
 			`if [ -s "$ASSIZE_REPORT" ]; then : >"$assize_scratch/` + earlyFile + `"; fi; ` +
 			`printf '\036` + lastOutputMark + `\036'; return $1; }; `
-		command = command[:at] + "{ assize_mark && :; " + command[at:] + "\n}" // && keeps $? without ending the script
+		// With "&& :", a nonzero $? from assize_mark is kept and does not end the script under set -e.
+		command = command[:at] + "{ assize_mark && :; " + command[at:] + "\n}"
 	}
 	return append(args, "-e", "-c", prelude+addTraces(command, sh))
 }
@@ -83,9 +86,11 @@ func (s checkScript) hasTrace(name string) bool {
 // endedBefore reports whether the shell exited before the deadline. The command can seem to
 // time out even then, if a background process keeps its output open.
 func (s checkScript) endedBefore(deadline time.Time) bool {
-	const clockLag = 100 * time.Millisecond // file times lag, and an interrupted shell leaves the trace too
+	// File times lag behind the clock, so without this margin a shell that was interrupted at the deadline would seem
+	// to have ended in time.
+	const clockLag = 100 * time.Millisecond
 	info, err := os.Lstat(filepath.Join(s.scratch, endedFile))
-	// Some file systems keep only whole seconds.
+	// A time in whole seconds, which is all that some file systems keep, is too coarse to compare with the deadline.
 	return err == nil && info.ModTime().Nanosecond() != 0 && info.ModTime().Add(clockLag).Before(deadline)
 }
 

@@ -39,7 +39,7 @@ func (c Check) addUnscanned(report check.Report, root *os.Root) check.Report {
 	case strings.HasPrefix(report.Tool, "tflint"):
 	case report.Tool != "Checkov" || strings.Contains(c.Command, "ASSIZE_PLAN_JSON"):
 		return report
-	default: // checkov follows module calls
+	default: // checkov also scans the modules that the stack calls
 		if p, err := plan.Decode(c.PlanJSON); err == nil {
 			dirs = check.ModuleDirs(p, dirs[""])
 		}
@@ -48,7 +48,7 @@ func (c Check) addUnscanned(report check.Report, root *os.Root) check.Report {
 		return report
 	}
 	for _, dir := range slices.Compact(slices.Sorted(maps.Values(dirs))) {
-		entries, _ := fs.ReadDir(root.FS(), dir) // a module may lie outside the root
+		entries, _ := fs.ReadDir(root.FS(), dir) // a module outside the root cannot be read, and is skipped
 		for _, entry := range entries {
 			if tfconfig.IsTofuOnly(entry.Name()) {
 				report.Results = append(report.Results, check.Result{Rule: "not-scanned", Level: api.Deny, File: path.Join(dir, entry.Name()), Located: true,

@@ -148,7 +148,8 @@ func stampOf(info fs.FileInfo) fileStamp { return fileStamp{info.Size(), info.Mo
 func stampFiles(root string) map[string]fileStamp {
 	stamps := map[string]fileStamp{}
 	_ = filepath.WalkDir(disk.RealPath(root), func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() { // a file without a stamp counts as written
+		// A file that cannot be examined gets no stamp, and so later counts as modified.
+		if err == nil && entry.Type().IsRegular() {
 			if info, err := entry.Info(); err == nil {
 				stamps[name] = stampOf(info)
 			}

@@ -166,7 +166,8 @@ func CheckTool(work *workdir.Dir, choice selection.Choice, planFile, output, wor
 	case pin.Text == "" || banner[1] != selection.Product(tool) || (selection.Candidate{Requirements: []selection.Requirement{pin}}).Allows(banner[2]):
 		return nil
 	case pin.Kind == selection.FromVersionFile && strings.Contains(output, ", "+selection.OverridesMarker):
-		// The server has read the version file and overridden it on purpose.
+		// A different tool version is no mismatch here: the server has read the version file, and its settings override
+		// it.
 		return nil
 	default:
 		requirement = pin.Source + " asks for " + pin.Text

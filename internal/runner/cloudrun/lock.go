@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-const workspaceMax = 1 << 20 // bytes
+const workspaceMax = 1 << 20 // limits the server's response, in bytes
 
 // ReadLockStatus asks a server about the lock of a stack's state. The status is "" if the server
 // does not report it, as HCP Terraform does not.
@@ -34,7 +34,7 @@ func ReadLockStatus(ctx context.Context, stack workdir.ServerStack, token string
 		return "", err
 	}
 	defer response.Body.Close()
-	if response.StatusCode == http.StatusNotFound { // another product may have its API elsewhere
+	if response.StatusCode == http.StatusNotFound { // a server other than Assize may have its API at another path
 		return "", nil
 	}
 	if response.StatusCode != http.StatusOK {

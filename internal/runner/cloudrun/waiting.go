@@ -26,7 +26,7 @@ func HasWaiting(home string) bool { return disk.Exists(filepath.Join(home, waiti
 func TakeWaiting(home string) Bookmark {
 	file := filepath.Join(home, waitingFile)
 	b := ReadBookmark(file)
-	_ = os.Remove(file) // ending a run a second time does nothing
+	_ = os.Remove(file) // a leftover record is harmless, because discarding a run twice does nothing
 	return b
 }
 

@@ -14,7 +14,7 @@ import (
 type Wait struct {
 	ForApproval bool
 	Reason      string // the server's words, such as "Waiting for approval"
-	URL         string // of the run; may be empty
+	URL         string // the run's URL; may be empty
 }
 
 // waitLine matches the line that Assize's server puts before the log of a waiting run. The tools report a wait only in
@@ -43,7 +43,7 @@ type waitWatcher struct {
 	line    []byte // the start of the line that has not ended yet
 	url     string
 	isShown bool // a wait has been reported
-	isOver  bool // the run has gone on, so further lines come from the stack's own code
+	isOver  bool // isOver says that the remote run has stopped waiting, so further output comes from the stack's own code.
 }
 
 func (w *waitWatcher) Write(data []byte) (int, error) {

@@ -19,7 +19,7 @@ import (
 func Values(values ...any) string {
 	h := sha256.New()
 	if err := json.NewEncoder(h).Encode(values); err != nil {
-		return rand.Text() // a random result never matches another digest
+		return rand.Text() // values that cannot be encoded get a random digest, which matches no other
 	}
 	return Format(h)
 }

@@ -66,7 +66,7 @@ func (s *Scripts) Run(ctx context.Context, name string, h Input) error {
 	env := s.env.Current()
 	env = append(env, search, "ASSIZE_RUN_ID="+h.RunID)
 	env = append(env, s.revisionEnv(ctx)...)
-	// A hook gets copies, so that it cannot change the evaluated plan.
+	// A hook gets copies of the plan's files, so that it cannot change the plan that the policies have evaluated.
 	shown := ""
 	planned := ""
 	if h.PlanJSON != nil {

@@ -60,7 +60,9 @@ func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 		case !wellFormed || isReserved:
 			invalid = problem.New(api.Invalid, "the hook %s wrote an invalid line %d to $ASSIZE_ENV: must be NAME=VALUE, with a name that is not reserved", hook, i+1).
 				WithHint("see docs/reference/configuration.md#hooks")
-		case toolenv.SteersBackend(name): // an apply compares the backend's variables before any hook runs
+		// A hook cannot set a variable that selects the backend, because an apply compares those variables with the
+		// plan's before any hook runs.
+		case toolenv.SteersBackend(name):
 			invalid = problem.New(api.Invalid, "the hook %s cannot set the variable in line %d of $ASSIZE_ENV, because it selects the backend", hook, i+1).
 				WithHint("set it under env in assize.yaml")
 		default:

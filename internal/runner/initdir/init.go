@@ -100,7 +100,7 @@ func (in *Initialiser) Options() tofu.Options {
 // initialiseDirectory runs init and selects the configured workspace. locked is for an apply, which may
 // neither change the lock file nor create a workspace, since both have existed since the plan.
 func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (err error) {
-	if !locked { // a saved plan names its workspace
+	if !locked { // An apply needs no check of the workspace, because the saved plan names it.
 		if err := in.CheckImpliedWorkspace(); err != nil {
 			return err
 		}
@@ -138,7 +138,8 @@ func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (er
 	if workspace != "" { // clear the selection, so that init and select both notice a deleted workspace
 		err = in.unselectWorkspace()
 	}
-	if err == nil && !current && len(flags) == 0 { // backend settings may move the state
+	// The record is not written if there are backend settings, because they may point to another state.
+	if err == nil && !current && len(flags) == 0 {
 		err = in.recordLocalBackend()
 	}
 	if err == nil && !current {

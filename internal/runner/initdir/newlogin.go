@@ -66,7 +66,8 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 	now := in.digestAddress(session, salt)
 	forApply := in.verifying.Address != nil // an apply compares with the plan's address, and must never migrate a state
 	if errReconfigure != nil || (!forApply && !maps.Equal(was, now)) {
-		return errors.Join(nameNewAddress(err, was, now), disk.WriteFile(recordFile, record)) // a migration needs the old record
+		// The previous backend record is restored, because the user needs it to migrate the state.
+		return errors.Join(nameNewAddress(err, was, now), disk.WriteFile(recordFile, record))
 	}
 	errs.Reset()
 	if session.Recorder() != nil {

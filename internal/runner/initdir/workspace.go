@@ -60,8 +60,8 @@ func (in *Initialiser) CheckImpliedWorkspace() error {
 		undo = "run " + in.work.Session().UserCommand() + " workspace select default"
 	}
 	if name == "" || (bare.ChosenBy == stack.BySelection && in.work.Settings.Instance != "") {
-		// A selection in an instance's data directory does not count, because the tool does not use that directory
-		// without Assize.
+		// A workspace that was selected in an instance's data directory is ignored, because the tool uses that
+		// directory only when Assize runs it.
 		return nil
 	}
 	return problem.New(api.Conflict, "%s: %s selects the workspace %q, but with backend_config and no workspace setting the stack uses default", in.work.Key(), source, name).

@@ -37,7 +37,7 @@ func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(
 	if len(r.Report.Errors()) == 0 {
 		return
 	}
-	unread := disk.Exists(file) // a plan that fails before it reads anything leaves no file
+	unread := disk.Exists(file) // a plan that fails before it reads any resource writes no plan file
 	if unread {
 		document, _ := show(ctx)
 		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {
@@ -57,7 +57,8 @@ func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(
 		return
 	}
 	for i, d := range r.Report.Diagnostics {
-		// Some providers repeat their error without a position.
+		// An error without an address or position is hidden too, because some providers repeat their error in that
+		// form.
 		if aboutSecret(d) || (d.Severity == api.SeverityError && d.Address+d.File+d.Snippet == "") {
 			r.Report.Diagnostics[i] = diagnostic.WithoutMessage(d)
 		}

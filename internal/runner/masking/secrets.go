@@ -34,14 +34,18 @@ type Secrets struct {
 	ownSecrets []string
 	mask       *redact.Set // the result of the last [Secrets.Mask]
 
-	found       secret.Catalog    // the secrets of the latest plan, and of the state if it was read since
-	hidesErrors diagnostic.Reason // why the errors of a failed apply may quote secrets that found lacks, or empty
+	found secret.Catalog // the secrets of the latest plan, and of the state if it was read since
+	// hidesErrors says why the errors of a failed apply must be hidden: they may quote secrets that are missing from
+	// the field found. It is empty if the errors can be shown.
+	hidesErrors diagnostic.Reason
 
 	// Terragrunt passes the sensitive outputs of dependencies to the tool as ordinary values, so
 	// the following fields track them.
-	fromDependencies []string            // the texts in the sensitive outputs of dependencies
-	secretOutputs    []string            // the module's outputs that depend on a dependency's secret
-	redactPlan       func(string) string // masks the secrets of the latest plan; nil if the tool knows them all
+	fromDependencies []string // the texts in the sensitive outputs of dependencies
+	secretOutputs    []string // the module's outputs that depend on a dependency's secret
+	// redactPlan masks the secrets of the latest plan in a text. It is nil if the tool itself knows that they are all
+	// sensitive.
+	redactPlan func(string) string
 }
 
 // New returns the Secrets of the stack in work.
@@ -104,7 +108,7 @@ func (s *Secrets) OfState(ctx context.Context) secret.Catalog {
 }
 
 func (s *Secrets) readStateContents(ctx context.Context, session tofu.Session) (*statediff.Contents, error) {
-	// The read prints no error, because it is expected to fail before init.
+	// Errors from reading the state are not printed, because reading is expected to fail before init.
 	state, raw, err := s.work.ReadState(ctx, session.WithoutDiagnostics())
 	if err != nil || *state == (api.State{}) {
 		// An unreadable state counts as empty, because no plan or hook can have seen its secrets either.
@@ -157,7 +161,7 @@ func (s *Secrets) ReadableByHook(hook string, planJSON []byte) secret.Catalog {
 	if err == nil {
 		secrets = secrets.With(p.WithSensitiveReads(s.SensitiveReads).Secrets())
 	}
-	if hook != "post-apply" { // before the apply, the plan includes the state's secrets
+	if hook != "post-apply" { // Before the apply, the state need not be read, because the plan includes its secrets.
 		secrets.Incomplete = planJSON != nil && err != nil
 	}
 	return secrets

@@ -112,7 +112,9 @@ func (mv *Mover) Release(ctx context.Context, applied []api.StateMove) error {
 	var leaving moveNote
 	for _, move := range applied {
 		if e := statemove.EntryOf(move, move.Destination); statemove.Leaves(move, mv.work.Key()) {
-			e.Settled = true // the apply may have created other objects at the move's source address
+			// The entry is treated like the entry of an earlier change, because the apply may have created other
+			// objects at the move's source address.
+			e.Settled = true
 			leaving.Entries = append(leaving.Entries, e)
 		}
 	}

@@ -34,7 +34,8 @@ func (mv *Mover) pullFormerState(ctx context.Context, key string, backend statem
 		return mv.StoredState(key)
 	}
 	err = mv.inFormerState(key, backend, func(session tofu.Session, _ string) (err error) {
-		file, err = session.WithoutDiagnostics().PullUninitialised(ctx) // the plan may succeed without this state
+		// The tool's errors are not reported, because the plan may succeed without the former state.
+		file, err = session.WithoutDiagnostics().PullUninitialised(ctx)
 		return err
 	})
 	if err != nil && backend.ID != "" {
@@ -93,7 +94,7 @@ func (mv *Mover) openBackend(former statemove.Backend, scratch string) (*tofu.Se
 		return nil, err
 	}
 	workspace := cmp.Or(former.Workspace, stack.DefaultWorkspace)
-	if former.Type == "cloud" { // the cloud backend has no default workspace
+	if former.Type == "cloud" { // the cloud backend has no default workspace, so its settings name one
 		workspace = cmp.Or(former.Settings["workspaces.name"], workspace)
 	}
 	return new(session.WithEnv(stack.WorkspaceVariable + "=" + workspace)), nil
@@ -131,7 +132,7 @@ func (mv *Mover) openByFormerPath(key, scratch string) (*tofu.Session, error) {
 	if err := cmp.Or(errKey, errBackend); err != nil || former.Instance != mv.work.Settings.Instance || former.Path == mv.work.Settings.Path {
 		return nil, err
 	}
-	entries, _ := os.ReadDir(filepath.Join(mv.work.Root, former.Path)) // the directory is usually gone
+	entries, _ := os.ReadDir(filepath.Join(mv.work.Root, former.Path)) // the stack's former directory usually no longer exists
 	isCode := func(e os.DirEntry) bool { return tfconfig.HasExtension(e.Name()) || e.Name() == terragrunt.ConfigName }
 	if slices.ContainsFunc(entries, isCode) {
 		return nil, problem.New(api.Invalid, "its directory has configuration, but it is not a stack").WithHint("name a stack that assize stacks lists")

@@ -33,7 +33,8 @@ type Opener func(ctx context.Context, key string) (*Partner, error)
 // A Partner is the other stack of a move: the source or destination whose state the current stack reads.
 type Partner struct {
 	Work *workdir.Dir
-	// AttachState lets the session of Work read the state. It may write to the directory scratch, which a unit does not need.
+	// AttachState prepares the session of Work for reading the stack's state. It may write to the directory scratch,
+	// which can be "" for a Terragrunt unit.
 	AttachState func(ctx context.Context, scratch string) error
 	// Reconfigure makes the next AttachState ignore the backend that the stack has recorded.
 	Reconfigure func()

@@ -71,7 +71,7 @@ func (mv *Mover) Plan(ctx context.Context, planner Planner, session tofu.Session
 	return m.changes, err
 }
 
-// A movePlan is one plan of a stack that entries of the moved setting concern.
+// A movePlan holds the data for one plan of a stack that is the source or destination of an entry in the moved setting.
 type movePlan struct {
 	*moveReader
 	planner Planner

@@ -15,7 +15,7 @@ import (
 
 // A moveReader reads the states and configurations that a stack's moves concern, each at most once.
 type moveReader struct {
-	ctx   context.Context // a reader lasts for only one step
+	ctx   context.Context // stored here because a moveReader serves only one operation
 	mover *Mover
 
 	states       map[statemove.Side]readState
@@ -109,7 +109,8 @@ func (m *moveReader) readPartnerState(side statemove.Side) ([]byte, error) {
 		m.encrypted = append(m.encrypted, side.Key)
 	}
 	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() {
-		// The partner's dependencies have no outputs yet, as in a new environment.
+		// Terragrunt cannot open the other stack of the move, because its dependencies have no outputs yet, as in a new
+		// environment. Its state is read directly from its backend instead.
 		for backend := range m.mover.Locate(side) {
 			if backend.ID != "" {
 				return m.mover.pullFormerState(m.ctx, side.Key, backend)
@@ -146,7 +147,8 @@ func (m *moveReader) loadDeclarations(key string) *rootmodule.Declarations {
 		m.declarations[key] = readDeclarations(m.mover.work.Session())
 	} else if partner, err := m.mover.openPartner(m.ctx, key); err == nil {
 		defer partner.Close()
-		if !partner.Work.IsUnit() || partner.AttachState(m.ctx, "") == nil { // Terragrunt fetches a unit's configuration
+		// A Terragrunt unit's configuration can be read only after AttachState has made Terragrunt fetch it.
+		if !partner.Work.IsUnit() || partner.AttachState(m.ctx, "") == nil {
 			m.declarations[key] = readDeclarations(partner.Work.Session())
 		}
 	}
@@ -154,6 +156,7 @@ func (m *moveReader) loadDeclarations(key string) *rootmodule.Declarations {
 }
 
 func readDeclarations(session tofu.Session) *rootmodule.Declarations {
-	top := filepath.VolumeName(session.Dir()) + string(filepath.Separator) // modules can be outside the root
+	// The whole file system is opened, because local modules can lie outside the repository's root.
+	top := filepath.VolumeName(session.Dir()) + string(filepath.Separator)
 	return rootmodule.ReadDeclarations(os.DirFS(top), filepath.ToSlash(strings.TrimPrefix(session.Dir(), top)), session.Tool().Name)
 }

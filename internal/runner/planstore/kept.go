@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// evaluatedPlanName is the file in a stack's home that stores a conditional plan.
+// evaluatedPlanName is the file in a stack's private directory that stores a conditional plan: a preview that assumes
+// the planned outputs of upstream stacks.
 const evaluatedPlanName = "plan.judged.json"
 
 // A KeptPlan is a stored conditional plan: a preview that is later compared with the real plan, and never applied.

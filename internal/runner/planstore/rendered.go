@@ -61,7 +61,8 @@ func cacheKey(dir string) []byte {
 
 // CachePlan keeps the JSON of the saved plan. It ignores errors: the apply then renders the plan again.
 func (s *Store) CachePlan(p *plan.Plan, b api.Binding) {
-	if s.work.EncryptsState() { // the JSON has the whole state
+	// The JSON of an encrypted stack's plan is not cached, because it has the whole state in clear text.
+	if s.work.EncryptsState() {
 		return
 	}
 	if mac := renderedMAC(b.Plan, b, p.Raw); mac != nil {

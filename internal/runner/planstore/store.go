@@ -124,7 +124,7 @@ func (s *Store) Void(file string) (bool, error) {
 			WithHint("name another file with --out, or remove it")
 	}
 	for _, path := range append([]string{warrant, plan}, s.companionFiles(file)...) {
-		// The warrant goes first, because the plan cannot be applied without it.
+		// The warrant is removed first, so that a partly removed plan can no longer be applied.
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return false, disk.WriteError(path, err)
 		}
@@ -192,7 +192,8 @@ func (s *Store) checkSavable(file string) error {
 		}
 	}
 	dir := filepath.Dir(plan)
-	if dir == s.work.Home() || dir == s.work.PrivateDir() { // created on demand
+	// Assize's own directories need not exist yet, because they are created on demand.
+	if dir == s.work.Home() || dir == s.work.PrivateDir() {
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {

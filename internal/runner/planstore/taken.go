@@ -46,8 +46,8 @@ func (v *Taken) Close() { v.Scratch.Close() }
 func (v *Taken) Claim() error {
 	if f, err := filelock.Open(v.warrant); err == nil {
 		defer f.Close()
-		// The lock keeps out the cleanup of leftover files, and other claims. On Windows, two
-		// concurrent renames can both succeed.
+		// Locking the warrant keeps the cleanup of leftover files from removing it. It also excludes another apply's
+		// claim, because on Windows two concurrent renames can both succeed.
 		_ = filelock.Lock(f, filelock.Exclusive)
 	}
 	claimed := v.warrant + "." + rand.Text()

@@ -90,7 +90,9 @@ func Lock(dir, name string) (*os.File, error) {
 	if f, err = filelock.Acquire(path); err != nil {
 		return nil, problem.New(api.Locked, "%s is locked: %w", path, err)
 	}
-	sweepLeftovers(home) // nothing else removes the leftovers of a root that is not a stack
+	// If the repository's root is not a stack, nothing else removes the temporary files that killed processes have left
+	// in it.
+	sweepLeftovers(home)
 	return f, nil
 }
 

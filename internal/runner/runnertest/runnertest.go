@@ -30,8 +30,8 @@ func NewDir(t testing.TB, e settings.Effective, files map[string]string) *workdi
 	return work
 }
 
-// Derive passes every later session of work through derive. With it, a test connects the parts that own
-// the environment or the variables, as a stack does.
+// Derive makes work pass every session that it creates from now on through derive. A test uses it to add the
+// environment or the input variables to the tool's commands, as a real stack does.
 func Derive(work *workdir.Dir, derive func(tofu.Session) tofu.Session) {
 	base := work.Session
 	work.Session = func() tofu.Session { return derive(base()) }

@@ -27,7 +27,8 @@ func (s *Source) AnnotateDiagnostics(session tofu.Session) (_ tofu.Session, note
 	return (&diagnosticWriter{positions: s.positions}).attachTo(session)
 }
 
-// attachTo returns a session whose errors pass through h.
+// attachTo returns a session whose standard error passes through h. The function note prints the CUE source positions
+// if it is given an error.
 func (h *diagnosticWriter) attachTo(session tofu.Session) (_ tofu.Session, note func(error) error) {
 	h.to = session.Err()
 	if session.Out() == session.Err() { // separate writers would reorder the lines of a shared stream
@@ -50,7 +51,7 @@ type diagnosticWriter struct {
 	// with or without its registry.
 	imports map[string]string
 	line    []byte // the incomplete last line
-	wrong   bool   // inside an error diagnostic
+	wrong   bool   // the current line is part of an error diagnostic
 	seen    []string
 	lost    bool // the tool did not find a file
 }

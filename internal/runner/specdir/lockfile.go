@@ -56,7 +56,7 @@ func (s *Source) returnGained(dir string) error {
 // changes no provider, the result is was. Otherwise it is now, followed by the providers
 // that only was has. The tool sorts the providers when it next writes the file.
 func mergeLockFile(was, now []byte) []byte {
-	before, _ := tfconfig.ParseLock(was) // the tool has accepted both files
+	before, _ := tfconfig.ParseLock(was) // errors are ignored, because the tool has already parsed both lock files
 	after, _ := tfconfig.ParseLock(now)
 	isNew := func(p tfconfig.LockedProvider) bool {
 		return !slices.ContainsFunc(before.Providers, func(old tfconfig.LockedProvider) bool { return old.Text == p.Text })

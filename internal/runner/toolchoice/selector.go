@@ -36,10 +36,11 @@ type Selector struct {
 	version *tofu.VersionCache // the cached version of the chosen program
 	plugins string             // the directory of shared providers, or ""
 
-	choice   selection.Choice
-	planned  api.Tool         // the tool of the saved plan that is about to be applied
-	backend  *selection.State // the backend's state, if the other tool has written it
-	unlocked bool             // the stack had no lock file when the tool was chosen
+	choice  selection.Choice
+	planned api.Tool // the tool of the saved plan that is about to be applied
+	// backend describes the stack's state if Terraform has written it and OpenTofu was chosen, or the reverse.
+	backend  *selection.State
+	unlocked bool // the stack had no lock file when the tool was chosen
 }
 
 // A Unit tells which program a Terragrunt unit selects with terraform_binary or TG_TF_PATH, if any.

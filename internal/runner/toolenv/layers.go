@@ -88,7 +88,9 @@ func (l *Layers) ForMode(mode settings.Mode) []string {
 	}
 	env = append(env, "ASSIZE_STACK="+l.work.Key(), "ASSIZE_STACK_PATH="+cmp.Or(e.Path, "."), "ASSIZE_INSTANCE="+e.Instance)
 	target := l.ConfiguredTarget(mode)
-	if e.Instance != "" && !l.work.IsUnit() { // the instances of a unit have their own working directories
+	// Each instance gets its own data directory, unless it is a Terragrunt unit and so already has its own working
+	// directory.
+	if e.Instance != "" && !l.work.IsUnit() {
 		env = append(env, stack.DataDirVariable+"="+l.work.ResolvePath(target.DataDir))
 	}
 	if name := target.Enforced(); name != "" {

@@ -26,7 +26,7 @@ func (l *Layers) ConfiguredTarget(mode settings.Mode) stack.Target {
 // any choices by hooks, Terragrunt or a server.
 func (l *Layers) CurrentTarget() stack.Target {
 	facts := l.work.Settings.TargetFacts(l.work.Mode)
-	facts.Instance = "" // the tool's environment already has an instance's data directory
+	facts.Instance = "" // The instance is left out, because the tool's environment already names the instance's data directory.
 	facts.Process = l.tool().Getenv
 	delete(facts.Env, stack.DataDirVariable)
 	facts.Selection = func(string) string { return l.work.UsersSelection() }

@@ -46,7 +46,9 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 		fromFile := set && now.Source == api.FromFile
 		overrodeFile := known && fromFile && !now.Equal(planned)
 		if b.Values == nil && overrodeFile {
-			source = api.FromArgument // an older warrant records no sources, but its digest shows an edited file
+			// An older warrant does not record where a value came from. A planned value that differs from the variable
+			// file is assumed to come from -var, because the file's digest would reveal an edit of the file.
+			source = api.FromArgument
 		}
 		if _, isRepeated := repeated[name]; isRepeated || m.Variables[name].Ephemeral {
 			continue
@@ -67,7 +69,8 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 			}
 		}
 	}
-	if stored == nil && s.Prompt != nil { // any missing variable may hold the key of the encrypted plan
+	// The plan is encrypted, and any missing variable may hold its key, so the user is asked for all of them.
+	if stored == nil && s.Prompt != nil {
 		return s.promptVariables(m.Missing(m.Resolve(s.work.Tool().Variables(), s.loaded)))
 	}
 	return nil
@@ -123,7 +126,8 @@ func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	}
 	earlier = s.work.WithoutAbsentFiles(append(earlier.Of(tofu.Variables), reused.Except(earlier)...))
 	given, err = s.applyVariables(earlier)
-	given = s.work.WithoutAbsentFiles(given) // a value from an absent file is later reported as missing
+	// An absent variable file is dropped here. Its variables are later reported as missing.
+	given = s.work.WithoutAbsentFiles(given)
 	given = append(given, s.options.Of(tofu.Variables)...)
 	s.loaded = slices.Concat(earlier, given)
 	s.inherited = nil

@@ -198,7 +198,8 @@ func (s *Set) DropUndeclared() (names []string) {
 	return names
 }
 
-// DropPostponed repeats a [Set.DropUndeclared] that came before Terragrunt had fetched the module.
+// DropPostponed calls [Set.DropUndeclared] again if it was first called before Terragrunt had fetched the module, when
+// the declared variables were not yet known.
 func (s *Set) DropPostponed() {
 	if s.dropLater {
 		s.DropUndeclared()
@@ -214,7 +215,7 @@ func (s *Set) Hash(b api.Binding) (digest string, bound map[string]api.BoundVari
 	env := s.env.AsPlanned(b).Variables()
 	for name, value := range m.Resolve(env, s.loaded) {
 		if _, isInput := s.env.Inputs()[name]; isInput && value.Source == api.FromEnvironment {
-			continue // an input has its own digest, as an upstream output
+			continue // a variable from the inputs setting is hashed separately, as an upstream output
 		}
 		v := api.BoundVariable{Source: value.Source, File: s.work.RelativePath(value.File)}
 		key := rootmodule.EnvPrefix + name

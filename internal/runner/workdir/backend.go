@@ -95,7 +95,8 @@ func (w *Dir) ReadState(ctx context.Context, session tofu.Session) (*api.State, 
 	w.ReportStep("reading the state")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateReadTimeout)
 	defer cancel()
-	snapshot, raw, err := session.WithoutForce().Pull(ctx) // an earlier second Ctrl-C was meant for the previous command
+	// A second Ctrl-C that forced the previous command to stop must not stop this read of the state too.
+	snapshot, raw, err := session.WithoutForce().Pull(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

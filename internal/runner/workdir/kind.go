@@ -18,7 +18,7 @@ import (
 // IsUnit reports whether the stack is a Terragrunt unit.
 func (w *Dir) IsUnit() bool { return w.unitDir != "" }
 
-// detectUnit reports whether the stack is a unit, whose directory may not be generated yet.
+// detectUnit reports whether the stack is a Terragrunt unit. The unit's directory need not have been generated yet.
 func (w *Dir) detectUnit() bool {
 	if !w.Settings.Terragrunt.Enabled || !terragrunt.IsUnit(os.DirFS(w.Root), filepath.ToSlash(filepath.Clean(w.Settings.Path))) {
 		return false
@@ -76,7 +76,8 @@ func (w *Dir) detectSpecification() error {
 			WithHint("move these files to another directory, or rename CUE package %s", spec.Package)))
 	}
 	w.specDir = w.toolDir
-	w.Private = "" // the tool runs below the specification's own private directory
+	// The override of the private directory is dropped, because the tool runs below the specification's own .assize.
+	w.Private = ""
 	w.toolDir = filepath.Join(w.specDir, disk.PrivateName, SpecName)
 	return nil
 }

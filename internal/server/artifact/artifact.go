@@ -23,7 +23,7 @@ import (
 type Name struct {
 	Kind   string // the content type, such as "state": at most 32 of a-z, 0-9 and _
 	Owner  string // the owner's id: at most 64 letters, digits, _ and -
-	Digest string // of the plain text: "sha256:" and 64 hexadecimal digits
+	Digest string // the digest of the plain text: "sha256:" and 64 hexadecimal digits
 }
 
 func (n Name) String() string { return n.Kind + "/" + n.Owner + "/" + n.Digest }

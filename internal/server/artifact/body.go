@@ -120,7 +120,8 @@ func (r *Reader) readError(err error) error {
 
 func (r *Reader) Close() error { return r.source.body.Close() }
 
-// A source records the read error of a body.
+// A source wraps the reader of a stored body and records its error, so that a failed read can be told from data that
+// does not decrypt.
 type source struct {
 	body io.ReadCloser
 	err  error

@@ -23,7 +23,7 @@ func (id bodyID) String() string { return hex.EncodeToString(id[:]) }
 type header struct {
 	body    bodyID
 	size    int64  // bytes of the plain text
-	keyID   string // of the key-encryption key, 1 to 255 bytes
+	keyID   string // the ID of the key-encryption key, 1 to 255 bytes
 	wrapped []byte // the data key, 1 to 65,535 bytes
 	inside  []byte // the body of a small artifact; otherwise it is a separate object
 }
@@ -35,7 +35,7 @@ const (
 	bodySeparate byte = 1                                  // the body is an object of its own
 	bodyInline   byte = 2                                  // the body follows the wrapped key in the header
 	fixed             = len(magic) + 1 + len(bodyID{}) + 8 // bytes before the key ID
-	headerMax         = fixed + 1 + 255 + 2 + 65535        // without a body
+	headerMax         = fixed + 1 + 255 + 2 + 65535        // the largest header without an inline body
 )
 
 // Small is the size in bytes up to which an artifact's body is stored in its header. Writing and

@@ -82,8 +82,8 @@ func ParseRing(text string) (*Ring, error) {
 	return r, nil
 }
 
-// addKey derives a key's ID from the key, so that IDs cannot collide. A digest of 256 random bits
-// reveals nothing.
+// addKey adds a key to the ring and returns its ID. The ID is a digest of the key, so IDs cannot collide, and it
+// reveals nothing about a key of 256 random bits.
 func (r *Ring) addKey(key []byte) (string, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {

@@ -24,7 +24,8 @@ func markerArtifact(installation string) (Name, []byte) {
 // ErrEmpty is the cause of CheckInstallation's error for a store without artifacts.
 var ErrEmpty = errors.New("the artifact store is empty")
 
-// CheckInstallation returns an error unless the store is marked as the installation's.
+// CheckInstallation returns an error unless the store has the marker of the given installation, which ties the store to
+// that installation's database.
 func (s *Store) CheckInstallation(ctx context.Context, installation string) error {
 	name, _ := markerArtifact(installation)
 	if found, err := s.Has(ctx, name); found || err != nil {
@@ -45,7 +46,7 @@ func (s *Store) CheckInstallation(ctx context.Context, installation string) erro
 		WithHint("check --artifacts and that its volume is mounted; if the store is lost, see docs/operations/backup.md#missing-artifacts")
 }
 
-// Bind is CheckInstallation, but marks an empty store as the installation's.
+// Bind is like [Store.CheckInstallation], but writes the installation's marker to an empty store instead of failing.
 func (s *Store) Bind(ctx context.Context, installation string) error {
 	err := s.CheckInstallation(ctx, installation)
 	if errors.Is(err, ErrEmpty) {

@@ -38,7 +38,7 @@ func (s *Store) Rotate(ctx context.Context, progress func(scanned, rewrapped int
 func (s *Store) rotateArtifact(ctx context.Context, name Name) (bool, error) {
 	data, err := s.headerBytes(ctx, name)
 	if problem.Code(err) == api.NotFound {
-		return false, nil // deleted since it was listed
+		return false, nil // the artifact was deleted after it was listed
 	}
 	if err != nil {
 		return false, err

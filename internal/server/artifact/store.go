@@ -158,7 +158,7 @@ func (s *Store) Delete(ctx context.Context, name Name) error {
 	return nil // Sweep finds the body that no header names
 }
 
-// readHeader reads the header of an artifact and opens it.
+// readHeader reads the header of an artifact, and returns it with the unwrapped data key.
 func (s *Store) readHeader(ctx context.Context, name Name) (header, []byte, error) {
 	data, err := s.headerBytes(ctx, name)
 	if err != nil {

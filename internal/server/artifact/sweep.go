@@ -16,7 +16,7 @@ const Grace = time.Hour
 // Swept counts the objects that Sweep removed.
 type Swept struct {
 	Artifacts int
-	Bodies    int // orphaned: their writer was killed or lost a race
+	Bodies    int // bodies without a header, whose writer was killed or lost a race
 }
 
 // Sweep removes unreferenced artifacts older than grace, and writers' leftovers

@@ -28,7 +28,7 @@ func OpenTree(dir string, keys Keys) (*Store, error) {
 
 // CreateTree opens a file tree, creating it if necessary.
 func CreateTree(dir string, keys Keys) (*Store, error) {
-	// Both directories are created now, so that a copy of the tree always has both.
+	// The directories for headers and for bodies are both created now, so that a copy of the tree always has both.
 	for _, part := range []string{headerPrefix, bodyPrefix} {
 		if err := os.MkdirAll(filepath.Join(dir, part), 0o700); err != nil {
 			return nil, problem.New(api.Unavailable, "cannot store artifacts in %s: %w", dir, err)
@@ -38,13 +38,14 @@ func CreateTree(dir string, keys Keys) (*Store, error) {
 }
 
 func openTree(dir string, keys Keys) (*Store, error) {
-	// Resolve links: a walk does not follow them, so the tree would look empty.
+	// Symbolic links in dir are resolved, because a directory walk does not follow them and would find the store empty.
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return nil, problem.New(api.Unavailable, "cannot access the artifact store: %w", err)
 	}
 	bucket, err := fileblob.OpenBucket(dir, &fileblob.Options{
-		NoTempDir:   true, // a rename is atomic within one file system only
+		// Temporary files are written beside their target, because a rename is atomic only within one file system.
+		NoTempDir:   true,
 		Metadata:    fileblob.MetadataDontWrite,
 		DirFileMode: 0o700,
 	})
@@ -78,7 +79,7 @@ func (s *Store) checkMounted() error {
 type durable struct {
 	*blob.Writer
 	cancel context.CancelFunc // makes Close discard the write
-	file   *os.File           // nil in a bucket
+	file   *os.File           // the file being written; nil if the store is an S3 bucket
 	dirs   *directories
 }
 
@@ -108,9 +109,8 @@ func (d *durable) abort() {
 // created any of them.
 const depth = 4
 
-// Directories records the directories whose entries are synced up to the tree's root. They are
-// never removed, so they need not be synced again for each object, which is half the cost of a
-// small write.
+// A directories records the directories whose path from the tree's root is already synced to disk. Directories are
+// never removed, so they need not be synced again for each object, which would be half the cost of a small write.
 type directories struct {
 	mu     sync.Mutex
 	synced map[string]bool

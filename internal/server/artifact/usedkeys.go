@@ -8,7 +8,7 @@ import (
 // UsedKeys are Keys that remember which of them have encrypted or decrypted something.
 type UsedKeys struct {
 	Keys
-	used sync.Map // by ID
+	used sync.Map // the IDs of the keys that were used
 }
 
 // Wrap implements [Keys].
@@ -23,7 +23,7 @@ func (k *UsedKeys) Unwrap(ctx context.Context, id string, wrapped, context []byt
 	return k.Keys.Unwrap(ctx, id, wrapped, context)
 }
 
-// IsUnused reports whether nothing has needed a key so far.
+// IsUnused reports whether the key with the given ID has not encrypted or decrypted anything so far.
 func (k *UsedKeys) IsUnused(id string) bool {
 	_, used := k.used.Load(id)
 	return !used

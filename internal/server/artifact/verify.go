@@ -55,7 +55,8 @@ func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error)
 	return v, ctx.Err()
 }
 
-// verifyArtifact adds one artifact to v. Bodies sort before headers, so its body is already in orphans.
+// verifyArtifact verifies one artifact and counts the result in v. The store lists bodies before headers, so the
+// artifact's body is already in orphans, the set of bodies that no header has named yet.
 func (s *Store) verifyArtifact(ctx context.Context, name Name, v *Verified, orphans map[string]bool, found func(error)) {
 	size, err := s.readAll(ctx, name, orphans)
 	switch {
@@ -64,7 +65,7 @@ func (s *Store) verifyArtifact(ctx context.Context, name Name, v *Verified, orph
 		v.Bytes += size
 		return
 	case problem.Code(err) == api.NotFound || s.isDeleted(ctx, name):
-		return // deleted since it was listed
+		return // the artifact was deleted after it was listed
 	case errors.Is(err, ErrDamaged):
 		v.Damaged++
 	default:

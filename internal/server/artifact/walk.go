@@ -20,7 +20,7 @@ import (
 // An Entry is one artifact of a list.
 type Entry struct {
 	Name     Name
-	Modified time.Time // when it was last put or rotated, by the clock of the store
+	Modified time.Time // when the artifact was last stored or its key rotated, by the store's clock
 }
 
 // List yields all artifacts in name order. An error is yielded without an Entry. It either reports an object that is

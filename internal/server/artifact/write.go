@@ -18,11 +18,11 @@ import (
 // A draft is a body that no header references yet.
 type draft struct {
 	kind, owner string
-	header      header // not sealed
+	header      header // the header, still without its wrapped key
 	dataKey     []byte
 	digest      string
 	size        int64
-	written     time.Time // by the clock of the store
+	written     time.Time // when the draft was written, by the store's clock
 }
 
 // writeDraft encrypts r as a body with its own key. A small body is kept in the draft, a large one in an
@@ -148,7 +148,7 @@ func (s *Store) joinExisting(ctx context.Context, name Name, d draft, h header) 
 	case err != nil:
 		return err
 	case existing.body == h.body:
-		return nil // a retry after S3's first response was lost
+		return nil // This write stored the header itself: S3's first response was lost, and the request was retried.
 	case d.mayKeep(since):
 		s.dropDraft(ctx, d)
 		return nil
@@ -186,7 +186,7 @@ func (s *Store) modifiedTime(ctx context.Context, name Name) (time.Time, error) 
 
 func (s *Store) checkBodySize(ctx context.Context, name Name, h header) error {
 	if h.inside != nil {
-		return nil // a header with an inline body of the wrong size would not have been decoded
+		return nil // decoding the header has already checked the size of an inline body
 	}
 	attrs, err := s.bucket.Attributes(ctx, bodyKey(name.Kind, name.Owner, h.body))
 	if err != nil {
@@ -198,7 +198,7 @@ func (s *Store) checkBodySize(ctx context.Context, name Name, h header) error {
 	return nil
 }
 
-// replaceHeader writes the header of an artifact in one step. Its error is gocloud's.
+// replaceHeader writes the header of an artifact in one step. It returns the error of the gocloud library unchanged.
 func (s *Store) replaceHeader(ctx context.Context, name Name, h header, onlyNew bool) error {
 	w, err := s.createObject(ctx, name.headerKey(), onlyNew)
 	if err != nil {
@@ -224,7 +224,7 @@ func (s *Store) createObject(ctx context.Context, key string, onlyNew bool) (*du
 	w, err := s.bucket.NewWriter(ctx, key, &blob.WriterOptions{
 		ContentType:    "application/octet-stream", // disables content sniffing
 		IfNotExist:     onlyNew,
-		BufferSize:     partSize, // for a bucket; the default size takes four times the memory
+		BufferSize:     partSize, // S3's upload buffer; the default size takes four times the memory
 		MaxConcurrency: 2,
 		BeforeWrite: func(as func(any) bool) error {
 			as(&d.file)

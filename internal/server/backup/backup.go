@@ -22,26 +22,27 @@ import (
 
 // An Installation is a server's stored data.
 type Installation struct {
-	Database  string // URL
+	Database  string // the database's URL
 	Artifacts *artifact.Store
 	Keys      *artifact.Ring
 
 	AllowMissing bool                  // back up or restore although some artifacts are unreadable
-	Progress     func(done, total int) // counts artifacts; may be nil
+	Progress     func(done, total int) // receives the numbers of finished and of all artifacts; may be nil
 }
 
 // A Report is the result of a backup, restore or verification.
 type Report struct {
-	Snapshot   time.Time `json:"snapshot"`  // writes acknowledged before this are included
-	Keys       []string  `json:"keys"`      // IDs of the keys in use
-	Artifacts  int       `json:"artifacts"` // read completely
-	Bytes      int64     `json:"bytes"`
-	References int       `json:"references"` // checked against the store
-	Secrets    int       `json:"secrets"`    // decrypted
-	Problems   []string  `json:"problems"`
-	Warnings   []string  `json:"warnings"`
+	Snapshot  time.Time `json:"snapshot"`  // writes acknowledged before this are included
+	Keys      []string  `json:"keys"`      // IDs of the keys in use
+	Artifacts int       `json:"artifacts"` // the number of artifacts that were read completely
+	Bytes     int64     `json:"bytes"`
+	// the number of the database's artifact references that were checked against the store
+	References int      `json:"references"`
+	Secrets    int      `json:"secrets"` // the number of secrets that were decrypted
+	Problems   []string `json:"problems"`
+	Warnings   []string `json:"warnings"`
 
-	Unsupported []unsupported.Use `json:"unsupported,omitempty"` // stored settings without effect
+	Unsupported []unsupported.Use `json:"unsupported,omitempty"` // the stored settings that have no effect
 }
 
 func (in Installation) newReport() *Report {
@@ -67,7 +68,8 @@ func (in Installation) Backup(ctx context.Context, to *artifact.Store) (*Report,
 	r := in.newReport()
 	store, err := postgres.Open(ctx, in.Database)
 	if problem.Code(err) == api.Conflict {
-		// The database has an older schema, which may lack the maintenance lease. Its secrets may need any of the keys.
+		// The database has an older schema, which may not support the maintenance lease, so the backup is written
+		// without it. Any of the encryption keys may be needed for that database's secrets.
 		return r, in.writeBackup(ctx, to, r)
 	}
 	if err != nil {
@@ -127,7 +129,8 @@ func (in Installation) writeBackup(ctx context.Context, to *artifact.Store, r *R
 	if err != nil {
 		return err
 	}
-	if references == nil { // without references, any artifact may be needed
+	// If the database's references are unknown, every artifact is required, because any of them may be needed.
+	if references == nil {
 		for name := range names {
 			names[name] = true
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The artifacts that a backup adds to the server's.
+// These constants name the artifacts that exist only in a backup: its manifest and its database tables.
 const (
 	kindBackup    = "backup"
 	ownerManifest = "manifest"

@@ -17,7 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// parallel bounds memory: each upload to S3 can buffer 40 MB.
+// parallel is the number of artifacts that are transferred at once. It bounds memory, because each upload to S3 can
+// buffer 40 MB.
 const parallel = 8
 
 // listArtifacts returns the artifacts that are stored or referenced, each mapped to whether it must exist. Unreferenced
@@ -28,7 +29,7 @@ func listArtifacts(ctx context.Context, store *artifact.Store, references []post
 		switch {
 		case problem.Code(err) == api.Unavailable:
 			return nil, err
-		case err != nil: // a stray file
+		case err != nil: // a file in the store that is not an artifact
 			r.Warnings = append(r.Warnings, err.Error())
 		case entry.Name.Kind != artifact.KindMarker && entry.Name.Kind != artifact.KindProbe:
 			required[entry.Name] = false

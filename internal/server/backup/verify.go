@@ -21,7 +21,8 @@ func (in Installation) Verify(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return r, err
 	}
-	// A verification ignores AllowMissing, which may be set in the server's environment.
+	// A verification must fail on missing artifacts, so it ignores AllowMissing, which may be set in the server's
+	// environment.
 	in.AllowMissing = false
 	return r, in.checkReport(r, "verification failed")
 }
@@ -83,8 +84,8 @@ func openSecrets(ctx context.Context, store *postgres.Store, keys artifact.Keys,
 	return err
 }
 
-// listWithheld adds to r each team access that reports more permissions than it gives, with the role that would give
-// the missing permissions.
+// listWithheld adds to r each team access from an earlier release that gives fewer permissions than its level suggests,
+// and names the role that would give the missing permissions.
 func listWithheld(ctx context.Context, store *postgres.Store, r *Report) error {
 	return store.RoundedAccesses(ctx, func(name string, a postgres.Access) error {
 		lacking, err := tfc.Withheld(a)

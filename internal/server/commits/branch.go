@@ -23,7 +23,8 @@ func (rd *reader) Compare(ctx context.Context, chosen hosted.Selection, defaultB
 		if err != nil {
 			return err
 		}
-		snapshot, _, err := rd.fetchSnapshot(ctx, m, chosen.Commit) // the rollout reports what is missing
+		// Missing submodules and LFS files are ignored here, because the rollout reports them.
+		snapshot, _, err := rd.fetchSnapshot(ctx, m, chosen.Commit)
 		if err != nil {
 			return err
 		}
@@ -44,7 +45,7 @@ func (rd *reader) Compare(ctx context.Context, chosen hosted.Selection, defaultB
 // A Branch is the scan of a default branch.
 type Branch struct {
 	Graph         api.Graph
-	States        map[string]stack.State // by key
+	States        map[string]stack.State // the state address of each stack, by key
 	DriftSchedule string
 	Missing       error // explains absent submodules and LFS files, without which the graph is incomplete
 }

@@ -19,15 +19,17 @@ type branchSettings struct {
 	graph  stack.Graph
 	owners codeowners.File
 
-	// mayBeBroken lets the last readable settings of a stack count, so that a pull request can repair them.
+	// mayBeBroken makes a stack with unreadable settings use its last readable settings, so that a pull request can
+	// repair them.
 	mayBeBroken bool
 
 	// last and lastOwners hold the last settings and code owners of the stacks that the branch does not have.
 	last       map[stack.Key]repo.Declaration
-	lastOwners map[string]codeowners.File // by commit
+	lastOwners map[string]codeowners.File // the CODEOWNERS file at each commit in last
 }
 
-// readBranches returns the settings of the default branch and, unless that is the base, of the environment branch.
+// readBranches returns the settings of the default branch and, if the change targets an environment branch, the
+// settings of that branch.
 func (r *selector) readBranches(ctx context.Context, keys []string) (trusted, environment *branchSettings, err error) {
 	trusted = &branchSettings{config: r.base.Config, graph: r.base.Graph}
 	if len(keys) > 0 {

@@ -25,10 +25,10 @@ const (
 	changedBytesMax = 16 << 20 // limits the code in the changed directories, for each commit
 )
 
-// changedCode returns the files and the ignore comments that a selection changes, which checks need. If the changes are
-// unknown or exceed the limits, no ignore comment takes effect.
+// changedCode returns the files and the scanners' ignore comments that a pull request changes, for use by checks. If
+// the changes are unknown or exceed the size limits, no ignore comment takes effect.
 func (m *mirror) changedCode(ctx context.Context, s hosted.Selection) (check.ChangedFiles, check.Ignores) {
-	if !s.Diff { // the commit is merged, so only what its plans change is new
+	if !s.Diff { // A merged commit has no list of changed files, so only the changes in its plans count as new.
 		return check.ChangedFiles{}, check.Ignores{}
 	}
 	unknown := check.Ignores{Unknown: true}
@@ -82,8 +82,8 @@ func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout) e
 	return err
 }
 
-// storeFormerCode stores the base's version of the changed source files, with which
-// a plan finds the edits behind its unknown documents.
+// storeFormerCode stores the base commit's version of the changed source files. A plan uses them to show the code edits
+// behind values that are unknown until the apply.
 func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *hosted.Rollout) error {
 	former, err := m.readFormerCode(ctx, rd.request.Selection, r.Changed)
 	if err != nil {
@@ -140,10 +140,11 @@ func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files 
 	return check.FindNewIgnores(before, after)
 }
 
-// unlistedChanges replaces the warnings about files if the changes are unknown.
+// unlistedChanges is the warning that replaces the warnings about single files if the changed files cannot be listed.
 const unlistedChanges = "the changed files cannot be listed, and checks read all but their own from the pull request; review its scripts, rules and configuration"
 
-// checkWarnings names the changed files and comments that have no effect on checks, and the files that may steer them.
+// checkWarnings warns about the changed files and ignore comments that have no effect on checks, and about the changed
+// files that may influence a check's result.
 func checkWarnings(base repo.Config, r *hosted.Rollout) []string {
 	if base.Settings == nil || len(base.Settings.Checks) == 0 { // nil if the default branch is broken
 		return nil
@@ -188,7 +189,7 @@ func RunWarnings(r *hosted.Rollout, policies []run.Policy) []string {
 		warnings = append(warnings, unlistedChanges)
 	} else if slices.ContainsFunc(policies, func(each run.Policy) bool { return each.IsCheck() && each.SetName != repo.ConfigName }) {
 		changed := slices.Collect(maps.Keys(r.Changed))
-		if r.Hooks != "" { // the hooks come from the default branch
+		if r.Hooks != "" { // changed hooks cannot influence a check, because the default branch's hooks run
 			changed = repo.DropHooks(changed)
 		}
 		warnings = append(warnings, repo.SetCheckWarnings(changed)...)

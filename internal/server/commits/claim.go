@@ -16,8 +16,8 @@ import (
 // directory and no state has two identities (docs/reference/vcs.md#directories-of-linked-stacks).
 type Claims struct {
 	Directories []string
-	Names       []string // of the linked stacks, in lower case
-	Host        string   // of this server
+	Names       []string // the names of the linked stacks, in lower case
+	Host        string   // the host name of this server
 }
 
 func (c Claims) hasDirectory(dir string) bool { return slices.Contains(c.Directories, dir) }
@@ -44,8 +44,9 @@ func (r *selector) dropClaimed() {
 	}
 }
 
-// ignoreClaimed keeps the comparison from treating a claimed directory as a stack that was
-// hidden or forgotten: it needs no backend. It returns the base to compare with.
+// ignoreClaimed excludes the directories of linked stacks from the comparison of two commits. Such a directory needs no
+// backend, and would otherwise look like a stack that was hidden or forgotten. It returns the base commit's scan
+// without these directories.
 func (r *selector) ignoreClaimed() *repo.Repository {
 	if len(r.Claims.Directories) == 0 {
 		return r.base

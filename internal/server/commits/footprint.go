@@ -8,8 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// findFootprint returns the footprint of the change. It returns nil if the change can matter to every other change,
-// because it alters the gate or the set of stacks and states.
+// findFootprint returns the change's footprint, which tells whether it can interfere with another change. It returns
+// nil if the change can interfere with every other change, because it alters the rules for approval or the set of
+// stacks and states.
 func (r *selector) findFootprint(selected []stack.Key) *stack.Footprint {
 	changed := r.head.ChangedPaths()
 	isGlobal := func(name string) bool { return path.Base(name) == "CODEOWNERS" || name == ".gitmodules" }

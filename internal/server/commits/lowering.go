@@ -21,8 +21,8 @@ import (
 
 // This file finds the stacks whose requirements a pull request lowers.
 
-// listOtherBranches returns stand-ins for the stacks of environment branches that a pull request
-// into the default branch affects. They are not planned here.
+// listOtherBranches returns placeholder members for the stacks that a pull request into the default branch affects, but
+// that an environment branch applies. This rollout does not plan them.
 func (r *selector) listOtherBranches() (members []*hosted.Member) {
 	if !r.Open || r.EnvBranch.Name != "" {
 		return nil
@@ -30,8 +30,8 @@ func (r *selector) listOtherBranches() (members []*hosted.Member) {
 	for _, key := range r.elsewhere {
 		if s, found := findStack(r.head.Graph, key); found && r.mayChangeSettings(key) {
 			_, unreadable := r.head.Unreadable(s.Key.Path)
-			// Settings that are unreadable on the default branch count too, because this pull request may be their
-			// repair.
+			// The stack also counts as unreadable if only the default branch cannot read its settings, because this
+			// pull request may be the one that repairs them.
 			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil
 			members = append(members, &hosted.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
 		}
@@ -39,7 +39,8 @@ func (r *selector) listOtherBranches() (members []*hosted.Member) {
 	return members
 }
 
-// mayChangeSettings is false for a stack whose settings differ only because the commit is behind its base.
+// mayChangeSettings reports whether the change may edit a stack's settings. It is false for a stack whose settings
+// differ only because the commit is behind its base branch.
 func (r *selector) mayChangeSettings(key string) bool {
 	k, _ := stack.ParseKey(key)
 	return !slices.Contains(r.behind, k) || r.head.Changed(repo.ConfigName) || r.head.Changed(path.Join(k.Path, repo.DirectoryConfigName))
@@ -51,8 +52,9 @@ func (r *selector) noteLowering(key string, choice require.Choice) {
 	}
 }
 
-// noteRootLowering records a lowering for each unaffected stack that loses a requirement of assize.yaml. Losing a
-// requirement is no reason to plan the stack. The code owners of assize.yaml take the place of the stack's owners.
+// noteRootLowering records the stacks that the change does not otherwise affect, but that lose an approval requirement
+// of assize.yaml. Such a stack is not planned. The code owners of assize.yaml approve the change in place of the
+// stack's owners.
 func (r *selector) noteRootLowering() {
 	if !r.Open || r.EnvBranch.Name != "" || !r.head.Changed(repo.ConfigName) {
 		return
@@ -83,8 +85,8 @@ func (r *selector) listSettingsOwners() (owners [][]string) {
 	return owners
 }
 
-// noteNewRules records a lowering for each stack that gets an approval rule. The rule may be new or edited, or may not
-// have selected the stack before.
+// noteNewRules treats a stack that gets an automatic approval rule as a stack whose approval requirements the change
+// lowers. The rule may be new or edited, or may not have selected the stack before.
 func (r *selector) noteNewRules() {
 	before := r.base.Config.Settings.ApprovalRules.Value
 	after := before
@@ -127,7 +129,8 @@ func (r *selector) noteNewRules() {
 		note(key, need)
 	}
 
-	// A rule can also be for stacks that do not exist yet, or only on an environment branch.
+	// A new approval rule can select stacks that do not exist yet, or that exist only on an environment branch, so the
+	// change must also meet the requirements of the repository's root.
 	if slices.ContainsFunc(after, isNew) {
 		need := rulesOf(r.base.Config.Settings).Root
 		need.Owners = owners
@@ -167,7 +170,9 @@ func (r *selector) listUntraceable(ctx context.Context) (keys []string, _ error)
 	return keys, nil
 }
 
-// noteDeletions compares the requirements of untraceable stacks with those that a new stack would get.
+// noteDeletions handles the removed stacks that the server would not recognise if they came back. It compares their
+// approval requirements with those that a new stack would get, and records the stacks whose requirements may be lowered
+// that way.
 func (r *selector) noteDeletions(sources require.Sources, untraceable []string) {
 	for _, key := range untraceable {
 		choice, unreadable := require.Choose(sources, key)

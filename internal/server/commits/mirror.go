@@ -14,7 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A mirror has two work trees: base for the default branch, and head for what is planned.
+// A mirror is a local copy of a repository with two work trees: base for the default branch, and head for the commit
+// that is planned.
 type mirror struct {
 	sync.Mutex
 	*git.Mirror
@@ -24,7 +25,7 @@ type mirror struct {
 	// baseMissing explains the submodules and LFS files that the base work tree lacks. Their absence does not fail
 	// every pull request, because repairing the default branch takes a pull request.
 	baseMissing error
-	baseVersion int // counts checkouts
+	baseVersion int // increases each time that the base work tree is checked out
 }
 
 func (rd *reader) withMirror(ctx context.Context, fn func(*mirror) error) error {

@@ -43,13 +43,14 @@ func (r *selector) addMoves(ctx context.Context) error {
 	return nil
 }
 
-// isExternal reports whether a state is certainly not stored by the server. Of the states that the server stores, a run
-// can write only the state of its own stack.
+// isExternal reports whether a state is certainly not stored by the server. This matters for moves, because a run
+// cannot write another stack's state if the server stores it.
 func isExternal(s stack.State) bool { return s.Type != "local" && s.Type != "remote" }
 
 func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *hosted.Member, e statemove.Entry, side statemove.Side) error {
 	s, exists := findStack(r.head.Graph, side.Key)
-	// If an entry moves a whole state, that state goes to the stack's successor, so the former stack is not looked up.
+	// A deleted stack is looked up in the base commit only if the moved entry names objects. An entry that moves a
+	// whole state gives it to the stack's successor.
 	if !exists && e.From != "" {
 		s, exists = findStack(r.former.Graph, side.Key)
 	}
@@ -75,7 +76,7 @@ func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *hosted.Mem
 	return nil
 }
 
-// addSuccessors finds the members that succeed another key.
+// addSuccessors finds the new stacks that take over the state of a stack that the change deletes or renames.
 func (r *selector) addSuccessors() error {
 	successors := map[string]*hosted.Member{}
 	for _, m := range r.out.Members {
@@ -84,7 +85,9 @@ func (r *selector) addSuccessors() error {
 			if _, existed := findStack(r.former.Graph, e.Source); !existed || !e.TakesFormerState() || e.Source == m.Key {
 				continue
 			}
-			if e.Settled && !m.Added { // this change only removes a stack that an earlier change has emptied
+			// An earlier change has already moved the source stack's resources, and this change only removes the empty
+			// stack.
+			if e.Settled && !m.Added {
 				continue
 			}
 			succeedsAnother := m.MovedFrom != "" && m.MovedFrom != e.Source
@@ -94,14 +97,15 @@ func (r *selector) addSuccessors() error {
 			m.MovedFrom = e.Source
 		}
 
-		m.MovedFrom = cmp.Or(m.MovedFrom, r.out.Renamed[m.Key]) // the server hands a local state over without an entry
+		// A renamed stack with local state needs no entry in the moved setting, because the server transfers its state.
+		m.MovedFrom = cmp.Or(m.MovedFrom, r.out.Renamed[m.Key])
 		_, remains := findStack(r.head.Graph, m.MovedFrom)
 		replaces := m.Added && m.MovedFrom != "" && !remains
 		if !replaces || successors[m.MovedFrom] != nil || r.envBranchOf(m.MovedFrom) != r.envBranchOf(m.Key) {
 			continue
 		}
 		former, existed := findStack(r.former.Graph, m.MovedFrom)
-		if !existed { // a stack outside this selection has the state
+		if !existed { // the stack that has the state is outside this selection
 			continue
 		}
 		if slices.Contains(r.behind, k) && !slices.ContainsFunc(r.out.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.MovedFrom) }) {
@@ -111,7 +115,7 @@ func (r *selector) addSuccessors() error {
 		successors[m.MovedFrom] = m
 		r.out.Renamed[m.Key] = m.MovedFrom
 		if r.Open {
-			// The former key needs a stack on the server, so that it can be locked.
+			// The renamed stack's old key needs a stack on the server, so that its state can be locked.
 			r.out.States[m.MovedFrom] = former.State.Address()
 		}
 	}

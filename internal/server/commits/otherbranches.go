@@ -21,7 +21,8 @@ type missingBranches []string
 
 func (missingBranches) Error() string { return "the scan needs further branches" }
 
-// withBranches is [reader.withMirror] for a function that scans a change.
+// withBranches is like [reader.withMirror], for a function fn that scans a change. If the scan needs other environment
+// branches, it fetches them and calls fn again.
 func (rd *reader) withBranches(ctx context.Context, fn func(*mirror) error) error {
 	rd.otherTips = nil
 	err := rd.withMirror(ctx, fn)
@@ -47,7 +48,8 @@ func (rd *reader) withBranches(ctx context.Context, fn func(*mirror) error) erro
 // otherBranches maps a stack key to the settings of the other environment branch that has the stack, or once had it.
 type otherBranches map[string]*branchSettings
 
-// readOtherBranches looks for the keys that the default branch lacks.
+// readOtherBranches looks on other environment branches for the stacks among keys that the default branch does not
+// have.
 func (r *selector) readOtherBranches(ctx context.Context, keys []string) (otherBranches, error) {
 	byBranch := map[string][]stack.Key{}
 	for _, key := range keys {

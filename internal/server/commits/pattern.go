@@ -9,9 +9,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// checkPatterns refuses a commit if a pattern of its policies or exceptions misses the stacks below a folder. If only
-// the default branch has such a policy pattern, the pattern is widened instead, so that the pull request that corrects
-// it is both checked and mergeable.
+// checkPatterns refuses a commit in which a stack pattern of a policy or exception names a folder but does not match
+// the stacks below it. If only the default branch has such a policy pattern, the pattern is widened to those stacks
+// instead, so that the pull request that corrects it is checked and can be merged.
 func (r *selector) checkPatterns() error {
 	if r.Drift {
 		return nil
@@ -30,9 +30,9 @@ func (r *selector) checkPatterns() error {
 	return nil
 }
 
-// extendPolicies applies a policy of the default branch to the stacks that the commit adds
-// to its patterns, which can only add checks. It names the policies that the commit lists
-// and that cannot be applied, because only the default branch supplies policies.
+// extendPolicies applies a policy of the default branch to the stacks that the commit adds to that policy's stack
+// patterns, which is safe because it can only add checks. It warns about any other new or changed policy entry of the
+// commit, which takes effect only once it is on the default branch.
 func (r *selector) extendPolicies(keys []stack.Key) {
 	trusted := r.base.Config.Settings.Policies
 	for _, own := range r.head.Config.Settings.Policies {
@@ -60,8 +60,8 @@ func (r *selector) extendPolicies(keys []stack.Key) {
 	}
 }
 
-// extendChecks runs a check of the default branch for the stacks that the commit adds to its
-// patterns. It names the checks of the commit that do not run as it defines them.
+// extendChecks runs a check of the default branch for the stacks that the commit adds to that check's stack patterns.
+// It warns about the checks of the commit that do not run as the commit defines them.
 func (r *selector) extendChecks(keys []stack.Key) {
 	trusted := r.base.Config.Settings.Checks
 	for _, own := range r.head.Config.Settings.Checks {
@@ -86,8 +86,9 @@ func (r *selector) extendChecks(keys []stack.Key) {
 	}
 }
 
-// extendToRetired keeps the default branch's policies and checks on the stacks that only an environment branch
-// still has, and still lists for them. The default branch may have dropped the pattern with the directory.
+// extendToRetired keeps applying the default branch's policies and checks to a stack that now exists only on an
+// environment branch, if that branch's settings still apply them to the stack. The default branch may have removed the
+// stack's pattern together with its directory.
 func (r *selector) extendToRetired(keys []stack.Key) {
 	trusted := r.base.Config.Settings
 	branch := r.former.Config.Settings
@@ -118,10 +119,10 @@ func sameDefinition(a, b settings.Check) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// widenPolicies returns a copy of cfg whose policies and checks also have the fixed form of each
-// pattern, and the stacks that the commit adds to them.
+// widenPolicies returns a copy of cfg whose policies and checks cover more stacks. It adds the corrected form of each
+// stack pattern that missed the stacks below a folder, and the stacks that the commit adds to the patterns.
 func widenPolicies(cfg repo.Config, found Result) repo.Config {
-	if cfg.Settings == nil { // the default branch is broken
+	if cfg.Settings == nil { // the default branch's assize.yaml cannot be loaded
 		return cfg
 	}
 	root := *cfg.Settings

@@ -49,7 +49,7 @@ func splitPlanOptions(e settings.Effective) (options string, rest settings.Effec
 	return strings.Join(words, " "), e
 }
 
-// namesAddressFile reports whether options may read their addresses from the named file.
+// namesAddressFile reports whether plan options may pass the named file to -target-file or -exclude-file.
 func namesAddressFile(options, name string) bool {
 	return (strings.Contains(options, "-target-file") || strings.Contains(options, "-exclude-file")) && strings.Contains(options, name)
 }

@@ -33,7 +33,9 @@ const (
 // replays recent plans. The engines confine policy code to child processes.
 func (rd *reader) checkPolicyChange(ctx context.Context, r *hosted.Rollout, base repo.Config, headDir string, g api.Graph) error {
 	if last := rd.request.Last; last.IsLive() && last.HasFilesOf(r) && last.PolicyChange != nil {
-		r.PolicyChange = last.PolicyChange // only the default branch has moved
+		// The last rollout checked the same files, and only the default branch has changed since, so its result is
+		// reused.
+		r.PolicyChange = last.PolicyChange
 		return nil
 	}
 	head, err := repo.Settings(headDir)
@@ -59,7 +61,7 @@ func (rd *reader) checkPolicyChange(ctx context.Context, r *hosted.Rollout, base
 		r.PolicyChange.Error = fmt.Sprintf("%.4000s", rd.DescribeFault(err))
 	case rd.request.PullRequest.Fork:
 		r.PolicyChange.Note = "Policies from a fork do not get to read recent plans."
-	case rd.repository.WithholdsSecrets: // a verdict can reveal a value of a plan
+	case rd.repository.WithholdsSecrets: // recent plans are not evaluated, because a verdict can reveal their values
 		r.PolicyChange.Note = "Recent plans were not evaluated, because this repository withholds secrets from unreviewed code."
 	case rd.request.Kind == v1.RolloutPullRequest:
 		replay := policyReplay{reader: rd, out: r.PolicyChange, base: base, head: head,
@@ -77,8 +79,8 @@ type policyReplay struct {
 	present, proposed map[string][]run.Policy // caches of [reader.policiesOf]
 }
 
-// replayRecent covers the newest plans of the stacks whose policies change. It informs
-// reviewers and decides nothing, so a plan that cannot be read is only noted.
+// replayRecent evaluates the proposed policies against the newest plans of the stacks whose policies change. The result
+// only informs reviewers, so a plan that cannot be read causes a note and not an error.
 func (p policyReplay) replayRecent(ctx context.Context) error {
 	recent, err := p.Store.RecentPlans(ctx, p.repository.ID)
 	if err != nil {
@@ -126,11 +128,12 @@ func (p policyReplay) replayPlan(ctx context.Context, plan postgres.RecentPlan) 
 	if err != nil {
 		return err
 	}
-	// The server's policy sets stay as they are, but a plan that they deny is denied either way.
+	// The server's policy sets are added to both sides of the comparison. The change cannot edit them, but a plan that
+	// they deny is denied with or without the change.
 	attached := slices.DeleteFunc(slices.Clone(x.Policies), func(policy run.Policy) bool { return policy.SetName == repo.ConfigName })
 	present = slices.Concat(attached, present)
-	// The base's policies are broken and the change repairs them, so compare with the policies that originally checked
-	// the plan.
+	// If the default branch's policies are broken, the proposed policies are compared with the policies that originally
+	// checked the replayed plan.
 	if errBase != nil {
 		present = x.Policies
 	}

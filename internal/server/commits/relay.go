@@ -15,12 +15,12 @@ import (
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 )
 
-// A relay serves a remote at a secret loopback address. Git thus follows the server's
-// network rules, and never sees the credentials.
+// A relay proxies a Git remote at a secret loopback address. Git fetches from that address, so its requests follow the
+// server's network rules and it never sees the forge's credentials.
 type relay struct {
 	address string
 	server  *http.Server
-	failure atomic.Pointer[error] // of the last failed request; clearer than Git's message
+	failure atomic.Pointer[error] // the error of the last failed request, which is clearer than Git's message
 }
 
 // startRelay returns a relay whose requests end with ctx.
@@ -59,7 +59,7 @@ func (all *Mirrors) startRelay(ctx context.Context, remote forge.Remote) (*relay
 	}
 	r.server = &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix(secret, proxy),
 		BaseContext: func(net.Listener) context.Context { return ctx }}
-	go func() { _ = r.server.Serve(listener) }() // Git reports a failure
+	go func() { _ = r.server.Serve(listener) }() // if the relay fails, the Git command reports the error
 	return r, nil
 }
 

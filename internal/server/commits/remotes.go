@@ -29,7 +29,7 @@ type remotes struct {
 	allowed []string
 	forges  []control.OpenForge
 	urls    source.Forges
-	refused []string // what to pass to assize repo allow
+	refused []string // the refused repositories, as arguments for assize repo allow
 }
 
 // fetchSnapshot fetches the submodules and LFS files of a commit. missing explains an
@@ -58,7 +58,8 @@ func (rd *reader) snapshotWith(ctx context.Context, take snapshotFunc, commit st
 	return s, r.explainError(s.Missing), nil
 }
 
-// explainError chooses one of a snapshot's errors. If repositories were refused, its hint allows them all.
+// explainError chooses which error to report among the errors from fetching a commit's submodules and LFS files. If
+// access to other repositories was refused, the hint gives the command that allows all of them.
 func (r *remotes) explainError(missing []error) error {
 	if i := slices.IndexFunc(missing, func(err error) bool { return problem.Code(err) == api.Forbidden }); i >= 0 {
 		return problem.New(api.Refused, "%w", missing[i]).

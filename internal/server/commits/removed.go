@@ -32,7 +32,8 @@ func (r *selector) addReplacedStacks() {
 	}
 }
 
-// forgetSharedLocalStates clears StateUsedBy for local states, which the server stores separately for each key.
+// forgetSharedLocalStates clears StateUsedBy of a removed stack if the state is local. Another stack cannot be using
+// such a state, because the server stores a separate state for each stack key.
 func (r *selector) forgetSharedLocalStates() {
 	for i, gone := range r.out.Removed {
 		isLocalUser := func(s stack.Stack) bool { return s.Key.String() == gone.StateUsedBy && s.State.Type == "local" }

@@ -48,10 +48,11 @@ func (r *selector) listRenamedKeys(m *hosted.Member) (keys []string) {
 	return keys
 }
 
-// noteMove warns about what a stack leaves behind: its former state, or the policies of
-// the key whose state it takes over. Local state has its own checks.
+// noteMove warns if a change points a stack at another state and leaves the old state behind, or if a moved stack loses
+// the policies of its old directory. Stacks with local state are checked separately.
 func (r *selector) noteMove(m *hosted.Member, s stack.Stack) {
-	if from, err := stack.ParseKey(m.MovedFrom); err == nil && m.MovedFrom != "" { // Git may not see a rename
+	// Lost policies are checked here too, because Git may not recognise the stack's move as a rename.
+	if from, err := stack.ParseKey(m.MovedFrom); err == nil && m.MovedFrom != "" {
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}
 	old, _ := r.former.Graph.Stack(s.Key)

@@ -33,13 +33,14 @@ func newSettingsFailure(err error) *settingsFailure {
 	return &settingsFailure{Faults: faults}
 }
 
-// repeats reports whether a branch has merely inherited the error broken of the default branch's
-// assize.yaml. Both f and broken may be nil.
+// repeats reports whether f has the same faults as broken, the error of the default branch's assize.yaml. The branch
+// has then merely inherited that error. Both f and broken may be nil.
 func (f *settingsFailure) repeats(broken error) bool {
 	return f != nil && broken != nil && slices.Equal(f.Faults, newSettingsFailure(broken).Faults)
 }
 
-// recordSettingsFailure records why the head's assize.yaml cannot be loaded, if the change may be a repair.
+// recordSettingsFailure records why the pull request's assize.yaml cannot be loaded. It does so only if the default
+// branch's settings are broken too, so that the pull request may be meant to repair them.
 func (r *selector) recordSettingsFailure() {
 	if !r.Repair {
 		return
@@ -49,8 +50,8 @@ func (r *selector) recordSettingsFailure() {
 	}
 }
 
-// checkoutTrusted is [reader.checkoutBase] for a selection that may repair assize.yaml. If
-// that file is broken, it returns the reason, and the last readable version governs.
+// checkoutTrusted is like [reader.checkoutBase], but allows for a pull request that repairs the default branch's
+// assize.yaml. If that file is broken, it uses the last readable version, and returns the file's error as broken.
 func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s hosted.Selection) (broken, err error) {
 	err = rd.checkoutBase(ctx, m, s.Trusted)
 	unreadable, ok := errors.AsType[brokenSettings](err)
@@ -89,8 +90,8 @@ func needsRepair(broken error, detail string) error {
 		WithHint("repair it in a pull request that changes only assize.yaml, policies and the broken files%s", detail)
 }
 
-// describeGateChange records whether the change edits settings or policies, and why it
-// could not count as their repair.
+// describeGateChange records whether the change edits settings or policies and, if so, any reason why it cannot count
+// as a repair of the default branch's broken settings or policies.
 func (r *selector) describeGateChange(ctx context.Context) error {
 	var other []string
 	for _, name := range r.head.ChangedPaths() {
@@ -123,7 +124,8 @@ func (r *selector) definesPolicies(name string) bool {
 	return r.base.Config.DefinesPolicies(name) || r.head.Config.DefinesPolicies(name)
 }
 
-// repairsDirectory reports whether a file is a .assize.yaml that only the default branch cannot read.
+// repairsDirectory reports whether a changed file is a .assize.yaml that is broken on the default branch and readable
+// after the change.
 func (r *selector) repairsDirectory(name string) bool {
 	return path.Base(name) == repo.DirectoryConfigName && r.baseSettingsError(r.head.Graph.In(path.Dir(name))) != nil
 }

@@ -83,7 +83,8 @@ func (r *selector) addSettings(ctx context.Context) error {
 			r.noteLowering(m.Key, choice)
 			err = r.addPlanSettings(m, trusted, otherKeys[m.Key])
 		}
-		if err != nil && !m.Unreadable { // an unreadable stack is never applied
+		// The error does not matter for a stack with unreadable settings, which is never applied.
+		if err != nil && !m.Unreadable {
 			return err
 		}
 	}
@@ -174,7 +175,8 @@ func (rd *reader) addPolicies(ctx context.Context, r *hosted.Rollout, base repo.
 	return nil
 }
 
-// policiesOf stores one bundle for all stacks that have the same policies.
+// policiesOf returns the policies and checks of a stack. Stacks with the same policies share one stored policy bundle,
+// which bundles caches.
 func (rd *reader) policiesOf(ctx context.Context, base repo.Config, k stack.Key, bundles map[string][]run.Policy) ([]run.Policy, error) {
 	base.Settings = base.Settings.WithChecksOf(k)
 	policySet := base.Settings.PolicySet("", k.Path)

@@ -18,17 +18,17 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A Request asks for the rollout of a selection.
+// A Request asks for the rollout of a commit. The embedded Selection names the commit and the stacks to plan.
 type Request struct {
 	hosted.Selection
-	Kind               string // of the rollout
+	Kind               string // the kind of rollout
 	DefaultBranch, Tip string
 	PullRequest        forge.PullRequest
-	Applied, Skip      []string // keys that must exist, and keys to leave out
+	Applied, Skip      []string // Applied has the keys of stacks that must exist, and Skip the keys of stacks to leave out.
 	Claims             Claims
-	Last               *hosted.Rollout // may be nil; its archive and policy results are reused
+	Last               *hosted.Rollout // the previous rollout, whose archive and policy results are reused; may be nil
 
-	// Link gives the members their stacks on the server.
+	// Link gives each stack of the rollout its stack on the server.
 	Link func(*hosted.Rollout, Result) error
 }
 
@@ -131,13 +131,13 @@ func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, snapshot 
 	if sameFiles && last.FullArchive {
 		r.Archive = last.Archive
 	} else {
-		go archive() // during the scan
+		go archive() // creates the archive while the commit is scanned
 	}
 	return archive
 }
 
-// prepareRuns gives the members their stacks, policies and archive. broken explains a
-// policy of the default branch that cannot be used.
+// prepareRuns gives each stack of the rollout its stack on the server, its policies and the commit's archive. If a
+// policy of the default branch cannot be used, broken says why.
 func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout, found Result, archive func() ([]byte, error)) (broken, err error) {
 	trusted := widenPolicies(m.base, found)
 	r.Warnings = append(r.Warnings, checkWarnings(trusted, r)...)
@@ -168,7 +168,8 @@ func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout,
 	return nil, err
 }
 
-// externalInputs returns the input variables that the server may set. The scan gets no values.
+// externalInputs returns the names of the input variables that the server may set for a repository's stacks. The values
+// are left out, so that the scan never sees them.
 func (rd *reader) externalInputs(ctx context.Context) (x repo.External, err error) {
 	names, err := rd.Store.RepositoryVariableNames(ctx, rd.repository.Organisation, rd.repository.ID)
 	for _, name := range names {

@@ -35,24 +35,26 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
 	hosted.Selection
-	Repository       string            // owner/name
-	Forge            string            // the kind of forge
-	BaseDir, HeadDir string            // work trees at Trusted and Commit
-	BranchDir        string            // work tree at EnvBranch.Base, if any
-	OtherTips        map[string]string // of further environment branches; "" if one does not exist
-	DefaultBranch    string
-	BaseVersion      int           // changes when BaseDir is written
-	Skipped          []string      // submodules and LFS files that HeadDir lacks on purpose
-	External         repo.External // what the server's variables give to plans
-	Claims           Claims
-	Tip              string
-	Open             bool     // the scan is for an open pull request
-	Drift            bool     // the scan is for a drift check, which needs no order and no policies
-	Applied, Skip    []string // keys that must exist, and keys to leave out
-	Repair           bool     // BaseDir has older settings than Trusted, so no stack may be planned
+	Repository       string // the repository's name, as owner/name
+	Forge            string // the kind of forge
+	BaseDir, HeadDir string // the work trees of the commits Trusted and Commit
+	BranchDir        string // the work tree of the commit EnvBranch.Base, if any
+	// OtherTips has the latest commit of each other environment branch, or "" if the branch does not exist.
+	OtherTips     map[string]string
+	DefaultBranch string
+	BaseVersion   int           // changes when BaseDir is written
+	Skipped       []string      // submodules and LFS files that HeadDir lacks on purpose
+	External      repo.External // the inputs that the server's variables supply to plans
+	Claims        Claims
+	Tip           string
+	Open          bool     // the scan is for an open pull request
+	Drift         bool     // the scan is for a drift check, which needs no order and no policies
+	Applied, Skip []string // keys that must exist, and keys to leave out
+	Repair        bool     // Repair says that BaseDir has older settings than the commit Trusted, so no stack may be planned.
 }
 
-// A Result holds what was found before any Error. Most maps are by stack key.
+// A Result is the outcome of scanning a commit. If Error is set, it holds what the scan had found until then. Most maps
+// are by stack key.
 type Result struct {
 	Graph     *api.Graph
 	Warnings  []string
@@ -62,36 +64,36 @@ type Result struct {
 	Lowered   map[string]require.Set // what the merge needs for each stack whose requirements the change lowers
 	Footprint *stack.Footprint
 	Members   []*hosted.Member
-	States    map[string]stack.State // of the keys that need a stack on the server
+	States    map[string]stack.State // the state address of each stack key that needs a stack on the server
 	Upstream  map[string][]KeyedState
 	Unlocated []string          // all stacks whose state the repository's files do not identify
-	Renamed   map[string]string // former keys of stacks with local state
-	Widened   map[string]string // policy patterns of the default branch, with their correction
-	Extended  map[int][]string  // further patterns, by index of the default branch's policy
+	Renamed   map[string]string // the former key of each renamed stack with local state
+	Widened   map[string]string // the corrected form of each policy pattern of the default branch that misses stacks
+	Extended  map[int][]string  // additional stack patterns for the default branch's policies, by the policy's index
 	Report    diagnostic.Report // the problems of an incomplete scan
 	Error     *problem.Error
 
-	ExtendedChecks map[string][]string // further patterns, by name of the default branch's check
+	ExtendedChecks map[string][]string // additional stack patterns for the default branch's checks, by the check's name
 
 	MissingBranches missingBranches // the branches that must be fetched before the result can be complete
 
-	ChangesPolicies bool           // assize.yaml, or a file that it lists for a policy
-	ChangesHooks    bool           // a hook, or a file that one may run
+	ChangesPolicies bool           // the change edits assize.yaml, or a policy file that it lists
+	ChangesHooks    bool           // the change edits a hook, or a file that a hook may run
 	ChangesGate     bool           // the change edits assize.yaml or a policy, or corrects a .assize.yaml of the default branch
-	NoRepair        string         // why a change with ChangesGate does not count as a repair
-	BaseError       *problem.Error // the default branch's settings of a member cannot be read
+	NoRepair        string         // why a change of the settings or policies does not count as their repair
+	BaseError       *problem.Error // why the default branch's settings of a selected stack cannot be read
 
-	SettingsFailure *settingsFailure // of the head's assize.yaml, if the default branch's is broken too
+	SettingsFailure *settingsFailure // why the commit's assize.yaml cannot be loaded, if the default branch's is broken too
 }
 
-// A KeyedState is the state of the stack with a key.
+// A KeyedState pairs a stack's key with the address of its state.
 type KeyedState struct {
 	Key   string
 	State stack.State
 }
 
-// Scan is the [confine.Work] of a scan process. It caches the last base, which most
-// pull requests of a repository share.
+// Scan is the [confine.Work] of the child process that scans commits. It caches its last scan of the default branch,
+// which most pull requests of a repository share.
 func Scan() confine.Handler {
 	var base *repo.Repository
 	var cached [4]string
@@ -137,7 +139,7 @@ func (s *Result) warn(n problem.Notice) {
 	}
 }
 
-// portableError returns an error that can cross to the server process.
+// portableError converts an error to a form that the scan process can send to the server process as JSON.
 func portableError(err error) *problem.Error {
 	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: problem.Hint(err)}
 }
@@ -148,7 +150,8 @@ type scanner struct {
 	process *confine.Process
 }
 
-// scanRepository always uses the same scanner for a repository, to find its base cached.
+// scanRepository scans a commit in a scan process. A repository always gets the same process, which may have its
+// default branch cached.
 func (rd *reader) scanRepository(ctx context.Context, m *mirror, q scanRequest) (Result, error) {
 	q.Forge = rd.client.Kind()
 	q.OtherTips = rd.otherTips
@@ -172,7 +175,8 @@ func (s *scanner) scanInChild(ctx context.Context, task confine.Task, q scanRequ
 	case !stop():
 		s.close()
 		return found, ctx.Err()
-	case problem.Code(err) == api.Limited: // an error with the code Limited would be retried
+	// A scan that exceeded its limits is reported as TooLarge, because an error with the code Limited would be retried.
+	case problem.Code(err) == api.Limited:
 		return found, problem.New(api.TooLarge, "%w", err).WithHint(scanHint)
 	case err != nil:
 		return found, err

@@ -23,9 +23,9 @@ type selector struct {
 	scanRequest
 	out        Result
 	base, head *repo.Repository
-	former     *repo.Repository // base, or the environment branch
+	former     *repo.Repository // the stacks before the change: base, or the environment branch
 	behind     []stack.Key
-	via        map[string][]api.Via // by selected key
+	via        map[string][]api.Via // why each stack is selected, by stack key
 	elsewhere  []string             // affected keys that another branch applies
 }
 
@@ -55,7 +55,8 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	}
 	r.out.Graph = new(r.head.Graph.Shape())
 	absentErr := r.checkAbsent()
-	patternsErr := r.checkPatterns() // adds its warnings even if a stack is absent
+	// The patterns are checked even if checkAbsent has failed, because the check also adds warnings.
+	patternsErr := r.checkPatterns()
 	if err := cmp.Or(absentErr, patternsErr, r.checkNames(keys)); err != nil {
 		return err
 	}
@@ -122,7 +123,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 		r.out.Report = diagnostic.Report{Diagnostics: r.head.Diagnose(problems)}.Limit(diagnostic.RunBytes)
 		return problems[0]
 	}
-	// Linked stacks are not part of the rollout's order, so they cannot be blocked.
+	// A linked stack is not ordered by this rollout, so it is not reported as blocked by a dependency cycle.
 	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) })
 	if len(a.Blocked) > 0 && !r.Repair {
 		if err := r.head.Graph.CheckDeclaredCycles(r.head.Keys()); err != nil {
@@ -131,7 +132,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 		return problem.New(api.Invalid, "%s: %s", a.Blocked[0].Key, a.Blocked[0].Reason).
 			WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")
 	}
-	// The comment has its own advice for a deleted stack.
+	// The warnings about deleted stacks are dropped, because the pull request comment has its own advice for them.
 	r.out.Warnings, r.out.Notices = problem.Retract(a.Warnings, r.head.Notices, func(n problem.Notice) bool { return n.Code == stack.Deleted })
 	r.out.Removed = a.Removed
 	r.forgetSharedLocalStates()
@@ -172,7 +173,8 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 	return keys, hosted.CheckPlannable(len(keys), r.Fork)
 }
 
-// checkAbsent refuses an open pull request that affects a stack which it does not have.
+// checkAbsent refuses an open pull request that affects a stack which its base branch has and its own branch lacks. The
+// author must merge or rebase first.
 func (r *selector) checkAbsent() error {
 	if !r.Open {
 		return nil
@@ -199,7 +201,7 @@ func (r *selector) checkNames(keys []stack.Key) error {
 	return nil
 }
 
-// formerKey returns the other stack that has a stack's state on the default branch, or "".
+// formerKey returns the key of another stack that, on the default branch, uses the state that s now uses, or "".
 func (r *selector) formerKey(s stack.Stack) string {
 	if own, _ := r.former.Graph.Stack(s.Key); own.State.Address() != s.State.Address() && s.State != (stack.State{}) {
 		for _, other := range slices.Concat(r.former.Scan.Stacks, r.base.Scan.Stacks, r.head.StandIns()) {
@@ -224,7 +226,8 @@ func (r *selector) addMembers(keys []stack.Key) {
 		}
 	}
 	for _, k := range slices.Concat(keys, g.Dependencies(keys...)) {
-		_, unreadable := r.head.Unreadable(k.Path) // an unreadable directory may not be a stack at all
+		// An unreadable directory gets no stack on the server, because it may not be a stack at all.
+		_, unreadable := r.head.Unreadable(k.Path)
 		if state, own := states[k.String()]; own && !unreadable {
 			r.out.States[k.String()] = state
 		}
@@ -318,6 +321,6 @@ func (r *selector) nearestDependencies(edges map[string][]api.Edge, key string) 
 			}
 		}
 	}
-	delete(seen, key) // a cycle through unselected stacks leads back to it
+	delete(seen, key) // a cycle through unselected stacks can lead back to key itself
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(key string) bool { return r.via[key] == nil })
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// sensitiveReadsMax bounds the names that a rollout stores for one stack.
+// sensitiveReadsMax limits the names of sensitive upstream outputs that a rollout stores for one stack.
 const sensitiveReadsMax = 200
 
-// addSensitiveReads notes the sensitive outputs of each stack's dependencies, whose marks
-// terraform_remote_state drops.
+// addSensitiveReads records, for each selected stack, the names of its dependencies' sensitive outputs, because
+// terraform_remote_state does not keep them marked as sensitive.
 func (r *selector) addSensitiveReads() {
 	byDirectory := map[string][]string{}
 	for _, m := range r.out.Members {
@@ -36,7 +36,8 @@ func (r *selector) addSensitiveReads() {
 	}
 }
 
-// addFormerInputs notes the inputs through which the state of each unit may hold a secret.
+// addFormerInputs records, for each selected Terragrunt unit, the inputs that got a sensitive output in earlier
+// commits, because the unit's state may still hold those secrets.
 func (r *selector) addFormerInputs(ctx context.Context) {
 	var dirs []string
 	for _, m := range r.out.Members {

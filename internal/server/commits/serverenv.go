@@ -16,9 +16,9 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// addSharersByVariables finds the stacks that share a member's state because of the server's variables, as when a stack
-// and its copy get the same TF_HTTP_ADDRESS. It repeats the scan q with those variables, because a new stack has
-// variables only once it is linked.
+// addSharersByVariables finds the stacks that share a state with a stack of the rollout because of the server's
+// variables, as when a stack and its copy get the same TF_HTTP_ADDRESS. It repeats the scan q with those variables,
+// because a new stack has variables only after the first scan has created it on the server.
 func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRequest, r *hosted.Rollout, unlocated []string) error {
 	if q.Drift || !slices.ContainsFunc(unlocated, func(key string) bool { return r.Member(key) != nil }) {
 		return nil
@@ -46,7 +46,8 @@ func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRe
 // inputBytesMax is the longest input variable that the scan evaluates. It compares longer ones by digest.
 const inputBytesMax = 4 << 10
 
-// readAddressVariables gives x salted digests instead of possible secrets, because the scan evaluates unreviewed code.
+// readAddressVariables adds to x the server's variables that can determine the state address of each stack. A value
+// that may be secret is replaced with a salted digest, because the scan that gets x evaluates unreviewed code.
 func (rd *reader) readAddressVariables(ctx context.Context, keys []string, x *scan.External) error {
 	stacks, err := rd.Store.RepositoryStacks(ctx, rd.repository.ID)
 	if err != nil {
@@ -58,7 +59,7 @@ func (rd *reader) readAddressVariables(ctx context.Context, keys []string, x *sc
 	salt := rand.Text()
 	names := slices.Concat(scan.AddressVariables(), []string{stack.WorkspaceVariable}, initOptions)
 	for _, key := range keys {
-		// A stack whose variables cannot be used has no runs either.
+		// A permanent error in a stack's variables is ignored, because such a stack cannot have runs either.
 		variables, err := rd.Control.PlanVariables(ctx, stacks[key].Stack)
 		if err != nil && control.Retryable(err) {
 			return err
@@ -124,7 +125,8 @@ var (
 	backendConfig = lazy.Regexp(`-backend-config[= ]+("[^"]*"|'[^']*'|\S+)`)
 )
 
-// digestPrefixes give a digest the syntax that the scan expects of a variable or attribute.
+// digestPrefixes are put before the digest that replaces a variable or backend attribute, so that the scan can still
+// parse it as a URL or connection string.
 var digestPrefixes = map[string]string{"TF_HTTP_ADDRESS": "https://", "PG_CONN_STR": "host=", "address": "https://", "conn_str": "host="}
 
 // credentials matches the parts of a URL or connection string that do not select a state.

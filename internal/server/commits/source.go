@@ -1,5 +1,5 @@
-// Package commits reads the commits of connected repositories. It keeps their Git mirrors, scans
-// them in a confined process, and resolves a selection to a rollout's stacks, requirements and policies.
+// Package commits reads the commits of connected repositories. It keeps their Git mirrors, scans them in a confined
+// process, and finds the stacks, approval requirements and policies of a commit's rollout.
 package commits
 
 import (
@@ -19,7 +19,8 @@ import (
 
 // A Source reads one repository. It is not safe for concurrent use.
 type Source interface {
-	// Fetch returns the commits of full refs, followed by the default branch's.
+	// Fetch returns the name of the default branch, and the commits of the given full refs followed by the commit of
+	// the default branch.
 	Fetch(ctx context.Context, refs ...string) (defaultBranch string, commits []string, err error)
 	// FetchRef returns the commit of one full ref, which may be a tag.
 	FetchRef(ctx context.Context, ref string) (string, error)
@@ -50,7 +51,7 @@ type Source interface {
 
 	// ScanBranch scans a commit of the default branch.
 	ScanBranch(ctx context.Context, commit string, claims Claims) (Branch, error)
-	// Compare returns the stacks of a selection without preparing their runs.
+	// Compare returns the stacks that a commit affects, without preparing their runs.
 	Compare(ctx context.Context, s hosted.Selection, defaultBranch string, claims Claims) (Result, error)
 	// Resolve fills in a new rollout, as far as it gets before an error.
 	Resolve(ctx context.Context, request Request, r *hosted.Rollout) error
@@ -62,7 +63,7 @@ type Source interface {
 type Mirrors struct {
 	Control  *control.Control
 	Store    *postgres.Store
-	Outbound http.RoundTripper // for Git
+	Outbound http.RoundTripper // the transport for Git's requests
 	Policies []policy.Engine
 	Log      *slog.Logger
 	Dir      string

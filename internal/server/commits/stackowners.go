@@ -16,7 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// readCodeOwners returns the default branch's owners if the gate needs them, and warns of all that it cannot use.
+// readCodeOwners returns the default branch's code owners if the settings require their review. It warns about invalid
+// owners, and about CODEOWNERS files that are not read.
 func (r *selector) readCodeOwners() codeowners.File {
 	if !r.base.Config.Settings.Apply.RequireCodeownerReview.Value || r.Drift {
 		return codeowners.File{}
@@ -32,8 +33,9 @@ func (r *selector) readCodeOwners() codeowners.File {
 	return owners
 }
 
-// noteReplacedOwners records a lowering for each stack whose code owners the change replaces. As on the forges, an
-// owner of the CODEOWNERS file itself can also approve that lowering, so that an owner who has left can be replaced.
+// noteReplacedOwners treats a change that replaces a stack's code owners as lowering that stack's approval
+// requirements. As on the forges, an owner of the CODEOWNERS file itself can also approve such a change, so that an
+// owner who has left can be replaced.
 func (r *selector) noteReplacedOwners() {
 	edited := slices.ContainsFunc(r.head.ChangedPaths(), func(name string) bool { return filepath.Base(name) == "CODEOWNERS" })
 	governs := r.base.Config.Settings.Apply.RequireCodeownerReview.Value && r.EnvBranch.Name == ""

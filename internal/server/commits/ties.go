@@ -17,7 +17,8 @@ func (r *selector) addTies() {
 	g := r.head.Graph
 	members := map[string]*hosted.Member{}
 	unreadable := r.head.ListUnreadableSettings()
-	former := g.FormerDependencies(r.former.Graph, r.head.FormerDirs, nil) // an unreadable stack has a stand-in
+	// No directories are passed as unreadable, because the graph has a placeholder for each unreadable stack.
+	former := g.FormerDependencies(r.former.Graph, r.head.FormerDirs, nil)
 	for _, m := range r.out.Members {
 		members[m.Key] = m
 		m.FormerDependencies = former[m.Key]
@@ -52,8 +53,9 @@ func isUnlocated(s stack.Stack) bool {
 	return s.State.ID == "" || s.State.Store == stack.UnknownStore(s.Key)
 }
 
-// sharersOnServer omits the other instances of a directory with the local backend, because the server
-// keeps a state for each.
+// sharersOnServer returns the keys of the sharers that would still share the state of stack k on the server. It omits
+// the other instances of a directory with the local backend, because the server keeps a separate state for each
+// instance.
 func sharersOnServer(m *hosted.Member, k stack.Key, sharers []stack.Key) (keys []string) {
 	for _, other := range sharers {
 		if hosted.StateFile(m.State) == "" || other.Path != k.Path {

@@ -24,7 +24,8 @@ func (r *selector) newlyUnreadable() []string {
 func (r *selector) selectUnreadable() {
 	for _, dir := range r.newlyUnreadable() {
 		for _, k := range r.head.Graph.In(dir) {
-			// A branch that lacks the default branch's correction did not cause the error.
+			// A stack is not selected if it is broken only because the branch lacks a correction from the default
+			// branch.
 			if r.via[k.String()] == nil && (!slices.Contains(r.behind, k) || r.head.Changed(repo.ConfigName)) {
 				r.via[k.String()] = []api.Via{{Reason: api.ReasonSettings}}
 			}

@@ -37,7 +37,8 @@ func (c *Control) CreateToken(ctx context.Context, who identity.Principal, r pos
 	})
 }
 
-// CheckRoleHolder accepts only users and teams. A token's role is set at creation.
+// CheckRoleHolder returns an error unless id names a user or a team. A token cannot be granted a role, because its role
+// is set when it is created.
 func CheckRoleHolder(id string) error {
 	if identity.IsID(identity.UserID, id) || identity.IsID(identity.TeamID, id) {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// CreateAgentPool creates a pool in the organisation with an ID.
+// CreateAgentPool creates an agent pool in an organisation. organisation is an ID.
 func (c *Control) CreateAgentPool(ctx context.Context, who identity.Principal, organisation, name string, s v1.AgentPoolScope) (postgres.AgentPool, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (postgres.AgentPool, error) {
 		return u.CreateAgentPool(ctx, who, postgres.AgentPool{Organisation: organisation, Name: name, ForAll: s.AllStacks, Allowed: s.Stacks, AllowedProjects: s.Projects, Excluded: s.Excluded})
@@ -35,7 +35,8 @@ func (c *Control) CreateAgentToken(ctx context.Context, who identity.Principal, 
 	return token, t, err
 }
 
-// CheckExecution rejects an invalid execution mode, or a pool outside the organisation with an ID.
+// CheckExecution rejects an invalid execution mode, or an agent pool that does not belong to the organisation.
+// organisation is an ID.
 func CheckExecution(ctx context.Context, v *postgres.View, who identity.Principal, organisation, mode, pool string) error {
 	if err := run.ValidateExecution(mode, pool); err != nil || pool == "" {
 		return err

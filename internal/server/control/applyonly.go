@@ -25,7 +25,8 @@ func (c *Control) describeInputs(ctx context.Context, a postgres.Attempt, r *pos
 		return nil
 	}
 
-	// An older runner reads variables only from the manifest, so its grant is decided now.
+	// An older runner reads variables only from the manifest, so the permission to apply, which carries the apply's
+	// variables, is granted now.
 	grant, err := c.GrantApply(ctx, a)
 	if err != nil {
 		return err

@@ -82,7 +82,8 @@ func checkEntry(h *tar.Header, _ io.Reader) error {
 	return nil
 }
 
-// badArchive never quotes a name, which may have any length and content.
+// badArchive returns the error for an invalid archive. The error never quotes an entry's name, which may have any
+// length and content.
 func badArchive(why string) *problem.Error {
 	return problem.New(api.Invalid, "invalid archive: %s", why).
 		WithHint("send a tar.gz of a directory, with at most %d files and %d MiB unpacked", entriesMax, unpackedMax>>20)

@@ -61,8 +61,8 @@ func (c *Control) openArtifact(ctx context.Context, name artifact.Name) (*artifa
 	return nil, p
 }
 
-// Sweep deletes released artifacts, and unreferenced ones older than grace. It does
-// nothing while another process holds the maintenance lease.
+// Sweep deletes the artifacts whose references were released, and the unreferenced artifacts that are older than grace.
+// It does nothing while another process holds the maintenance lease.
 func (c *Control) Sweep(ctx context.Context, grace time.Duration) (artifact.Swept, error) {
 	var swept artifact.Swept
 	now := time.Now()

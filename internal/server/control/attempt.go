@@ -75,7 +75,8 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	return m, err
 }
 
-// beginAttempt returns an attempt's run, and changes it only if needed.
+// beginAttempt returns an attempt's run. If necessary, it first stores the run's choice of tool, removes the outputs of
+// an earlier attempt, and marks the start of the plan.
 func (c *Control) beginAttempt(ctx context.Context, a postgres.Attempt, outputs []run.File) (*postgres.Run, error) {
 	r, err := c.store.AttemptRun(ctx, a)
 	if err != nil {
@@ -89,7 +90,7 @@ func (c *Control) beginAttempt(ctx context.Context, a postgres.Attempt, outputs 
 	return c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 		r.ToolChoice = cmp.Or(r.ToolChoice, choice)
 		for _, f := range outputs {
-			delete(r.Files, f) // left by a lost attempt
+			delete(r.Files, f) // an earlier attempt that was lost may have stored this output
 		}
 		if a.Phase == run.PhasePlan {
 			r.BeginPlan(by, r.Now.State)
@@ -167,7 +168,8 @@ func (c *Control) GrantApply(ctx context.Context, a postgres.Attempt) (attempt.G
 	if err != nil {
 		return attempt.Grant{}, err
 	}
-	inputs, err := c.runInputs(ctx, r) // first, so that a failure does not use up the grant
+	// The inputs are read first, so that a failure does not use up the single-use permission to apply.
+	inputs, err := c.runInputs(ctx, r)
 	if err != nil {
 		return attempt.Grant{}, err
 	}
@@ -225,7 +227,8 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 			return r.EndPlan(by)
 		})
 	default:
-		// A proxy may cut a long request short. The retry joins the evaluation.
+		// A proxy may cut this long request short. The runner's retry then waits for the policy evaluation that is
+		// already running.
 		_, err, _ = c.checks.Do(a.ID, func() (any, error) {
 			ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), a.Deadline)
 			defer cancel()
@@ -272,7 +275,8 @@ func describeMembership(m *run.Membership) *attempt.Repository {
 		if u.Path != "" {
 			r.LocalStacks[u.Key] = u.Name
 		}
-		// A new instance must not start from the state of another instance.
+		// An upstream state at the stack's own state path is left out, so that a new instance does not start from the
+		// state of another instance.
 		if u.Path != "" && u.Path != m.StateFile {
 			r.LocalStates[u.Path] = u.Name
 		}

@@ -20,7 +20,7 @@ import (
 // A Queue gives workers access to the attempts of the server, or to those of one agent pool.
 type Queue struct {
 	c           *Control
-	pool, token string // IDs
+	pool, token string // the IDs of the agent pool and of its token
 }
 
 // Queue returns the server's own queue.
@@ -93,7 +93,7 @@ func (q Queue) awaitAssignments(ctx context.Context, w postgres.Worker, p attemp
 	defer stop()
 	line, leave := q.c.idleWorkers.joinQueue(q.pool, w.Placement)
 	defer leave()
-	var queued <-chan struct{} // set at the front of the line
+	var queued <-chan struct{} // queued signals new attempts. It is nil until this worker is first in the line of idle workers.
 	for expired := time.After(10 * time.Second); ; {
 		items, free, err := q.assignAttempts(ctx, w, p)
 		same := slices.EqualFunc(items, p.Known, func(a attempt.Assignment, known attempt.Progress) bool { return a.Progress == known })
@@ -210,12 +210,15 @@ func (q Queue) PinTool(ctx context.Context, in attempt.PinTool) error {
 
 var pinPattern = lazy.Regexp(`^(tofu|terraform) \d[\w.+-]{0,99} \w{0,40} sha256:[0-9a-f]{64} (sha256:[0-9a-f]{64})?$`)
 
-// PinTool fixes the tool of an attempt's run, and the checksum of its release for the stack.
+// PinTool records the tool that an attempt's run must keep using, and pins the checksum of the tool's release for the
+// run's stack.
 func (c *Control) PinTool(ctx context.Context, a postgres.Attempt, in attempt.PinTool) error {
 	return c.pinTool(ctx, a, in, false)
 }
 
-// Only the server's own downloads are global: agents and runners must not set checksums for others.
+// pinTool records the tool of an attempt's run, and the checksum of the tool's release. If global is true, the checksum
+// applies to all stacks. Only the server's own downloads are global, because agents and runners must not set checksums
+// for other stacks.
 func (c *Control) pinTool(ctx context.Context, a postgres.Attempt, in attempt.PinTool, global bool) error {
 	release, tool := in.Name+" "+in.Version+" "+in.Platform, api.Tool{Name: in.Name, Version: in.Version, Digest: in.Digest}
 	if !pinPattern().MatchString(release + " " + in.Digest + " " + in.Archive) {

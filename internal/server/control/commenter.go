@@ -23,6 +23,8 @@ func (c *Control) Commenter(ctx context.Context, repository forge.Repository, ac
 		return who, signIn, err
 	}
 	who, err = c.store.LinkedUser(ctx, own[0].URL, strconv.FormatInt(account, 10))
-	who.SSO = true // the forge has authenticated the comment, as it does a sign-in
+	// The commenter counts as signed in with SSO, because the forge has authenticated the comment as it would a
+	// sign-in.
+	who.SSO = true
 	return who, true, err
 }

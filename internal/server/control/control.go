@@ -25,18 +25,18 @@ type Control struct {
 
 	store     *postgres.Store
 	artifacts *artifact.Store
-	keys      artifact.Keys // of secrets in the database
+	keys      artifact.Keys // encrypt the secrets in the database
 	heavy     chan struct{} // a semaphore for the large requests that are in memory
 	runs      RunOptions
 	issuer    IssuerOptions
 	checks    singleflight.Group // policy evaluations, by attempt
 
 	providers      ProviderCache      // nil unless the server runs sandboxes on its own machine
-	providerStores singleflight.Group // by organisation and digest
+	providerStores singleflight.Group // merges concurrent stores of a provider package, by organisation and digest
 	unstored       chan<- struct{}    // see [Control.UseProviderCache]
 
-	mail          *notify.MailServer // nil for none
-	oldIDs        map[string]string  // by public ID; see ShortenOldIDs
+	mail          *notify.MailServer // nil if the server sends no email
+	oldIDs        map[string]string  // the stored ID for each public ID; see ShortenOldIDs
 	moduleRemotes remoteCache
 	inherited     sync.Map    // see inheritedCredentials
 	idleWorkers   workerLines // see Queue.awaitAssignments

@@ -65,7 +65,7 @@ func (c *Control) changeDriftChecks(ctx context.Context, who identity.Principal,
 // A DriftRevert is the plan that reverts a stack's drift: a run, or else a rollout of its repository.
 type DriftRevert struct {
 	Run     *postgres.Run
-	Rollout string // ID; "" if it has not begun yet
+	Rollout string // the rollout's ID; "" if the rollout has not begun yet
 }
 
 // RevertDrift plans the configuration that a stack's last drift check used. For a repository's stack, it plans the
@@ -92,7 +92,8 @@ func checkRevertible(ctx context.Context, v *postgres.View, who identity.Princip
 	if err != nil {
 		return err
 	}
-	// If the stack has been applied since the check, the check's configuration would revert that apply too.
+	// The revert is refused if the stack was applied or checked after this drift check, because planning the check's
+	// older configuration would undo that apply too.
 	if len(found) == 0 || found[0].LastCheck == nil || found[0].LastCheck.ID != check.ID {
 		return problem.New(api.Conflict, "stack %s has been applied or checked again", check.Stack.Name).WithHint("review its current drift")
 	}

@@ -19,7 +19,8 @@ const (
 	eventsTime    = 2 * time.Second
 )
 
-// indexEvents adds the newest events that the index lacks, and reports whether more may remain.
+// indexEvents adds to the Explorer's index the newest events of a stack that it lacks, and reports whether more events
+// may remain.
 func (c *Control) indexEvents(ctx context.Context, claim *postgres.IndexClaim, filter inventory.Filter) (more bool, err error) {
 	events, err := c.store.UnindexedEvents(ctx, claim.Stack, eventsPerPass)
 	if err != nil {
@@ -40,7 +41,8 @@ func (c *Control) indexEvents(ctx context.Context, claim *postgres.IndexClaim, f
 	return len(events) == eventsPerPass, failures
 }
 
-// changesOfEvent reads a run's plan or, without one, compares the states.
+// changesOfEvent returns the resource changes of an event. It reads them from the run's plan or, if there is no plan,
+// compares the states before and after the event.
 func (c *Control) changesOfEvent(ctx context.Context, e postgres.IndexEvent, filter inventory.Filter) ([]inventory.Change, error) {
 	release, err := c.admitIndexing(ctx, e.Run, e.Before, e.After)
 	if err != nil {

@@ -13,12 +13,13 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// indexedResourcesMax is the number of resources of one stack, or changes of one event, in the index.
+// indexedResourcesMax is the maximum number of resources of one stack, or of changes of one event, that the Explorer's
+// index holds.
 const indexedResourcesMax = 50_000
 
 // An IndexPass is the result of [Control.IndexNext].
 type IndexPass struct {
-	Stack string // ID; "" if none was waiting
+	Stack string // the ID of the indexed stack; "" if no stack was waiting
 	Busy  bool   // many writes are competing with the indexer
 }
 
@@ -42,7 +43,7 @@ func (c *Control) IndexNext(ctx context.Context, delay time.Duration) (IndexPass
 	return pass, nil
 }
 
-// indexStack reports whether older events remain.
+// indexStack updates a stack's entries in the Explorer's index, and reports whether older events remain to be indexed.
 func (c *Control) indexStack(ctx context.Context, claim *postgres.IndexClaim) (more bool, err error) {
 	from, err := c.store.IndexSources(ctx, claim.Stack)
 	if err != nil {
@@ -65,7 +66,8 @@ func (c *Control) indexStack(ctx context.Context, claim *postgres.IndexClaim) (m
 	return c.indexEvents(ctx, claim, filter)
 }
 
-// digestSources changes when the index must be built again. It hashes no secret in clear.
+// digestSources returns a digest of the data from which a stack's index is built. It changes when the index must be
+// built again. Secrets are hashed only in their encrypted form.
 func digestSources(from postgres.IndexSources) string {
 	h := sha256.New()
 	if from.State != nil {
@@ -83,8 +85,9 @@ func digestSources(from postgres.IndexSources) string {
 	return fmt.Sprintf("%x", h.Sum(nil))
 }
 
-// usesState reports whether the state on the server is the stack's real one. A pull request
-// that only proposes another backend does not change that.
+// usesState reports whether the state that the server stores is the one that the stack really uses, as opposed to a
+// state in the stack's own backend. Only an applied run can switch backends, so a pull request that proposes another
+// backend does not count.
 func usesState(from postgres.IndexSources) bool {
 	if from.State == nil {
 		return false
@@ -127,8 +130,8 @@ func (c *Control) buildIndex(ctx context.Context, stack string, from postgres.In
 	return x, err
 }
 
-// stackVersions prefers a run, which knows exact versions, unless another version of the tool
-// has written the state since.
+// stackVersions returns the versions that a stack uses, for the Explorer. It takes them from the stack's current run,
+// which records exact versions, unless another version of the tool has written the state since that run.
 func (c *Control) stackVersions(ctx context.Context, stack string, from postgres.IndexSources) ([]inventory.Version, v1.Observation, error) {
 	r, v := from.Current, from.State
 	if r != nil && (v == nil || v.Tool == "" || v.Tool == r.Tool.Version || v.Finalized.Before(observeRun(r).At)) {

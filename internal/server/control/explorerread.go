@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// indexedStateMax is the size of the largest state that is indexed, in memory.
+// indexedStateMax is the size in bytes of the largest state that is indexed. States are indexed in memory.
 const indexedStateMax = 64 << 20
 
 // admitIndexing limits how many large plans and states are in memory at once. r and each of the versions may be nil.
@@ -63,11 +63,11 @@ func (c *Control) readArtifactUpTo(ctx context.Context, name artifact.Name, limi
 // A decodedState is a state version, or why it cannot be indexed.
 type decodedState struct {
 	inventory.State
-	shown secret.Catalog // the secrets that its JSON form marks
+	shown secret.Catalog // the values that the state's JSON form marks as sensitive
 	gap   string
 }
 
-// decodeState returns the empty state for nil.
+// decodeState reads and decodes a state version for the index. It returns an empty state if v is nil.
 func (c *Control) decodeState(ctx context.Context, v *postgres.StateVersion) (d decodedState, err error) {
 	if v == nil {
 		return d, nil

@@ -22,12 +22,12 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Forges creates hosts and caches them, with their tokens and rate limits.
+// Forges creates the clients of forges and caches them, with their tokens and rate limits.
 type Forges struct {
 	Find      func(kind string) (forge.Kind, error)
 	Transport func(forge.Connection) http.RoundTripper
 	Outbound  http.RoundTripper // see [Control.Outbound]
-	opened    sync.Map          // OpenForge by connection ID
+	opened    sync.Map          // caches each OpenForge by its connection ID
 }
 
 // An OpenForge is a connection with its decrypted credentials.
@@ -38,7 +38,7 @@ type OpenForge struct {
 	Product string
 }
 
-// ForgeKind returns the kind of forge with a name.
+// ForgeKind looks up a kind of forge by its name.
 func (c *Control) ForgeKind(name string) (forge.Kind, error) { return c.runs.Forges.Find(name) }
 
 // OpenForges returns forges of any organisation, for work that has no principal.
@@ -127,7 +127,7 @@ func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.S
 	if err != nil {
 		return connection, err
 	}
-	kind, _ := c.ForgeKind(in.Kind) // PrepareForge has found it
+	kind, _ := c.ForgeKind(in.Kind) // PrepareForge has already validated the kind
 	previous, err := c.OpenForges(ctx, postgres.ConnectionFilter{ID: connection.ID})
 	var old forge.Credentials
 	if len(previous) > 0 {
@@ -140,7 +140,7 @@ func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.S
 	if kind.App {
 		s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret)
 	}
-	// Turning sign-in on again resets whether addresses are trusted.
+	// Unverified email addresses stay trusted only if the request does not configure sign-in anew.
 	s.TrustEmails = in.TrustEmails || old.TrustEmails && connection.SignIn && in.ClientID == ""
 	if err = cmp.Or(err, checkCredentials(kind, in, s), CheckTrustEmails(connection, s.TrustEmails)); err != nil {
 		return connection, err

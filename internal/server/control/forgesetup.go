@@ -55,8 +55,9 @@ func (c *Control) EnsureForge(ctx context.Context, who identity.Principal, in v1
 	return in.Name, err
 }
 
-// EnsureRepository connects a repository. If one with that name is connected, it keeps its project and options.
-// It needs no webhook, because GitLab refuses one for a server on localhost, where most first starts are.
+// EnsureRepository connects a repository. If a repository of that name is already connected, it keeps its project and
+// options. A refused webhook is not an error, because most servers first start on localhost, and GitLab refuses a
+// webhook to localhost.
 func (c *Control) EnsureRepository(ctx context.Context, who identity.Principal, in v1.ConnectRepository) (forge.Repository, error) {
 	var connected []forge.Repository
 	err := c.View(ctx, func(v *postgres.View) error {

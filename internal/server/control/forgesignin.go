@@ -48,7 +48,7 @@ func (c *Control) SignInForgeUser(ctx context.Context, f OpenForge, flow forge.S
 	return c.SignIn(ctx, external, func(string) bool { return false })
 }
 
-// CheckTrustEmails refuses to trust unverified addresses, except for sign-in with an Enterprise Server.
+// CheckTrustEmails refuses to trust unverified email addresses, except for sign-in with GitHub Enterprise Server.
 func CheckTrustEmails(c forge.Connection, trust bool) error {
 	if trust && (!c.SignIn || !c.IsEnterpriseServer()) {
 		return problem.New(api.Invalid, "unverified email addresses can be trusted only for sign-in with GitHub Enterprise Server").

@@ -11,8 +11,8 @@ import (
 
 // An Import describes a state from another backend.
 type Import struct {
-	Source string // its origin, for the audit log
-	MD5    string // of the content; "" if not given
+	Source string // where the state comes from, for the audit log
+	MD5    string // the MD5 of the state file; "" if not given
 	Force  bool   // import even if it is not a successor of the current version
 }
 

@@ -91,7 +91,7 @@ func (c *Control) IssuerKeys(ctx context.Context) (v1.IssuerKeys, error) {
 	return out, err
 }
 
-// RotateIssuerKey publishes a new key for a site administrator.
+// RotateIssuerKey publishes a new signing key for workload identity tokens. The caller must be a site administrator.
 func (c *Control) RotateIssuerKey(ctx context.Context, who identity.Principal, in v1.RotateIssuerKey) (none v1.IssuerKeys, _ error) {
 	keys, err := c.issuerKeys(ctx)
 	if err != nil {

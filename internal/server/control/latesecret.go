@@ -20,7 +20,7 @@ func (c *Control) lateSecrets(ctx context.Context, r *postgres.Run) (late attemp
 	if err != nil || len(now) == 0 {
 		return late, err
 	}
-	if r.Expired { // the run's own values were deleted, so the current values are masked
+	if r.Expired { // The run's stored variables have expired, so their current values are masked instead.
 		return c.openSecrets(ctx, now)
 	}
 	inputs, err := c.runInputs(ctx, r)
@@ -34,8 +34,8 @@ func (c *Control) lateSecrets(ctx context.Context, r *postgres.Run) (late attemp
 	return late, err
 }
 
-// MaskVersion changes when a variable becomes sensitive after a run that the caller has read.
-// It belongs in the key of anything cached from that run's plan.
+// MaskVersion returns a text that changes whenever one of the stack's variables becomes sensitive after the run r. It
+// belongs in the key of anything cached from that run's plan. The caller must already have been allowed to read r.
 func (c *Control) MaskVersion(ctx context.Context, r *postgres.Run) (string, error) {
 	late, err := c.store.LateSecrets(ctx, r.Stack.ID, r.Time("created"))
 	var version strings.Builder
@@ -77,7 +77,8 @@ func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error 
 	return nil
 }
 
-// lateSecretMargin is read on both sides of a part of a log, to find a secret that crosses its edge.
+// lateSecretMargin is the number of extra bytes that are read on both sides of a requested log range, to find a secret
+// that crosses the range's edge.
 const lateSecretMargin = 64 << 10
 
 // readMaskedChunks returns the text of found, which is the log range that q selected. If the run has late or inherited
@@ -116,14 +117,16 @@ func (c *Control) readMaskedChunks(ctx context.Context, id string, q LogQuery, f
 	}
 	maskLines(text, secrets.ForLog())
 	if n := len(found.Chunks); found.End == nil && n > 0 && found.Chunks[n-1].Finish == found.Size {
-		// The unfinished line may end with the start of a secret.
+		// The log's unfinished last line is held back, because it may end with the start of a secret that cannot be
+		// masked yet.
 		held := min(len(text)-bytes.LastIndexByte(text, '\n')-1, lateSecretMargin)
 		text, found.Size = text[:len(text)-held], found.Size-int64(held)
 	}
 	return found, text, nil
 }
 
-// maskLines keeps the length of each line, because clients read a log by offset.
+// maskLines masks the secrets in a log's text in place. Each line keeps its length, because clients read a log by
+// offset.
 func maskLines(text []byte, secrets *redact.Set) {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimRight(line, "\r\n")

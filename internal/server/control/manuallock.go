@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// LockStack takes a stack's lock until it is released.
+// LockStack locks a stack manually. The lock stays until it is explicitly released.
 func (c *Control) LockStack(ctx context.Context, who identity.Principal, stack string, r postgres.LockRequest) error {
 	return c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
 		_, err := u.LockStack(ctx, who, stack, r)

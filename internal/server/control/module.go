@@ -43,12 +43,12 @@ func (c *Control) readModuleAccess(ctx context.Context, r *postgres.Run) (a modu
 	return a, err
 }
 
-// describeModuleAccess completes the manifest of a rollout's plan. Git is left alone until
-// an administrator allows a repository on the same forge.
+// describeModuleAccess adds the repository and its forge to the manifest of a rollout's plan. The runner fetches Git
+// modules through the server only once an administrator has allowed a repository on the same forge.
 func (c *Control) describeModuleAccess(ctx context.Context, r *postgres.Run, m *attempt.Repository) error {
 	a, err := c.readModuleAccess(ctx, r)
 	if err != nil {
-		if problem.Code(err) == api.NotFound { // disconnected since
+		if problem.Code(err) == api.NotFound { // the repository has been disconnected since the run was created
 			return nil
 		}
 		return err
@@ -65,7 +65,8 @@ func (c *Control) FetchModule(ctx context.Context, a postgres.Attempt, name stri
 	if err != nil {
 		return nil, err
 	}
-	// The runner stores the dependencies between init and the first provider.
+	// Modules can be fetched only during init. init is over once the runner has stored the run's dependencies, which it
+	// does before any provider starts.
 	if a.Phase != run.PhasePlan || !r.OfRepositoryStack() || r.Files[run.FileDependencies] != "" {
 		return nil, problem.New(api.Forbidden, "only the init of a repository's stack can fetch modules")
 	}
@@ -111,10 +112,12 @@ func SourceRemote(ctx context.Context, forges []OpenForge, url string) (forge.Re
 	return forge.Remote{URL: url}, nil
 }
 
-// remoteLifetime is well below the time for which a forge's token stays valid.
+// remoteLifetime is how long a Git remote is cached. It is well below the time for which the forge's token in the
+// remote stays valid.
 const remoteLifetime = time.Minute
 
-// A remoteCache spares the forge a listing for each Git request of each stack.
+// A remoteCache caches the Git remotes of module repositories, so that the forge need not list its repositories again
+// for each Git request of each stack.
 type remoteCache struct{ remotes sync.Map }
 
 func (c *remoteCache) getRemote(key string, find func() (forge.Remote, error)) (forge.Remote, error) {

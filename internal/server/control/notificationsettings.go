@@ -31,7 +31,8 @@ func (c *Control) ConfigureMail(m *notify.MailServer) { c.mail = m }
 // SendsMail reports whether email notifications can be delivered.
 func (c *Control) SendsMail() bool { return c.mail != nil }
 
-// EncryptNotification validates s, and moves its URL and the token, unless nil, into d's secrets.
+// EncryptNotification validates the settings s, and moves their URL and the given token into the encrypted secrets of
+// d. A URL or token that is nil is left unchanged.
 func (c *Control) EncryptNotification(ctx context.Context, d *postgres.Resource, s *NotificationSettings, token *string) error {
 	if err := s.validate(d.Secrets["url"] != nil); err != nil {
 		return err
@@ -93,7 +94,8 @@ func (c *Control) Notifications(ctx context.Context, who identity.Principal, sco
 // CreateNotification creates a notification configuration for a stack or project.
 func (c *Control) CreateNotification(ctx context.Context, who identity.Principal, scope string, n v1.NewNotification) (v1.Notification, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (v1.Notification, error) {
-		if _, err := u.Resources(ctx, who, postgres.Notification, scope); err != nil { // permission before validation
+		// The caller's permission is checked before the request is validated.
+		if _, err := u.Resources(ctx, who, postgres.Notification, scope); err != nil {
 			return v1.Notification{}, err
 		}
 		if n.Type == notify.Email && !c.SendsMail() {
@@ -132,8 +134,8 @@ func (c *Control) ChangeNotification(ctx context.Context, who identity.Principal
 	})
 }
 
-// editNotification stores s with a change in d. Unlike the Terraform Cloud API, it refuses
-// settings that would have no effect.
+// editNotification applies change to the settings s, and stores the result in the resource d. Unlike the Terraform
+// Cloud API, it refuses settings that would have no effect.
 func (c *Control) editNotification(ctx context.Context, d *postgres.Resource, s NotificationSettings, change v1.NotificationSettings) error {
 	if change.Enabled != nil {
 		s.Enabled = *change.Enabled

@@ -38,7 +38,8 @@ func (c *Control) PlanJSON(ctx context.Context, who identity.Principal, id strin
 	}
 	var plans []*plan.Plan
 	if len(inputs.Secrets().Texts()) > 0 {
-		// If the plan cannot be read, no text is exempt from masking for being in clear in the configuration.
+		// The plan tells which texts are public because the configuration has them in clear. If the plan cannot be
+		// read, every occurrence of a secret is masked.
 		if p, _, err := c.runPlan(ctx, r); err == nil {
 			plans = append(plans, p)
 		}
@@ -55,7 +56,8 @@ func (c *Control) PlanJSON(ctx context.Context, who identity.Principal, id strin
 // RedactedPlanJSON returns what tofu and terraform need to display a plan, without any
 // sensitive value. It needs state:read because it includes unchanged resources.
 func (c *Control) RedactedPlanJSON(ctx context.Context, who identity.Principal, id string) ([]byte, error) {
-	if _, err := c.Run(ctx, who, id); err != nil { // a run's token can read state, but no plans
+	// Permission to read runs is checked too, because a run's token may read state but not plans.
+	if _, err := c.Run(ctx, who, id); err != nil {
 		return nil, err
 	}
 	r, err := c.readRun(ctx, who, id, identity.StateRead)
@@ -99,10 +101,12 @@ func newClientScrubber(secrets secret.Catalog, p *plan.Plan) planScrubber {
 }
 
 var (
-	// The values of these keys are not scrubbed: clients fail if they change, and no variable can reach them.
+	// The values of these keys of the plan JSON are never masked: clients fail if they change, and they cannot contain
+	// the value of a variable.
 	planKeywords = []string{"format_version", "terraform_version", "mode", "type", "name", "provider_name", "actions", "action_reason",
 		"schema_version", "identity_schema_version"}
-	// In the values of these keys, nested object keys are the user's data too, and so are scrubbed.
+	// These keys of the plan JSON hold the user's data, so secrets are masked in their nested object keys as well as in
+	// their values.
 	planValues = []string{"before", "after", "value", "type", "constant_value", "default", "before_sensitive", "after_sensitive",
 		"after_unknown", "sensitive_values", "identity", "before_identity", "after_identity", "config_values", "config_sensitive", "config_unknown"}
 )

@@ -69,14 +69,14 @@ func (c *Control) OpenPolicyArtifact(ctx context.Context, who identity.Principal
 }
 
 const (
-	policyBuildTime  = 3 * time.Minute // less than a job gets
+	policyBuildTime  = 3 * time.Minute // shorter than the time limit of the job that builds the version
 	policyBuildRetry = time.Hour
 )
 
 func (c *Control) buildPolicyVersion(ctx context.Context, job postgres.BuildPolicy) error {
 	p, err := c.store.PolicyVersionToBuild(ctx, job)
 	if problem.Code(err) == api.NotFound {
-		return nil // the set was deleted
+		return nil // the policy set was deleted after the job was queued
 	} else if err != nil || p.Status != v1.PolicyPending {
 		return err
 	}

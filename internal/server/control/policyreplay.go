@@ -17,9 +17,9 @@ import (
 // replayPageTime ends a page early, before a client or proxy gives up on the request.
 const replayPageTime = 10 * time.Second
 
-// ReplayPolicyVersion evaluates a version against the stored plans of a page of runs.
-// next is the position to continue before, or 0. A policy can reveal a plan's values,
-// so the caller must manage the organisation's policies.
+// ReplayPolicyVersion evaluates a policy version against the stored plans of a page of runs. next is the cursor for the
+// following page, or 0 after the last page. A policy can reveal a plan's values, so the caller must be allowed to
+// manage the organisation's policies.
 func (c *Control) ReplayPolicyVersion(ctx context.Context, who identity.Principal, id string, q postgres.RunQuery) (plans []api.ReplayedPlan, next int64, err error) {
 	version, err := c.managedPolicyVersion(ctx, who, id)
 	if err = cmp.Or(err, version.RequirePublished()); err != nil {
@@ -64,7 +64,7 @@ func (c *Control) replayRun(ctx context.Context, r *postgres.Run, version postgr
 	if err != nil {
 		return out, err
 	}
-	present := []api.Verdict{{Outcome: api.Passed}} // a set that the run lacked blocked nothing
+	present := []api.Verdict{{Outcome: api.Passed}} // A run that did not have this policy set counts as having passed it.
 	for i, v := range stored {
 		if r.Policies[i].Set == version.Set && !r.Policies[i].IsCheck() {
 			present = append(present, v)
@@ -75,7 +75,8 @@ func (c *Control) replayRun(ctx context.Context, r *postgres.Run, version postgr
 		policies = append(policies, run.Policy{Name: version.SetName + "/" + built.Path, Kind: run.PolicyPublished,
 			Enforcement: api.HardMandatory, Version: version.ID, Digest: version.BundleDigest, Path: built.Path, CheckStage: built.CheckStage})
 	}
-	candidate, err := c.evaluatePolicies(ctx, r, slices.DeleteFunc(policies, run.Policy.IsCheck), p, secrets) // a check needs a runner
+	// Checks are left out, because they can run only on a runner.
+	candidate, err := c.evaluatePolicies(ctx, r, slices.DeleteFunc(policies, run.Policy.IsCheck), p, secrets)
 	if len(candidate) == 0 {
 		candidate = []api.Verdict{{Outcome: api.Passed}}
 	}

@@ -15,8 +15,8 @@ type PolicyFile struct {
 	Withheld bool // the reader may not see its content
 }
 
-// PolicyFiles returns the files of a version that the caller has read, or none unless it is published.
-// Data can be confidential, so only those who manage policies get its content.
+// PolicyFiles returns the files of a policy version that the caller has already been allowed to read, or none if the
+// version is not published. Data files can be confidential, so only users who manage policies get their content.
 func (c *Control) PolicyFiles(ctx context.Context, who identity.Principal, version postgres.PolicyVersion) ([]PolicyFile, error) {
 	if version.BundleDigest == "" {
 		return nil, nil

@@ -16,8 +16,8 @@ func WithPrecondition(ctx context.Context, check func(*postgres.View) error) con
 	return context.WithValue(ctx, preconditionKey{}, check)
 }
 
-// addPrecondition returns fn with the context's precondition, if it has one. A conflict is
-// reported last, so that a caller without permission is still refused and audited.
+// addPrecondition wraps fn so that it also checks the context's precondition, if there is one. A failed precondition is
+// reported only after fn has run, so that a caller without permission is still refused and audited.
 func addPrecondition(ctx context.Context, fn func(*postgres.Update) error) func(*postgres.Update) error {
 	check, ok := ctx.Value(preconditionKey{}).(func(*postgres.View) error)
 	if !ok {

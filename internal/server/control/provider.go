@@ -28,8 +28,8 @@ func (c *Control) UseProvider(ctx context.Context, a postgres.Attempt, digest st
 	return c.store.UseProvider(ctx, a, postgres.ProviderPackage{Digest: digest})
 }
 
-// StoreProvider is UseProvider with the package. Other runs will execute it, so the
-// server computes its digest itself.
+// StoreProvider is like [Control.UseProvider], but also stores the provider package in body. Other runs will execute
+// the package, so the server computes its digest itself.
 func (c *Control) StoreProvider(ctx context.Context, a postgres.Attempt, digest string, body io.Reader) error {
 	if err := c.UseProvider(ctx, a, digest); err == nil || problem.Code(err) != api.NotFound {
 		return err
@@ -67,7 +67,7 @@ func (c *Control) OpenProvider(ctx context.Context, a postgres.Attempt, digest s
 	return nil, problem.New(api.NotFound, "the run has no such provider package").WithHint("start a new run")
 }
 
-// StoreSchema stores the schema that an attempt was told to extract.
+// StoreSchema stores the provider schema that an attempt was told to extract from a provider package.
 func (c *Control) StoreSchema(ctx context.Context, a postgres.Attempt, digest string, body io.Reader) error {
 	tooLarge := problem.New(api.TooLarge, "the provider's schema exceeds %d MiB", attempt.SchemaMax>>20)
 	content, err := io.ReadAll(&limit{from: body, left: attempt.SchemaMax, over: tooLarge})

@@ -29,8 +29,8 @@ func (c *Control) UseProviderCache(cache ProviderCache, unstored chan<- struct{}
 	c.providers, c.unstored = cache, unstored
 }
 
-// HandOverProvider is [Control.StoreProvider] for a package that the server reads from the attempt's
-// sandbox. After a NotFound, the runner uploads the package instead.
+// HandOverProvider is like [Control.StoreProvider], but the server reads the package directly from the attempt's
+// sandbox. If the error's code is NotFound, the runner uploads the package instead.
 func (c *Control) HandOverProvider(ctx context.Context, a postgres.Attempt, digest string, from attempt.ProviderPlace) error {
 	if err := c.UseProvider(ctx, a, digest); err == nil || problem.Code(err) != api.NotFound || c.providers == nil {
 		return err
@@ -62,7 +62,8 @@ func notHandedOver(cause error) error {
 	return p
 }
 
-// storeCachedProvider returns the digest of a new artifact, which is not referenced yet.
+// storeCachedProvider stores a provider package from the cache as an artifact, and returns the artifact's digest. The
+// artifact is not referenced yet.
 func (c *Control) storeCachedProvider(ctx context.Context, organisation, digest string) (string, error) {
 	stored, err, _ := c.providerStores.Do(organisation+digest, func() (any, error) {
 		packed, w := io.Pipe()

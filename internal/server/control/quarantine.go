@@ -40,7 +40,8 @@ func rejectionReason(err error) state.Reason {
 	case errors.As(err, &r):
 		return r.Reason
 	case problem.Code(err) == api.Forbidden:
-		return state.Denied // callers without write permission were rejected earlier
+		// Forbidden counts as a rejected write, because callers without write permission were already refused earlier.
+		return state.Denied
 	}
 	return state.Fits
 }

@@ -2,7 +2,7 @@ package control
 
 import (
 	"context"
-	"crypto/md5" // the protocol's checksum
+	"crypto/md5" // the checksum that the state protocol requires
 	"encoding/hex"
 	"errors"
 	"io"
@@ -19,10 +19,11 @@ type receivedState struct {
 	digest string
 	size   int64
 	md5    string
-	broken bool // not a JSON object
+	broken bool // the upload is not a JSON object
 }
 
-// checkMD5 validates the content against the announced MD5, and returns "" if it is valid.
+// checkMD5 returns the reason to reject the state: its MD5 differs from the announced MD5, or it cannot be parsed. It
+// returns "" for a valid state.
 func (r receivedState) checkMD5(announced string) state.Reason {
 	switch {
 	case announced != "" && announced != r.md5:
@@ -60,7 +61,7 @@ func (c *Control) receiveState(ctx context.Context, stack string, body io.Reader
 	done := make(chan skimmed, 1)
 	go func() {
 		contents, err := state.Read(read)
-		_, _ = io.Copy(io.Discard, read) // the writer must not wait for us
+		_, _ = io.Copy(io.Discard, read) // drain the pipe, so that storing the rest of the state does not block
 		done <- skimmed{contents, err}
 	}()
 	name, size, err := c.addArtifact(ctx, stateKind, stack, io.TeeReader(&limit{from: body, left: most, over: TooLarge()}, io.MultiWriter(sum, write)))
@@ -101,8 +102,8 @@ func (c *Control) Heavy(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// A limit reads up to a fixed number of bytes, and returns the error over rather than EOF if there
-// are more. Its errors are safe to show.
+// A limit is a reader of at most a fixed number of bytes. If there are more, it returns the error in its field over
+// instead of EOF. Its errors are safe to show to clients.
 type limit struct {
 	from io.Reader
 	left int64

@@ -36,7 +36,7 @@ func (s ModuleSettings) Key() string {
 	return strings.Join([]string{s.Registry, s.Namespace, s.Name, s.Provider}, "/")
 }
 
-// moduleProvider matches what the tools accept in a source address.
+// moduleProvider matches the provider names that the tools accept in a module's source address.
 var moduleProvider = lazy.Regexp(`^[0-9a-z]{1,64}$`)
 
 // Validate checks the parts of a new module's address.
@@ -96,7 +96,7 @@ func describeModule(ctx context.Context, v *postgres.View, who identity.Principa
 	return m, err
 }
 
-// findOrPrepare returns the stored object with a name, or a new one that is not stored yet.
+// findOrPrepare returns the stored resource of the given kind and name, or a new resource that is not stored yet.
 func findOrPrepare(ctx context.Context, v *postgres.View, who identity.Principal, kind postgres.ResourceKind, parent, name string) (postgres.Resource, error) {
 	all, err := v.Resources(ctx, who, kind, parent)
 	for _, d := range all {
@@ -127,7 +127,8 @@ func findModule(ctx context.Context, v *postgres.View, who identity.Principal, a
 
 // PublishModule uploads a version that does not exist yet, or whose upload has failed.
 func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at v1.ModuleAddress, number string, archive io.Reader) (v1.RegistryModule, error) {
-	// The first reservation is rolled back, so that a refused archive leaves no empty module or version.
+	// The version is first created in a transaction that is rolled back, only to check the request. That way a refused
+	// archive leaves no empty module or version.
 	var version postgres.Resource
 	rollBack := problem.New(api.Conflict, "the reservation was only a check")
 	err := c.Update(ctx, func(u *postgres.Update) (err error) {
@@ -143,7 +144,7 @@ func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at 
 	if err != nil {
 		return v1.RegistryModule{}, err
 	}
-	id := version.ID // the stored archive belongs to this ID, so the second reservation must keep it
+	id := version.ID // The stored archive belongs to this ID, so the version that is now created for good must have the same ID.
 	version, err = updateResult(ctx, c, func(u *postgres.Update) (postgres.Resource, error) {
 		if _, err := reserveModuleVersion(ctx, u, who, at, number, id); err != nil {
 			return postgres.Resource{}, err

@@ -35,7 +35,8 @@ func (c *Control) ConnectRepository(ctx context.Context, who identity.Principal,
 	return c.connectRepository(ctx, who, in, true)
 }
 
-// connectRepository fails if the forge refuses the webhook, unless needsWebhook is false. The server then polls.
+// connectRepository connects a repository and creates its webhook. If the forge refuses the webhook, it fails, unless
+// needsWebhook is false, in which case the server polls the forge.
 func (c *Control) connectRepository(ctx context.Context, who identity.Principal, in v1.ConnectRepository, needsWebhook bool) (r forge.Repository, _ error) {
 	f, err := c.namedForge(ctx, who, in.Organisation, in.Forge)
 	if err != nil {
@@ -147,7 +148,8 @@ func (c *Control) syncRepositories(ctx context.Context, f OpenForge) (listed []f
 	return listed, err
 }
 
-// sameOwner is false after a transfer, whose recipient must not get the project's variables.
+// sameOwner reports whether two repositories have the same owner on the forge. It is false after a transfer to another
+// owner, who must not get the project's variables.
 func sameOwner(a, b forge.Repository) bool {
 	return a.Installation != 0 && a.Installation == b.Installation || strings.EqualFold(path.Dir(a.Name), path.Dir(b.Name))
 }

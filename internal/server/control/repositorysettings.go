@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// DescribeUnusedSettings returns a sentence for each of a stack's settings x that the rollouts of
-// its repository cannot use. They are not refused: released clients send them, and a stack may
-// have had them before it joined the repository.
+// DescribeUnusedSettings returns a sentence for each of a stack's settings x that the rollouts of its repository cannot
+// use. Such settings are not refused, because released clients send them, and a stack may have had them before it
+// joined the repository.
 func (c *Control) DescribeUnusedSettings(ctx context.Context, who identity.Principal, stack string, x run.Settings) (string, error) {
 	var sentences []string
 	if x.ExecutionMode == run.ModeLocal {
@@ -38,8 +38,9 @@ func (c *Control) DescribeUnusedSettings(ctx context.Context, who identity.Princ
 	return "The rollouts of a repository run this stack. " + strings.Join(sentences, " "), nil
 }
 
-// AddRunTrigger adds a trigger, unless a repository plans the stack: its runs would have no configuration.
-// The Terraform Cloud API only warns, because released clients create such triggers.
+// AddRunTrigger adds a run trigger to a stack. It refuses a stack that belongs to a repository, because the triggered
+// runs would have no configuration. The server's Terraform Cloud API only warns in that case, because released clients
+// create such triggers.
 func AddRunTrigger(ctx context.Context, u *postgres.Update, who identity.Principal, stack, source string) (postgres.RunTrigger, error) {
 	t, err := u.CreateRunTrigger(ctx, who, stack, source)
 	if err == nil && t.InRepository {

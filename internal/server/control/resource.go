@@ -63,7 +63,8 @@ func (c *Control) uploadChecked(ctx context.Context, who identity.Principal, kin
 	return updateResult(ctx, c, func(u *postgres.Update) (postgres.Resource, error) { return u.KeepUpload(ctx, who, kind, id, kept) })
 }
 
-// storeUpload stores and checks a resource's upload. It is swept unless the caller records it.
+// storeUpload stores and checks a resource's upload. Garbage collection deletes the upload unless the caller records a
+// reference to it.
 func (c *Control) storeUpload(ctx context.Context, kind postgres.ResourceKind, id string, body io.Reader, check func(io.Reader) error) (postgres.Archive, error) {
 	most := int64(archiveMax)
 	if kind == postgres.Policy {

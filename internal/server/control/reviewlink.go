@@ -23,8 +23,9 @@ func (c *Control) IssueReviewLink(ctx context.Context, rollout string) (link str
 	return c.runs.URL + "/reviews/" + rollout + "/" + secret, expires, err
 }
 
-// LinkedReview returns the rollout of a link from [Control.IssueReviewLink], which is all that its comment was made from.
-// If key names one of its stacks, the result has only that stack, with every change and finding of its plan.
+// LinkedReview returns the rollout that a link from [Control.IssueReviewLink] refers to: the data from which the pull
+// request comment was made. If key names one of the rollout's stacks, the result has only that stack, with every change
+// and finding of its plan.
 func (c *Control) LinkedReview(ctx context.Context, rollout, secret, key string) (v1.Rollout, error) {
 	invalid := problem.New(api.NotFound, "this link is invalid or has expired").
 		WithHint("use the link in the pull request's comment; if that has expired too, comment “assize plan” for a new one")
@@ -41,7 +42,9 @@ func (c *Control) LinkedReview(ctx context.Context, rollout, secret, key string)
 		return v1.Rollout{}, err
 	case err != nil, r.Kind != v1.RolloutPullRequest:
 		return v1.Rollout{}, invalid
-	case r.Status == v1.RolloutSuperseded: // a reviewer must not approve the new plans after reading the old ones
+	// The link of a superseded rollout stops working, so that a reviewer does not approve the new plans after reading
+	// the old ones.
+	case r.Status == v1.RolloutSuperseded:
 		return v1.Rollout{}, problem.New(api.NotFound, "the pull request has newer plans than this link").WithHint("use the link in its comment")
 	case key == "":
 		return r.Document(), nil
@@ -49,8 +52,9 @@ func (c *Control) LinkedReview(ctx context.Context, rollout, secret, key string)
 	return c.readWholeStack(ctx, r, key)
 }
 
-// readWholeStack returns a rollout with only one stack. It reads the stack's plan again, because a rollout stores only a
-// part of a large diff. The diff has the masks of the comment, and so shows no state.
+// readWholeStack returns the rollout's document with only the stack that key names. It reads that stack's plan again,
+// because a rollout stores only a part of a large diff. The diff is masked as in the pull request comment, so it
+// reveals no further values of the state.
 func (c *Control) readWholeStack(ctx context.Context, r *hosted.Rollout, key string) (v1.Rollout, error) {
 	m := r.Member(key)
 	if m == nil {
@@ -71,7 +75,7 @@ func (c *Control) readWholeStack(ctx context.Context, r *hosted.Rollout, key str
 		return v1.Rollout{}, err
 	}
 
-	// The stored diffs may be shortened, so the new ones must not be merged with them.
+	// The diffs from the full plan go into a new set, because the diffs that the rollout has stored may be shortened.
 	diffs := group.Diffs{}
 	s := &doc.Stacks[0]
 	s.Review = &v1.StackReview{Changes: diffs.Add(items, m.SummaryOnly)}

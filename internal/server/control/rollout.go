@@ -21,7 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// QueueReconcile schedules a reconciliation that rereads the forge.
+// QueueReconcile queues a job that reads the current status of a repository from its forge again, to update the
+// repository's rollouts.
 func (c *Control) QueueReconcile(ctx context.Context, repository string, h forge.Hint) error {
 	return c.store.QueueReconcile(ctx, repository, h)
 }
@@ -35,7 +36,7 @@ func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string
 	return shown.Document, err
 }
 
-// ShownRollout is [Control.Rollout] with the typed form of its refusals.
+// ShownRollout is like [Control.Rollout], but also returns the rollout's refusals as structured values.
 func (c *Control) ShownRollout(ctx context.Context, who identity.Principal, id string) (shown hosted.Shown, err error) {
 	err = c.View(ctx, func(v *postgres.View) error {
 		shown, err = v.RolloutDocument(ctx, who, id)

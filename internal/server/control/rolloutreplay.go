@@ -12,10 +12,10 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// ReplayProposedPolicies compares a run's plan under two lists of stored policies and checks.
-// No check runs: each gets the report that the run stored, and one without a report is left out.
-// The candidates are unreviewed and could quote the plan, so the result has no text that
-// they compute: no messages, and only addresses that the plan changes.
+// ReplayProposedPolicies evaluates a run's plan under two lists of stored policies and checks, and compares the
+// results. No check is executed: each uses the report that the run stored, and a check without a report is left out.
+// The proposed policies are unreviewed and could quote the plan, so the result has no text that they compute: no
+// messages, and only the addresses that the plan changes.
 func (c *Control) ReplayProposedPolicies(ctx context.Context, r *postgres.Run, present, candidate []run.Policy) (api.ReplayedPlan, error) {
 	release, err := c.admitPlan(ctx, r)
 	if err != nil {
@@ -33,7 +33,8 @@ func (c *Control) ReplayProposedPolicies(ctx context.Context, r *postgres.Run, p
 		if err != nil {
 			return api.ReplayedPlan{}, err
 		}
-		sides[i] = append(verdicts, api.Verdict{Outcome: api.Passed}) // an empty list blocks nothing
+		// A passing verdict is added, so that an empty list of policies counts as passed.
+		sides[i] = append(verdicts, api.Verdict{Outcome: api.Passed})
 	}
 	replayed := suite.Replay(sides[0], sides[1])
 	p = p.WithSecrets(secrets)
@@ -41,8 +42,8 @@ func (c *Control) ReplayProposedPolicies(ctx context.Context, r *postgres.Run, p
 	return replayed, nil
 }
 
-// HasReportsFor reports whether a run executed every check among some stored policies, with the
-// same command and files.
+// HasReportsFor reports whether a run has executed every check in the given list of policies, with the same command and
+// files.
 func (c *Control) HasReportsFor(ctx context.Context, r *postgres.Run, policies []run.Policy) (bool, error) {
 	for _, p := range policies {
 		if !p.IsCheck() {

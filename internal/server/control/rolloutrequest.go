@@ -10,9 +10,9 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// PlanDefaultBranch queues a plan of a repository's stack in the rollout of the default branch,
-// whose gate then decides on the apply. It returns that rollout's ID, or "" if it has not
-// begun within wait.
+// PlanDefaultBranch queues a plan of a repository's stack in a rollout of the default branch. That rollout's gate then
+// decides whether the plan is applied. It returns the rollout's ID, or "" if the rollout has not begun within the
+// duration wait.
 func (c *Control) PlanDefaultBranch(ctx context.Context, who identity.Principal, stack string, o api.Operation, wait time.Duration) (id string, _ error) {
 	var repository, previous string
 	err := c.Update(ctx, func(u *postgres.Update) (err error) {

@@ -20,8 +20,8 @@ func (c *Control) StoreRolloutInput(ctx context.Context, organisation, kind stri
 	return c.putArtifact(ctx, kind, organisation, data)
 }
 
-// RolloutPlan returns a run's unmasked plan for the server's own use. Renderers also
-// mask the values of the run's sensitive variables.
+// RolloutPlan returns a run's unmasked plan for the server's own use. The plan carries the values of the run's
+// sensitive variables as secrets, so that they are masked when it is rendered.
 func (c *Control) RolloutPlan(ctx context.Context, r *postgres.Run) (*plan.Plan, error) {
 	p, secrets, err := c.runPlan(ctx, r)
 	if err != nil {
@@ -34,12 +34,12 @@ func (c *Control) RolloutPlan(ctx context.Context, r *postgres.Run) (*plan.Plan,
 // changed values, but no other state.
 type ForgePlan struct {
 	*plan.Plan
-	Run           string   // its ID
+	Run           string   // the run's ID
 	UnusedOutputs []string // for [run.CompareStateReads]
 	CodeDiffs     []codeedit.Diff
 }
 
-// ForgePlan reads the plan of a rollout's run.
+// ForgePlan reads the plan of a run in a rollout, for display on the forge.
 func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, error) {
 	p, err := c.reviewablePlan(ctx, r)
 	if err != nil {
@@ -59,14 +59,14 @@ func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
 	return review.Items(p.Plan, verdicts, options)
 }
 
-// Since returns the masked changes by which the plan exceeds an earlier one.
+// Since returns the masked changes of this plan that an earlier plan does not cover.
 func (p ForgePlan) Since(earlier ForgePlan, inputs compare.Inputs) []review.Item {
 	first, second := earlier.WithSecrets(p.Given()), p.WithSecrets(earlier.Given())
 	return review.Compare(compare.Uncovered(first, second, inputs), "reviewed", "now", forgeOptions(first, second))
 }
 
-// Differences is [ForgePlan.Since] for the plan of another commit, in which an unknown value
-// that is now known, or a change that is gone, is an edit.
+// Differences is like [ForgePlan.Since], but compares with the plan of another commit. It also reports an unknown value
+// that is now known, and a change that is gone.
 func (p ForgePlan) Differences(earlier ForgePlan) []review.Item {
 	first, second := earlier.WithSecrets(p.Given()), p.WithSecrets(earlier.Given())
 	return review.Since(first, second, forgeOptions(first, second))

@@ -10,9 +10,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A Rotated counts the rewrapped items.
+// A Rotated counts the secrets and artifacts that a key rotation has rewrapped with the current key.
 type Rotated struct {
-	Secrets   int // of the database
+	Secrets   int // the secrets stored in the database
 	Artifacts int
 }
 

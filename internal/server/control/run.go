@@ -23,10 +23,10 @@ import (
 // A NewRun asks for a remote run.
 type NewRun struct {
 	run.Request
-	Variables []attempt.Variable // from the command line
+	Variables []attempt.Variable // the variables given on the command line
 	Key       string             // makes the request idempotent; may be ""
 
-	// Only for the server's own rollouts.
+	// The following fields are set only for the runs of the server's own rollouts.
 	Rollout   *postgres.RolloutInputs
 	Upstream  json.RawMessage            // see [attempt.Inputs.Upstream]
 	Reviewed  map[string]json.RawMessage // see [attempt.Inputs.Reviewed]
@@ -92,7 +92,7 @@ func (c *Control) CreateRun(ctx context.Context, who identity.Principal, stack s
 	return r, cmp.Or(err, waited)
 }
 
-// linkWait is how long a new run waits for the first commit of its stack's link.
+// linkWait is how long a new run of a stack that is linked to a repository waits for the link's first commit.
 const linkWait = 10 * time.Second
 
 // Run returns one run.
@@ -185,7 +185,7 @@ func (c *Control) CancelRun(ctx context.Context, who identity.Principal, id, com
 	return c.stopRun(ctx, who, id, "run:cancel", func(r *postgres.Run, by run.Actor) error { return r.Cancel(by, comment) })
 }
 
-// ForceCancelRun kills a canceled plan or apply. An apply becomes uncertain.
+// ForceCancelRun kills a plan or apply that was already canceled. A killed apply leaves the run in the uncertain stage.
 func (c *Control) ForceCancelRun(ctx context.Context, who identity.Principal, id, comment string) (*postgres.Run, error) {
 	return c.changeRun(ctx, who, id, "run:force_cancel", identity.StateForceUnlock, func(r *postgres.Run, by run.Actor) error { return r.ForceCancel(by, comment) })
 }

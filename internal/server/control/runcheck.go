@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// describeCheck adds the run's next check to a manifest, with only the variables that it declares.
+// describeCheck adds the run's next check to an attempt's manifest, with only the variables that the check declares.
 func (c *Control) describeCheck(ctx context.Context, r *postgres.Run, m *attempt.Manifest) error {
 	p, due := r.NextCheck()
 	if !due {
@@ -101,7 +101,8 @@ func (c *Control) endStep(ctx context.Context, a postgres.Attempt, runner *api.T
 	return c.store.AdvanceAttempt(ctx, a, record)
 }
 
-// guardPlan returns an error if a check that precedes the plan stops it.
+// guardPlan evaluates the result of a check that runs before the plan, and returns an error if that result forbids
+// planning.
 func (c *Control) guardPlan(ctx context.Context, r *postgres.Run, p run.Policy) error {
 	inputs, err := c.runInputs(ctx, r)
 	if err != nil {
@@ -118,7 +119,8 @@ func (c *Control) guardPlan(ctx context.Context, r *postgres.Run, p run.Policy) 
 	return results.ByName[p.Name].StopsPlan(verdicts[0])
 }
 
-// readCheckResults returns what a run's checks have reported so far, by their names in its snapshot.
+// readCheckResults returns the results that a run's checks have reported so far, by the names that the run has stored
+// for the checks.
 func (c *Control) readCheckResults(ctx context.Context, r *postgres.Run) (set.CheckResults, error) {
 	results := set.CheckResults{ByName: map[string]checkspec.Result{}, Dir: r.Provenance.Source.WorkingDirectory}
 	for f := range r.Files {

@@ -27,8 +27,8 @@ func (c *Control) stackProfiles(ctx context.Context, stack string, inputs attemp
 	return profiles, fmt.Sprintf("sha256:%x", hash.Sum(nil)), nil
 }
 
-// credentialSources refuses a run whose profiles have changed: its plan may describe
-// another account.
+// credentialSources returns the sources of a run's cloud credentials. It refuses the run if the stack's credential
+// profiles have changed since the run was created, because its plan may describe another cloud account.
 func (c *Control) credentialSources(ctx context.Context, r *postgres.Run) ([]workload.Source, error) {
 	inputs, err := c.runInputs(ctx, r)
 	if err != nil {
@@ -74,7 +74,9 @@ func (c *Control) IssueCredentials(ctx context.Context, a postgres.Attempt) (cre
 				return nil, err
 			}
 			detail := map[string]string{"phase": string(holder.Phase), "cloud": s.Cloud, "alias": s.Alias}
-			if s.Profile != nil { // variables can be sensitive
+			// The identity is audited only for a credential profile. Otherwise it comes from variables, which can be
+			// sensitive.
+			if s.Profile != nil {
 				detail["profile"], detail["identity"] = s.Profile.Name, credential.Identity
 			}
 			audit = append(audit, detail)

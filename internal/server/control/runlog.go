@@ -20,7 +20,7 @@ import (
 // logSegment is the most that one read returns, and about the size of a log artifact.
 const logSegment = 1 << 20
 
-// AppendLog stores a runner's next chunk.
+// AppendLog stores the next chunk of an attempt's log, which its runner has sent.
 func (c *Control) AppendLog(ctx context.Context, a postgres.Attempt, sequence int64, body io.Reader) error {
 	text, err := io.ReadAll(&limit{from: body, left: attempt.LogChunkMax, over: problem.New(api.Invalid, "a log chunk exceeds %d bytes", attempt.LogChunkMax)})
 	if err != nil || len(text) == 0 {
@@ -37,14 +37,14 @@ func (c *Control) AppendLog(ctx context.Context, a postgres.Attempt, sequence in
 type LogQuery struct {
 	Phase         run.Phase
 	Offset, Limit int64
-	Wait          time.Duration // for new output, if there is none
+	Wait          time.Duration // how long to wait for new output, if there is none yet
 }
 
 // A Log is the result of a [LogQuery].
 type Log struct {
 	Text     []byte
-	Size     int64 // of the whole log so far
-	Complete bool  // it will not grow
+	Size     int64 // the size of the whole log so far, in bytes
+	Complete bool  // the log will not grow any more
 }
 
 // ReadLog returns part of a log.

@@ -17,19 +17,20 @@ import (
 
 // RunOptions configure remote runs.
 type RunOptions struct {
-	URL                  string // of the server, without a trailing slash
+	URL                  string // the server's URL, without a trailing slash
 	Authority            string // the file of the local certificate authority, if clients must trust it
 	Engines              []policy.Engine
-	DefaultExecutionMode string            // of new stacks that inherit none
-	ProviderHost         string            // auto, on or off
+	DefaultExecutionMode string            // the execution mode of new stacks that inherit none
+	ProviderHost         string            // the provider host's mode: auto, on or off
 	Stopping             <-chan struct{}   // closed at shutdown, to end long polls
-	Outbound             http.RoundTripper // for notifications
+	Outbound             http.RoundTripper // the transport that delivers notifications
 	ReviewLinks          time.Duration     // how long a link to a whole review works; 0 turns those links off
 	Forges               *Forges
 	Observe              func(postgres.Attempt) // called when a sandbox has stopped
 	CheckStorage         func() error           // fails while the server's disk is too full to start an attempt
 
-	// ChangedRepositories compares all repositories, or those with a name, with their forges.
+	// ChangedRepositories compares the server's record of each repository with its forge after a restore. A name that
+	// is not "" limits the comparison to the repositories with that name.
 	ChangedRepositories func(ctx context.Context, name string) ([]v1.RestoredRepository, error)
 	// ReplayRules returns what approval rules would have decided about a pull request's rollout.
 	ReplayRules func(context.Context, *hosted.Rollout, []settings.ApprovalRule) (v1.RuleDecision, error)
@@ -51,7 +52,7 @@ func (c *Control) ConfigureRuns(o RunOptions) {
 	postgres.Handle(c.store, c.buildPolicyVersion)
 }
 
-// DefaultExecutionMode returns the mode for a new stack that has and inherits none.
+// DefaultExecutionMode returns the execution mode for a new stack that neither sets nor inherits one.
 func (c *Control) DefaultExecutionMode() string {
 	return cmp.Or(c.runs.DefaultExecutionMode, run.ModeLocal)
 }

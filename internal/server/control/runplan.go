@@ -69,7 +69,8 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	return p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets()), inputs.Secrets(), err
 }
 
-// reviewablePlan is [Control.runPlan] for display, with the late and inherited secrets.
+// reviewablePlan is like [Control.runPlan], but returns the plan for display. It also masks the variables that became
+// sensitive after the run, and the secrets that the run inherits from earlier applies.
 func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Plan, error) {
 	p, secrets, err := c.runPlan(ctx, r)
 	if err != nil {
@@ -87,7 +88,7 @@ func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Pl
 	return p.WithSecrets(secrets.With(inherited)), nil
 }
 
-// storedVerdict adds the findings, which a verdict's JSON omits.
+// A storedVerdict is a verdict as it is stored: with its findings, which the JSON of [api.Verdict] omits.
 type storedVerdict struct {
 	api.Verdict
 	Findings []api.Finding `json:"findings"`
@@ -108,8 +109,8 @@ func (c *Control) RunResults(ctx context.Context, r *postgres.Run) (verdicts []a
 	return verdicts, err
 }
 
-// checkPlan evaluates the plan JSON that a policy attempt rendered, outside any sandbox.
-// recordStep is the attempt's own change, which r already has.
+// checkPlan evaluates the policies, outside any sandbox, against the plan JSON that a policy attempt has rendered.
+// recordStep applies the attempt's own result to a run, and has already been applied to r.
 func (c *Control) checkPlan(ctx context.Context, a postgres.Attempt, r *postgres.Run, recordStep func(*postgres.Run) error) error {
 	release, err := c.admitPlan(ctx, r)
 	if err != nil {

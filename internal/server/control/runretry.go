@@ -18,7 +18,7 @@ func CheckRetry(r *postgres.Run) error {
 		return problem.New(api.Conflict, "only a failed, denied, canceled or discarded run can be retried").WithHint("start a new run")
 	case r.Rollout != nil:
 		return problem.New(api.Conflict, "the run belongs to a rollout").WithHint("plan the rollout again")
-	case r.Request.HasVariables: // only the run's creator may read them
+	case r.Request.HasVariables: // a retry would reuse the run's own variables, which only its creator may read
 		return problem.New(api.Conflict, "the run was started with variables of its own").WithHint("repeat the command that started it")
 	}
 	return nil
@@ -42,11 +42,13 @@ func (c *Control) RetryRun(ctx context.Context, who identity.Principal, id strin
 	}
 	q := r.Request
 	q.Source, q.AutoApply, q.Renderer = run.FromUI, new(false), ""
-	q.Exclude, q.Options = nil, nil // the runner records them again
+	// These options are not copied from the old run, because the runner records them again for the new run.
+	q.Exclude, q.Options = nil, nil
 	return c.CreateRun(ctx, who, r.Stack.ID, NewRun{Request: q, Key: "retry/" + id})
 }
 
-// AddConfiguration stores a .tar.gz as a configuration of a stack, and returns its ID. It uses only the flags of kind.
+// AddConfiguration stores a .tar.gz as a configuration of a stack, and returns its ID. Of the argument kind, it uses
+// only the flags, such as Speculative.
 func (c *Control) AddConfiguration(ctx context.Context, who identity.Principal, stack string, kind postgres.Configuration, archive io.Reader) (string, error) {
 	kind.Source, kind.Provisional = "tfe-api", kind.Provisional && !kind.Speculative
 	var created postgres.Configuration

@@ -14,10 +14,12 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// reviewOptions lets a reader of runs see changed values, as in the log. Other values are state.
-// The plans must have been given the same secrets.
+// reviewOptions returns the options for showing a run's plans. A user who may read runs sees the changed values, as in
+// the log. Unchanged values require permission to read the state. All of the plans must have been given the same
+// secrets.
 func reviewOptions(r *postgres.Run, plans ...*plan.Plan) review.Options {
-	// The plans mask common values themselves, and can tell a copy from a coincidence.
+	// Only distinctive secrets are scrubbed as text. The plans mask secrets with common values themselves, because they
+	// can tell a copy of a secret from a coincidence.
 	return review.Options{State: r.May(identity.StateRead), Folds: true, Scrub: plan.Scrubber(plans[0].Given().Distinctive(), plans...)}
 }
 

@@ -124,8 +124,9 @@ func (c *Control) SaveStack(ctx context.Context, u *postgres.Update, who identit
 	return u.ChangeStack(ctx, who, s)
 }
 
-// validateStack checks the changed settings, and that a new agent pool exists. Its scope may
-// follow later: clients of the Terraform Cloud API need the workspace's ID to add it there.
+// validateStack checks a stack's changed settings, and that a newly chosen agent pool exists. The pool need not allow
+// the stack yet, because a client of the Terraform Cloud API can add a workspace to a pool only after it has the
+// workspace's ID.
 func validateStack(ctx context.Context, u *postgres.Update, who identity.Principal, s postgres.Stack, was run.Settings) error {
 	if len(s.Settings) == 0 {
 		return nil

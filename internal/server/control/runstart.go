@@ -20,7 +20,7 @@ func (c *Control) triggerRun(ctx context.Context, job postgres.TriggerRun) error
 		return err
 	}
 	_, err = c.changeRun(ctx, postgres.Server(), job.Source, "", "", func(r *postgres.Run, by run.Actor) error {
-		// The reason would describe a stack that this run's readers may not see.
+		// The comment omits the error, because it describes a stack that the readers of the triggering run may not see.
 		return r.Comment(by, "A run trigger could not start a run of the stack "+job.Stack+". To see its name and the reason, run: assize run start "+job.Stack+" --plan-only")
 	})
 	if err != nil && Retryable(err) {

@@ -13,9 +13,9 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
-// selectTool decides which tools may execute a run, once it leaves the queue and its
-// starting state is known. A refusal is stored, and the executor fails the run with it.
-// It returns nil if that is already decided.
+// selectTool decides which tools may execute a run, once the run has left the queue and its starting state is known. If
+// no tool may, the result holds a refusal, with which the executor fails the run. It returns nil if the run's tool is
+// already chosen.
 func (c *Control) selectTool(ctx context.Context, r *postgres.Run) (*selection.Choice, error) {
 	if r.Tool.Digest != "" || r.ToolChoice != nil {
 		return nil, nil
@@ -33,7 +33,7 @@ func (c *Control) selectTool(ctx context.Context, r *postgres.Run) (*selection.C
 	return &choice, nil
 }
 
-// storeToolChoice returns the run with the result of [Control.selectTool].
+// storeToolChoice stores the result of [Control.selectTool] in the run, and returns the updated run.
 func (c *Control) storeToolChoice(ctx context.Context, a postgres.Attempt, r *postgres.Run) (*postgres.Run, error) {
 	choice, err := c.selectTool(ctx, r)
 	if choice == nil {
@@ -98,7 +98,7 @@ func (r *errorRecorder) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// stateWriter returns what the server knows about the writer of a stack's current state.
+// stateWriter returns what the server knows about the tool that wrote a stack's current state.
 func (c *Control) stateWriter(ctx context.Context, r *postgres.Run) (selection.State, error) {
 	version, writer, err := c.store.StateWriter(ctx, r.Stack.ID)
 	if err != nil || version == nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// StateSharing returns whose runs may read a stack's state.
+// StateSharing returns the stacks whose runs may read a stack's state.
 func (c *Control) StateSharing(ctx context.Context, who identity.Principal, stack string) (v1.StateSharing, error) {
 	return viewResult(ctx, c, func(v *postgres.View) (v1.StateSharing, error) { return ReadStateSharing(ctx, v, who, stack) })
 }
@@ -40,7 +40,7 @@ func ReadStateSharing(ctx context.Context, v *postgres.View, who identity.Princi
 	return sharing, err
 }
 
-// ChangeStateSharing makes all the changes or none.
+// ChangeStateSharing changes which stacks may read a stack's state. It makes all the changes or none.
 func (c *Control) ChangeStateSharing(ctx context.Context, who identity.Principal, in v1.ChangeStateSharing) error {
 	return c.UpdateStack(ctx, in.Stack, func(u *postgres.Update) error {
 		s, err := u.Stack(ctx, who, in.Stack)

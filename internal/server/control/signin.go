@@ -31,7 +31,7 @@ func (c *Control) SignIn(ctx context.Context, v postgres.ExternalIdentity, open 
 type LoginRequest struct {
 	Client    string
 	Redirect  string // the client's redirect URI
-	Challenge string // S256 of a verifier that only the command line knows
+	Challenge string // the PKCE challenge: the SHA-256 of a verifier that only the CLI knows
 }
 
 var challenge = lazy.Regexp(`^[0-9A-Za-z_-]{43}$`)

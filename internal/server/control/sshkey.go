@@ -20,7 +20,9 @@ func normaliseSSHKey(text string) (string, error) {
 	if block == nil || !strings.HasSuffix(block.Type, "PRIVATE KEY") {
 		return "", problem.New(api.Invalid, "invalid SSH key: must be a private key in OpenSSH or PEM format").WithHint("use the file without .pub")
 	}
-	const unencrypted = "openssh-key-v1\x00\x00\x00\x00\x04none" // the magic, and the cipher's name with its length
+	// An unencrypted OpenSSH key starts with the format's magic text, followed by the length and name of the cipher
+	// "none".
+	const unencrypted = "openssh-key-v1\x00\x00\x00\x00\x04none"
 	if block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "" ||
 		block.Type == "OPENSSH PRIVATE KEY" && !bytes.HasPrefix(block.Bytes, []byte(unencrypted)) {
 		return "", problem.New(api.Invalid, "invalid SSH key: must not have a passphrase").WithHint("create one for runs: ssh-keygen -t ed25519 -N '' -f FILE")
@@ -28,7 +30,8 @@ func normaliseSSHKey(text string) (string, error) {
 	return string(pem.EncodeToMemory(block)), nil
 }
 
-// ImportSSHKey validates and stores a new key. The Terraform Cloud API stores any text, with [Control.CreateSSHKey].
+// ImportSSHKey validates and stores a new SSH key. The server's Terraform Cloud API uses [Control.CreateSSHKey]
+// instead, which stores any text.
 func (c *Control) ImportSSHKey(ctx context.Context, who identity.Principal, organisation, name, text string) (postgres.SSHKey, error) {
 	value, err := normaliseSSHKey(text)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // StackDetails are the properties of a stack that name and group it.
 type StackDetails struct {
 	Name, Description string
-	Project           string // ID
+	Project           string // the project's ID
 	Tags              []postgres.Tag
 }
 
@@ -31,7 +31,7 @@ func (c *Control) ChangeStackDetails(ctx context.Context, who identity.Principal
 	return c.EditStackDetails(ctx, who, id, func(old *StackDetails) { *old = d })
 }
 
-// EditStackDetails is [Control.ChangeStackDetails] for a part of the details.
+// EditStackDetails is like [Control.ChangeStackDetails], but changes only the details that the function edit modifies.
 func (c *Control) EditStackDetails(ctx context.Context, who identity.Principal, id string, edit func(*StackDetails)) error {
 	return c.Update(ctx, func(u *postgres.Update) error {
 		s, err := u.Stack(ctx, who, id)
@@ -58,7 +58,8 @@ func (c *Control) EditStackDetails(ctx context.Context, who identity.Principal, 
 		}
 		s.Name, s.Project = d.Name, d.Project
 		changed := s.Name != stored.Name || s.Project != stored.Project || len(postgres.ChangedSettings(stored.Settings, s.Settings)) > 0
-		if changed || sameTags(s.Tags, d.Tags) { // a change of the tags alone has its own audit entry
+		// The stack is not saved if only its tags change, because replaceTags writes its own audit entry.
+		if changed || sameTags(s.Tags, d.Tags) {
 			if _, err := c.SaveStack(ctx, u, who, s); err != nil {
 				return err
 			}
@@ -67,7 +68,7 @@ func (c *Control) EditStackDetails(ctx context.Context, who identity.Principal, 
 	})
 }
 
-// CreateProject creates a project in the organisation with an ID.
+// CreateProject creates a project in an organisation. organisation is an ID.
 func (c *Control) CreateProject(ctx context.Context, who identity.Principal, organisation, name string) (postgres.Project, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (postgres.Project, error) {
 		return u.CreateProject(ctx, who, organisation, name)

@@ -30,7 +30,8 @@ func (c *Control) Overview(ctx context.Context, who identity.Principal, organisa
 	return o, err
 }
 
-// waitsFor reports whether a user can move a run on.
+// waitsFor reports whether a run is waiting for an action that the given user may take, such as an approval or an
+// override.
 func waitsFor(r *postgres.Run, who identity.Principal) bool {
 	switch {
 	case r.Stage == run.StageUncertain:

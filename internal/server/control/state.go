@@ -34,7 +34,7 @@ type StateRequest struct {
 	state.Write
 	Key          string // lock ID, if the tool supplied one
 	Intermediate bool
-	Outputs      []byte // JSON, or nil
+	Outputs      []byte // the state's outputs as JSON, or nil
 	JSON         []byte // the `show -json` representation, or nil
 
 	// FromContents takes the serial, lineage and MD5 from the content. An MD5 that the client did

@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// details are stored next to a state, so that they can be served without reading it.
+// details are the outputs and resources of a state version. They are stored separately, so that they can be served
+// without reading the state file.
 type details struct {
 	Outputs   []state.Output   `json:"outputs"`
 	Resources []state.Resource `json:"resources"`
@@ -40,8 +41,8 @@ func (c *Control) storeDetails(ctx context.Context, stack string, d details) (st
 	return c.putArtifact(ctx, detailsKind, stack, text)
 }
 
-// detailsOf returns a version's details. For a small state that was sent without them, they are
-// parsed from its content.
+// detailsOf returns the outputs and resources of a state version. If a small state was uploaded without these details,
+// they are parsed from the state file.
 func (c *Control) detailsOf(ctx context.Context, v postgres.StateVersion) (details, error) {
 	if v.Details != "" || v.Encrypted || v.Size > artifact.Small {
 		return c.readDetails(ctx, v.Stack, v.Details)

@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// StateIsEmpty reports whether a stack is known to have no resources, and whether the server has seen
-// any state of it. A state in the stack's own backend counts as its last run saw it.
+// StateIsEmpty reports whether a stack is known to have no resources, and whether the server has seen any state of the
+// stack. If the stack keeps its state in its own backend, the server goes by the state that the last run saw.
 func (c *Control) StateIsEmpty(ctx context.Context, stack string) (empty, seen bool, err error) {
 	from, err := c.store.IndexSources(ctx, stack)
 	if err != nil || from.State == nil && from.OwnBackend == nil && from.Applied == nil {

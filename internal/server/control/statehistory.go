@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// diffMax is the size of the largest state that is compared, in memory.
+// diffMax is the size in bytes of the largest state that can be diffed. States are compared in memory.
 const diffMax = 16 << 20
 
 // StatesBefore returns a stack's versions before the given one, or its newest for "".
@@ -53,7 +53,8 @@ func (c *Control) DiffStates(ctx context.Context, who identity.Principal, stack,
 	return statediff.Compare(before, after, inputs.Secrets())
 }
 
-// stateToCompare avoids OpenState, because viewing a diff must not count as the lock holder's read.
+// stateToCompare returns the content of a state version for a diff. It does not use [Control.OpenState], because
+// viewing a diff must not be recorded as a read by the holder of the state's lock.
 func (c *Control) stateToCompare(ctx context.Context, who identity.Principal, stack, id string) ([]byte, error) {
 	if id == "" {
 		return []byte(`{"version":4}`), nil

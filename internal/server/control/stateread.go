@@ -96,8 +96,8 @@ func (c *Control) Resources(ctx context.Context, who identity.Principal, stack s
 	return d.Resources, v, err
 }
 
-// Output returns a version's output by index. A caller that may not see it is refused, since an
-// omitted value could be mistaken for the real one.
+// Output returns one output of a state version, by index. A caller that may not see a sensitive output is refused,
+// because a response without the value could be mistaken for the real value.
 func (c *Control) Output(ctx context.Context, who identity.Principal, id string, index int) (state.Output, error) {
 	outputs, all, err := c.stateOutputs(ctx, who, id)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// SurvivingStates returns the undecided states that the caller may see.
+// SurvivingStates returns the states that are newer than the restored database and still await a decision, as far as
+// the caller may see them.
 func (c *Control) SurvivingStates(ctx context.Context, who identity.Principal) ([]v1.SurvivingState, error) {
 	return viewResult(ctx, c, func(v *postgres.View) ([]v1.SurvivingState, error) { return v.SurvivingStates(ctx, who) })
 }
@@ -31,7 +32,8 @@ func (c *Control) OpenSurvivingState(ctx context.Context, who identity.Principal
 	return x, r, err
 }
 
-// AdoptSurvivingState makes a surviving state current, which ends its stack's hold.
+// AdoptSurvivingState makes a surviving state (a state that is newer than the restored database) the current state of
+// its stack, and ends the hold that the restore put on that stack.
 func (c *Control) AdoptSurvivingState(ctx context.Context, who identity.Principal, in v1.AdoptSurvivingState) (postgres.StateVersion, error) {
 	x, body, err := c.OpenSurvivingState(ctx, who, in.State)
 	if err != nil {

@@ -20,7 +20,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// labelStack stores a stack's name, and any rollback, beside its states, once for each process.
+// labelStack stores a label for a stack in the artifact store, beside its states. The label has the stack's name and
+// any rollback, which the search for newer states needs after a database restore. Each process stores it once.
 func (c *Control) labelStack(ctx context.Context, stack string) error {
 	if _, done := c.labelled.Load(stack); done {
 		return nil
@@ -79,7 +80,7 @@ func (c *Control) FindSurvivingStates(ctx context.Context) ([]v1.SurvivingState,
 	return slices.DeleteFunc(all, func(s v1.SurvivingState) bool { return s.Superseded }), err
 }
 
-// writeTimes says when artifacts were stored, by digest.
+// writeTimes maps the digest of each artifact to the time at which the artifact was stored.
 type writeTimes map[string]time.Time
 
 func (c *Control) listByOwner(ctx context.Context, kind string) (map[string]writeTimes, error) {
@@ -89,7 +90,7 @@ func (c *Control) listByOwner(ctx context.Context, kind string) (map[string]writ
 			return nil, err
 		}
 		if err != nil {
-			continue // a stray file
+			continue // a file in the store that is not an artifact
 		}
 		if byOwner[entry.Name.Owner] == nil {
 			byOwner[entry.Name.Owner] = writeTimes{}
@@ -99,7 +100,8 @@ func (c *Control) listByOwner(ctx context.Context, kind string) (map[string]writ
 	return byOwner, nil
 }
 
-// searchStack records the surviving states of one stack. An unreadable state may be newer, so it counts.
+// searchStack records the states of one stack that are newer than the restored database. An unreadable state is
+// recorded too, because it may be newer.
 func (c *Control) searchStack(ctx context.Context, stack string, states, labels writeTimes) error {
 	unknown, err := c.store.UnknownStates(ctx, stack, slices.Collect(maps.Keys(states)))
 	if err != nil || len(unknown)+len(labels) == 0 {
@@ -159,7 +161,7 @@ func listCandidates(owner, label postgres.StateOwner, states writeTimes, unknown
 		changed[rollback.Artifact] = &rollback.Written
 	}
 
-	// Replicas that search at once must insert in the same order.
+	// The states are sorted, because replicas that search at the same time must insert their rows in the same order.
 	for _, digest := range slices.Sorted(maps.Keys(written)) {
 		if _, stored := states[digest]; stored {
 			x := postgres.Survivor{Artifact: digest, StackLabel: owner.StackLabel, LaterName: laterName, Changed: changed[digest]}
@@ -188,13 +190,15 @@ func (c *Control) skimState(ctx context.Context, name artifact.Name) (state.Cont
 	defer r.Close()
 	contents, err := state.Read(r)
 	if err != nil {
-		_, err = io.Copy(io.Discard, r) // repeats the error if it was the store's
+		// Reading on fails again only if the artifact store caused the error. An invalid state thus returns no error.
+		_, err = io.Copy(io.Discard, r)
 		return state.Contents{}, err
 	}
 	return contents, nil
 }
 
-// readLatestLabel returns the last name and the last rollback in a stack's readable labels.
+// readLatestLabel returns a stack's latest name and latest state rollback. It takes them from the stack's labels, which
+// are records in the artifact store, and skips the labels that cannot be read.
 func (c *Control) readLatestLabel(ctx context.Context, stack string, labels writeTimes) (latest postgres.StateOwner, _ error) {
 	for digest := range labels {
 		var label postgres.StateOwner

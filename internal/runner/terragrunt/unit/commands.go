@@ -36,7 +36,7 @@ func (u *Unit) Init(ctx context.Context, directory Initialiser) error {
 		return err
 	}
 	err = u.retry(ctx, func() error {
-		// The upgrade must happen in this init, because Terragrunt copies the lock file next.
+		// -upgrade must take effect in this init, because Terragrunt copies the lock file right after it.
 		directory.SetUpgrade(options.Enabled("-upgrade", false))
 		return u.captureCommands(func() error { return directory.Run(ctx) })
 	})
@@ -98,7 +98,8 @@ func (u *Unit) HookUpdate() (string, error) {
 		return "", err
 	}
 	if u.scanned.CheckMocks(u.outputs, u.work.Settings.Terragrunt.AllowsMock) != nil {
-		// Only a destroy gets this far with a mock, which the unit's hooks could read.
+		// Only a destroy plan can have used mock outputs. Its hooks are not run if a mock may reach more than the
+		// unit's inputs, because a hook could then read the mock.
 		if _, confined := u.scanned.MockedInputs(u.outputs, u.work.Settings.Terragrunt.AllowsMock, nil); !confined {
 			return "", nil
 		}
@@ -159,7 +160,8 @@ func (u *Unit) retry(ctx context.Context, attempt func() error) error {
 			u.Stop()
 			return err
 		}
-		if !u.atCommand && call.Args[0] != "init" { // Terragrunt considers the directory initialised
+		// Terragrunt's retry has skipped init, because it considers the directory initialised.
+		if !u.atCommand && call.Args[0] != "init" {
 			if err := u.enterCall(call); err != nil {
 				return err
 			}

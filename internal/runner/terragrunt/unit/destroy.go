@@ -39,7 +39,9 @@ func (u *Unit) guardMocks(ctx context.Context, session tofu.Session, args []stri
 		u.mockedInputs = inputs
 		return withoutRefresh, nil, nil
 	}
-	if hasResources(ctx, session) { // even the plan would configure the resources' providers with the mocks
+	// With resources in the state, even a plan is refused, because it would configure their providers with mock
+	// outputs.
+	if hasResources(ctx, session) {
 		return nil, nil, ifChanges
 	}
 	return withoutRefresh, ifChanges, nil

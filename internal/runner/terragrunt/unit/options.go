@@ -37,7 +37,9 @@ func (u *Unit) adoptCall(call *unitrun.Call) error {
 	if err != nil {
 		return err
 	}
-	if command == "apply" { // the saved plan must already have the variables and the scope
+	// An apply's variables and targeting options are not passed to the tool, because the saved plan must already have
+	// them.
+	if command == "apply" {
 		u.ofApply = slices.Concat(options.Of(tofu.Variables), options.Of(tofu.Scope))
 		options = slices.Concat(options.Of(tofu.Execution), options.Of(tofu.Display))
 	}

@@ -47,10 +47,10 @@ type Unit struct {
 	// The following fields describe the Terragrunt process that is paused at a call of the tool.
 	run         *unitrun.Run // nil unless Terragrunt is paused
 	command     []string
-	atCommand   bool             // the pause is at the command, not at init
+	atCommand   bool             // Terragrunt is paused at its main command, not at init
 	calledAt    time.Time        // when the pause began
 	ofApply     tofu.Options     // the variables and scope that extra_arguments give to the apply
-	planCopy    string           // where extra_arguments ask for the plan file, for a hook
+	planCopy    string           // the -out path in extra_arguments, at which a hook expects the plan file
 	printed     toolOutput       // the tool's output, kept for Terragrunt's error hooks and retries
 	capturing   bool             // see [Unit.captureCommands]
 	lateFailure *unitrun.Failure // a hook has failed after the tool succeeded
@@ -216,7 +216,8 @@ func (u *Unit) nextCall() error {
 	return u.enterCall(call)
 }
 
-// enterCall gives later commands the directory, environment and arguments of the paused call.
+// enterCall makes later commands use the directory, environment and arguments with which Terragrunt has called the
+// tool. Terragrunt stays paused at that call.
 func (u *Unit) enterCall(call *unitrun.Call) error {
 	rel, err := filepath.Rel(disk.RealPath(u.dir), call.Dir)
 	if err != nil {

@@ -22,7 +22,8 @@ func (u *Unit) restoreVolatile() {
 	}
 	names := u.volatile.Inputs
 	if u.command[0] == "plan" {
-		// A new plan keeps only time stamps and random IDs; a dependency's apply may rightly change other inputs.
+		// A replan reuses only the earlier time stamps and random IDs. Other inputs are computed again, because the
+		// apply of a dependency may have changed them.
 		names = u.volatile.Stamps
 	}
 

@@ -102,7 +102,9 @@ func markLeaves(value, marks any, part rootmodule.Part, selects func(leaf any) b
 	case map[string]any:
 		all := map[string]any{}
 		existing, _ := marks.(map[string]any)
-		maps.Copy(all, existing) // the marks of unknown values have no counterpart in value
+		// Existing marks are copied first, because an unknown attribute can have a mark although it is absent from
+		// value.
+		maps.Copy(all, existing)
 		for name, item := range value {
 			if len(part) == 0 || part[0] == name {
 				all[name] = markLeaves(item, existing[name], part[min(1, len(part)):], selects)

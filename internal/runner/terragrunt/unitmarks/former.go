@@ -33,7 +33,7 @@ func (f FormerUses) markReplaced(before, after, marks any, traced bool) any {
 	kept := map[any]bool{"": true}
 	markLeaves(after, nil, nil, func(leaf any) bool { kept[leaf] = true; return false })
 	return markLeaves(before, marks, nil, func(leaf any) bool {
-		if number, ok := leaf.(float64); ok { // a short number is most likely a default
+		if number, ok := leaf.(float64); ok { // a short number is not masked, because it is most likely a default
 			return !kept[leaf] && !secret.IsCommon(strconv.FormatFloat(number, 'f', -1, 64))
 		}
 		return !kept[leaf] && (traced || !secret.IsCommon(leaf.(string)))

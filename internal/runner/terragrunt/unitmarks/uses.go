@@ -97,7 +97,8 @@ func (u Uses) markResource(text []byte) []byte {
 	added := map[string]any{}
 	for _, name := range u.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()] {
 		kept := rootmodule.Strings([]any{after[name]})
-		if len(u.Parts) > 0 { // the parts tell which of the edited strings are secrets
+		// Edited strings need no blanket masking here, because u.Parts says exactly which of them are secrets.
+		if len(u.Parts) > 0 {
 			kept = append(kept, editedStrings(before[name], after[name])...)
 		}
 		if former := markFormer(before[name], marks[name], kept); mark.Any(former) {
@@ -126,7 +127,8 @@ func editedStrings(before, after any) (texts []string) {
 			texts = append(texts, editedStrings(item, attributes[name])...)
 		}
 	case []any:
-		if items, _ := after.([]any); len(before) == 1 && len(items) == 1 { // a nested block
+		// a list with one item on both sides is taken to be a nested block
+		if items, _ := after.([]any); len(before) == 1 && len(items) == 1 {
 			return editedStrings(before[0], items[0])
 		}
 	}
@@ -142,7 +144,8 @@ func (u Uses) markOutput(name string, text []byte) []byte {
 	if !mark.Any(marks) || output.BeforeSensitive == true {
 		return text
 	}
-	// The new value is masked too, so the output must not seem to lose its sensitivity.
+	// The output's new value is marked as sensitive too. Otherwise the diff would suggest that the output stops being
+	// sensitive.
 	after := markFormer(output.After, output.AfterSensitive, rootmodule.Strings([]any{output.Before}))
 	if mark.Any(output.AfterUnknown) {
 		after = true

@@ -73,7 +73,7 @@ func (f *Forecast) reachesError(summary, file, line, column string) bool {
 			suspect(n.Expr)
 		case *hclsyntax.ObjectConsExpr:
 			if at.Line > n.SrcRange.Start.Line && at.Line < n.SrcRange.End.Line {
-				suspects = nil // the error's line is one of the object's items
+				suspects = nil // the error lies within the object, so only the item on the error's line is a suspect
 			}
 			for _, item := range n.Items {
 				// An error about the object itself has the position of its brace.

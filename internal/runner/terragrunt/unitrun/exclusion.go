@@ -29,7 +29,9 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 	destroy, exclusion := slices.Contains(r.Command, "-destroy"), u.Exclusion
 	mayStopPlan := destroy && exclusion.NoRun != terragrunt.No
 	if exclusion.Covers(destroy) == terragrunt.Maybe || exclusion.If == terragrunt.Maybe && (len(exclusion.Actions) == 0 || mayStopPlan) {
-		if len(u.Blocks["exclude"]) > 0 { // terragrunt find would drop the block without an error
+		// An exclude block that uses a dependency output is refused, because terragrunt find would ignore it without an
+		// error.
+		if len(u.Blocks["exclude"]) > 0 {
 			return problem.New(api.Invalid, "%s: this block uses a dependency output, which Terragrunt does not read when it excludes units", exclusion.Position).
 				WithHint("let a local, a feature flag or get_env decide the condition")
 		}
@@ -44,7 +46,8 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 		return err
 	}
 	if u.Exclusion.Dependencies != terragrunt.No && len(u.DirectUpstreams()) > 0 {
-		// The unit's dependencies have already been planned, so they cannot be skipped.
+		// A block that also excludes the unit's dependencies is an error, because they have already been planned and
+		// cannot be skipped.
 		return problem.New(api.Conflict, "%s: this block excludes the unit and its dependencies in the current environment", u.Exclusion.Position).
 			WithHint("add them to stacks.exclude, or let a variable under env decide the condition")
 	}
@@ -59,7 +62,7 @@ func (u *Unit) chooseStandIn(exclusion terragrunt.Exclusion) (string, error) {
 	for _, command := range []string{"destroy", "refresh", "console"} { // Terragrunt passes the unit's variables to these commands
 		lacks := func(argument string) bool { return !slices.Contains(u.Evaluated.Arguments[command], argument) }
 		if slices.ContainsFunc(u.Evaluated.Arguments["destroy"], lacks) {
-			// Skip a command that would not get every argument that destroy gets, such as a target.
+			// Skip a substitute command whose extra_arguments lack an argument that destroy gets, such as -target.
 			continue
 		}
 		if !exclusion.Names(command) && !u.MayHaveHookFor(command) && (command != "destroy" || !u.HasErrorHooks()) {
@@ -97,7 +100,8 @@ func (r *Run) findExclusion(ctx context.Context) (exclusion terragrunt.Exclusion
 			Actions []string
 		}
 	}
-	text := append([]byte("\n"), out.Bytes()...) // run_cmd may print before the list
+	// The JSON list is searched for at the start of a line, because run_cmd may print other text before it.
+	text := append([]byte("\n"), out.Bytes()...)
 	if decodeJSON(text[max(0, bytes.LastIndex(text, []byte("\n["))):], &units) == nil {
 		for _, found := range units {
 			if found.Path != "." {

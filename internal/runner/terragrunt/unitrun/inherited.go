@@ -172,7 +172,8 @@ func (h *inheritance) findUnread() (dirs []string) {
 	}
 	slices.Sort(dirs)
 	dirs = slices.Compact(dirs)
-	for i := 0; i < len(dirs); i++ { // a copy of a secret is found only by its value, so the units that pass it on are read too
+	// The units that pass a secret on are read too, because a copy of a secret can be recognised only by its value.
+	for i := 0; i < len(dirs); i++ {
 		for _, used := range indirect {
 			other := h.unit.upstreamUnits()[used.dir]
 			if other != nil && !slices.Contains(dirs, used.dir) && slices.Contains(other.Upstreams(), dirs[i]) {

@@ -56,8 +56,9 @@ func DropConsequences(output string) string {
 
 // FindCause returns the first error in the output of a failed Terragrunt, on one line, or "".
 func FindCause(output string) string {
-	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ")        // hooks and run_cmd may print before Terragrunt's first message
-	if _, listed, ok := strings.Cut(errors, " occurred:\n\n* "); ok { // the closing list has positions
+	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ") // hooks and run_cmd may print before Terragrunt's first message
+	// Terragrunt's final list of errors is preferred, because it has source positions.
+	if _, listed, ok := strings.Cut(errors, " occurred:\n\n* "); ok {
 		errors = listed
 	}
 	for line := range strings.Lines(errors) {

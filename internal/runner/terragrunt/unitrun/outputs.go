@@ -17,7 +17,7 @@ type Output struct {
 	Type      any  `json:"type"`
 	Value     any  `json:"value"`
 
-	unknown any // in a preview, the tree that marks the placeholders in Value
+	unknown any // in a preview, marks the parts of Value that are placeholders for unknown values
 	current any // in a preview, the value before the apply
 }
 
@@ -67,7 +67,9 @@ func (u *Unit) receivedOutputs(d terragrunt.Dependency, given Outputs) map[strin
 	shared := slices.ContainsFunc(u.Dependencies, func(other terragrunt.Dependency) bool {
 		return other.Name != "" && other.Name != d.Name && other.Dir == d.Dir
 	})
-	if mayNotRead && (shared || u.readsIndirectly(d.Dir)) { // the outputs may have been read for another block
+	// This dependency block may not read outputs, and Terragrunt may have read the upstream's outputs for another
+	// block, so they do not count for this block.
+	if mayNotRead && (shared || u.readsIndirectly(d.Dir)) {
 		return nil
 	}
 	return given[d.Dir]
@@ -97,7 +99,7 @@ func outputReference(dependency, output string) string {
 func (u *Unit) GetsSecret(input string, given Outputs) bool {
 	refs := slices.Clone(u.Inputs[input])
 	for _, ref := range u.AnyInput {
-		if ref.Key == "" { // as with inputs = dependency.db.outputs
+		if ref.Key == "" { // the reference is to all outputs, as in inputs = dependency.db.outputs
 			refs = append(refs, terragrunt.Ref{Dependency: ref.Dependency, Key: input})
 		} else if _, written := u.Inputs[input]; !written {
 			refs = append(refs, ref)
@@ -190,7 +192,8 @@ func (u *Unit) mockedOutputs(d terragrunt.Dependency, key string, outputs map[st
 	return mocked
 }
 
-// allowsMocks reports whether mock_outputs_allowed_terraform_commands may let the run merge mocks.
+// allowsMocks reports whether a dependency's mock_outputs_allowed_terraform_commands may allow mock outputs for the
+// current command.
 func (u *Unit) allowsMocks(d terragrunt.Dependency) bool {
 	return len(d.MockCommands) == 0 || len(u.commands) == 0 ||
 		slices.ContainsFunc(d.MockCommands, func(command string) bool { return command == "*" || slices.Contains(u.commands, command) })
@@ -214,7 +217,8 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 	case name == "*" && len(outputs) > 0:
 		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
 	case len(outputs) > 0 && !slices.Contains(u.commands, "destroy"):
-		// The following advice is not given for a destroy, because an earlier destroy may have removed the output.
+		// The advice to remove the mock or the reference is not given for a destroy, because an earlier destroy may
+		// have removed the output.
 		reason += ", or it is null"
 		next = "remove the mock and use try, or remove the reference, which counts even in an input that the module does not declare; a new output needs " + d.Dir + " in the same plan"
 	case len(outputs) == 0 && u.upstreamUnits()[d.Dir] != nil && u.upstreamUnits()[d.Dir].Exclusion.Covers(false) == terragrunt.Yes:

@@ -129,7 +129,7 @@ func (r *Run) lockDirs(ctx context.Context, modes map[string]filelock.Mode) erro
 		switch {
 		case ctx.Err() != nil && err != nil:
 			return err
-		case err != nil: // the file system has no locks
+		case err != nil: // continue without a lock on a file system that has no locks
 		case dir == r.unit.Dir:
 			r.untilEnd = append(r.untilEnd, unlock)
 		default:

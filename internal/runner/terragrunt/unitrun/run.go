@@ -30,11 +30,13 @@ const (
 
 // Options configure a [Run].
 type Options struct {
-	Program  string   // Terragrunt
-	Command  []string // the tool's command, which selects hooks and extra_arguments
-	Version  string   // the tool's version
-	Instance string   // the instance that uses the caches; "" if there is none, or if no other instance can use them
-	Planned  Outputs  // outputs that replace the upstreams' current outputs; may be nil
+	Program string   // the Terragrunt program
+	Command []string // the tool's command, which selects hooks and extra_arguments
+	Version string   // the tool's version
+	// Instance is the stack instance that uses Terragrunt's cache directories. It is "" if the stack has no instance,
+	// or if no other instance can use those directories.
+	Instance string
+	Planned  Outputs // outputs that replace the upstreams' current outputs; may be nil
 
 	// Reserved reports the environment variables that the configuration may not set. It may be nil.
 	Reserved func(name string) bool
@@ -88,7 +90,8 @@ func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run
 		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which Assize cannot run on Windows", u.Dir).WithHint("use WSL, or a pull request")
 	}
 	u.commands = o.Command[:1:1]
-	if slices.Contains(o.Command, "-destroy") { // the mocks that the plan's apply would allow count for the plan too
+	// A plan may also use the mock outputs that are allowed for the command that applies it: destroy or apply.
+	if slices.Contains(o.Command, "-destroy") {
 		u.commands = append(u.commands, "destroy")
 	} else if o.Command[0] == "plan" {
 		u.commands = append(u.commands, "apply")
@@ -158,7 +161,7 @@ var overridden = lazy.Regexp(`^(TG|TERRAGRUNT)_(ALL|GRAPH|FILTER\w*|CONFIG|WORKI
 
 func terragruntEnvironment(tool tofu.Tool) []string {
 	env := slices.DeleteFunc(slices.Clone(tool.Environ()), overridden().MatchString)
-	return append(env, "TG_TF_PATH="+tool.Path, // for a Terragrunt that a hook starts
+	return append(env, "TG_TF_PATH="+tool.Path, // TG_TF_PATH is for a nested Terragrunt that a hook starts
 		"TG_NON_INTERACTIVE=true", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true", "TG_NO_ENGINE=true",
 		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_CUSTOM_FORMAT=terragrunt: %msg")
 }

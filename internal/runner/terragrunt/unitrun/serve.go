@@ -37,7 +37,7 @@ func (r *Run) serveCall(ctx context.Context, conn net.Conn) {
 		r.mu.Unlock()
 		reply = response{Err: []byte(err.Error() + "\n"), Exit: 1}
 	}
-	_ = json.NewEncoder(conn).Encode(reply) // Terragrunt may have been killed
+	_ = json.NewEncoder(conn).Encode(reply) // a failed reply is ignored, because Terragrunt may have been killed
 }
 
 // closeAfterTerragrunt closes the connection of a paused call only after Terragrunt has
@@ -129,7 +129,8 @@ func (r *Run) readUpstream(ctx context.Context, dir string, call *Call) (reply r
 		return response{Out: []byte("{}")}, nil
 	}
 	if err != nil {
-		// Terragrunt gets no details, because it falls back to mocks after some errors.
+		// The tool's error text is printed but not passed to Terragrunt, which would fall back to mock outputs after
+		// some errors.
 		_, _ = r.output.Write(diagnostics.Bytes())
 		return reply, &Failure{Err: problem.New(problem.Code(err), "cannot read the outputs of %s: %w", dir, err), Output: diagnostics.String()}
 	}

@@ -28,7 +28,7 @@ func isSigned(file, signature string) bool {
 	}
 	defer f.Close()
 	start := make([]byte, 80)
-	n, _ := f.Read(start) // an unreadable file has no signature
+	n, _ := f.Read(start) // an unreadable file counts as not generated
 	return bytes.Contains(start[:n], []byte(signature))
 }
 

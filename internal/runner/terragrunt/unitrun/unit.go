@@ -68,7 +68,7 @@ func parseBlock(files fs.FS, at hcl.Range) (body *hclsyntax.Body) {
 // unit. Call it after Terragrunt has generated the unit.
 func (u *Unit) VolatileParts() terragrunt.Volatile {
 	loaded, err := u.reload()
-	if err != nil { // without volatile parts, an apply refuses every difference
+	if err != nil { // Reporting no volatile parts is safe: the apply then refuses every difference from the plan.
 		return terragrunt.Volatile{}
 	}
 	return loaded.Volatile
