@@ -84,7 +84,7 @@ func (p Pending) DeferralReason(errors []api.Diagnostic) string {
 	for _, o := range findObstacles(errors) {
 		causes = append(causes, o.String())
 	}
-	if len(causes) == 0 { // a report has a limit
+	if len(causes) == 0 { // A run reports only a limited number of diagnostics, so the ones that name the cause may be missing.
 		causes = []string{"the plan needs an unknown or sensitive value"}
 	}
 	return "deferred because " + stack.Abbreviate(causes, 3) + "; " + p.Explain()

@@ -31,7 +31,7 @@ func (o Outputs) toExpression() string {
 		out := o[name]
 		kind := out.Type
 		if out.AfterUnknown == true || !fitsType(out.After, out.AfterUnknown, kind) {
-			kind = nil // the type belongs to the output's previous value
+			kind = nil // the recorded type is that of the output's previous value, so do not use it
 		}
 		value := formatExpression(out.After, out.AfterUnknown, kind)
 		if anyMarked(out.AfterSensitive) {
@@ -56,7 +56,7 @@ func markChanges(before, after, hidden, kind any) string {
 		old, _ := before.(map[string]any)
 		unknown, _ := hidden.(map[string]any)
 		names := memberNames(members, unknown)
-		// A new key may be a secret, unless it is a plain lower-case word.
+		// A new map key may itself be a secret, unless it is a plain lower-case word.
 		maybeSecret := func(name string) bool {
 			_, kept := old[name]
 			return !kept && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != ""

@@ -66,7 +66,8 @@ func (m *Mirroring) rewriteInputs(dir string) error {
 	var locals bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(m.Inputs)) {
 		text, ok := inputExpression(m.Inputs[name], declared[name])
-		// Defer the stack, because its apply would otherwise make changes that the preview has not shown.
+		// If the input cannot be expressed, defer the stack, because its apply would otherwise make changes that the
+		// preview has not shown.
 		if !ok {
 			return &unitrun.DeferError{Reason: "the input " + name + " may depend on an output that is known only after the apply, and a preview cannot tell which of its parts are known"}
 		}
@@ -114,7 +115,8 @@ func (m *Mirroring) inputEdits(name string, text []byte, declared map[string]hcl
 	return edits, nil
 }
 
-// unknownValidation keeps a variable among the plan's checks, with an unknown result.
+// unknownValidation is the body of a variable block whose validation has an unknown result. It keeps the variable
+// listed among the plan's checks.
 const unknownValidation = `{
 default = %q
 validation {
@@ -172,7 +174,7 @@ func applyEdits(text []byte, edits []edit) (edited []byte) {
 // that would make a known part unknown.
 func inputExpression(input unitrun.UnknownInput, declaration hclsyntax.Attributes) (text string, ok bool) {
 	text, ok = unknown, input.Unknown == true
-	if attribute := declaration["type"]; attribute != nil { // without one, the tool takes the input as a string
+	if attribute := declaration["type"]; attribute != nil { // without a declared type, the tool takes the input as a string
 		if kind, defaults, diags := typeexpr.TypeConstraintWithDefaults(attribute.Expr); !diags.HasErrors() {
 			value := typedInput(input, kind, defaults)
 			text = valueExpression(value)
@@ -211,7 +213,8 @@ func typedInput(input unitrun.UnknownInput, kind cty.Type, defaults *typeexpr.De
 	return converted
 }
 
-// withUnknowns makes the marked parts of a literal unknown. ok is false if the marks do not fit it.
+// withUnknowns returns value with the parts that are true in marks replaced by unknown values. ok is false if marks
+// does not have the shape of value.
 func withUnknowns(value cty.Value, marks any) (_ cty.Value, ok bool) {
 	list, isList := marks.([]any)
 	object, isObject := marks.(map[string]any)

@@ -16,23 +16,23 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// Files added to a module: override redirects its reads, preset holds defaults, and both names
-// begin with prefix.
+// The files that a preview adds to a module. override redirects the module's reads of other states, preset holds their
+// default values, and both names begin with prefix.
 const (
 	prefix   = "assize_preview_"
 	override = "assize_preview_override.tf"
 	preset   = "assize_preview_defaults.tf.json"
 )
 
-// private is Assize's own directory. The mirror includes only its working directory for
-// specifications.
+// private is the directory in which Assize keeps its own files. Of its contents, a preview's mirror tree includes only
+// the working directory of CUE specifications.
 const private = ".assize"
 
 // A Mirroring describes one stack to plan and the upstream outputs to plan against.
 type Mirroring struct {
 	Root      string // absolute: everything below it can be reached from the mirror
-	Into      string // absolute: a new directory, which the caller removes
-	Path      string // of the stack, relative to the root, with slashes
+	Into      string // the absolute path of a new directory for the mirror, which the caller removes
+	Path      string // the stack's path, relative to the root, with slashes
 	Tool      string // tofu or terraform
 	DataDir   string // absolute: the stack's initialised data directory; pass it to the tool as TF_DATA_DIR
 	Reading   scan.Reading
@@ -161,8 +161,8 @@ func (b *mirror) linkEntry(name string, mode fs.FileMode) error {
 	return symlink.Create(target, b.pathOf(name))
 }
 
-// linkData puts the data directory where the stack has it: the tool records fetched modules by
-// paths that may point into it.
+// linkData links the stack's data directory into the mirror at the same relative path, because the tool records fetched
+// modules by paths that may point into that directory.
 func (b *mirror) linkData(dir, data string) error {
 	rel, err := filepath.Rel(filepath.Join(b.root, dir), data)
 	if err != nil || !filepath.IsLocal(rel) { // Rel fails across Windows drives

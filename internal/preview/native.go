@@ -78,8 +78,9 @@ func isPreviewProvider(provider string) bool {
 	return provider == providerAddress("tofu") || provider == providerAddress("terraform")
 }
 
-// recordRead adds a pending read to the prior state, where a real plan has it, with the outputs
-// that are fully known. Masking and the comparison with the real plan find them there.
+// recordRead adds a deferred data source to the plan's prior state, where a real plan has it, with those of its outputs
+// that are fully known. The masking of secrets and the comparison with the real plan look for the outputs in the prior
+// state.
 func recordRead(plan, read object) {
 	change := read.objectAt("change")
 	values := change.objectAt("after")
@@ -121,8 +122,8 @@ func (o object) ensureModule(address string) object {
 	return child
 }
 
-// removeUnread removes deferred data sources from a module and its children: once the upstream is
-// applied, every plan reads them first.
+// removeUnread removes the data sources that the preview deferred from a module and its children. Once the upstream
+// stack is applied, a real plan reads them at plan time, so it does not list them.
 func removeUnread(module object) {
 	if resources := module.listAt("resources"); resources != nil {
 		if resources = slices.DeleteFunc(resources, usesPreviewProvider); len(resources) > 0 {

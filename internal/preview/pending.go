@@ -58,7 +58,7 @@ func (p Pending) Upstreams() Upstreams {
 	for _, s := range p {
 		out[s.State] = s.Outputs
 	}
-	delete(out, stack.State{}) // of stacks whose state is not known
+	delete(out, stack.State{}) // drop the entry of stacks whose state address is not known
 	return out
 }
 
@@ -74,8 +74,8 @@ func (p Pending) Explain() string {
 // unavailableValue matches the tools' diagnostics about unknown or sensitive values.
 var unavailableValue = lazy.Regexp(`until apply|after apply|not yet known|[Ss]ensitive`)
 
-// Annotate adds [Pending.Explain] as a hint to a failed preview's error, if the tool's
-// output blames such a value.
+// Annotate adds [Pending.Explain] as a hint to a failed preview's error, if the tool's output blames an unknown or
+// sensitive value.
 func (p Pending) Annotate(err error, output string) error {
 	_, diagnostics, _ := strings.Cut(output, "Error: ")
 	hint := p.Explain()

@@ -32,9 +32,11 @@ func buildResponse(method string, request []byte) ([]byte, error) {
 		return readDataSource(request)
 	case "/tfplugin6.Provider/ValidateProviderConfig", "/tfplugin6.Provider/ConfigureProvider",
 		"/tfplugin6.Provider/ValidateDataResourceConfig", "/tfplugin6.Provider/StopProvider":
-		return nil, nil // no diagnostics, and nothing to stop: other stacks may be planning
+		// Succeed without doing anything. StopProvider must not stop the provider, because other stacks may be planning
+		// with it.
+		return nil, nil
 	}
-	return nil, status.Error(codes.Unimplemented, method) // the tools do without the other calls
+	return nil, status.Error(codes.Unimplemented, method) // OpenTofu and Terraform work without the remaining provider calls
 }
 
 // readDataSource returns a response whose state (1) is the request's config (2).

@@ -14,7 +14,8 @@ import (
 // take that for an unset one, and call a default address or use another login.
 func (m *Mirroring) checkProviders() error {
 	hasUnknown := func(r scan.Read) bool { return m.readsUnknown(r, nil) }
-	if len(m.Inputs) == 0 && !slices.ContainsFunc(m.Reading.Reads, hasUnknown) { // spares parsing the modules
+	// without unknown inputs or outputs, the modules need not be parsed
+	if len(m.Inputs) == 0 && !slices.ContainsFunc(m.Reading.Reads, hasUnknown) {
 		return nil
 	}
 	for _, source := range rootmodule.ProviderSources(filepath.Join(m.Root, m.Path), m.DataDir, m.Tool) {

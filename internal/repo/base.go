@@ -53,7 +53,8 @@ func (c *comparison) mayHaveDeleted() bool {
 }
 
 func (c *comparison) configChanged() bool {
-	target, _ := c.Config.RelativeDir(filepath.Join(c.Config.Root, ConfigName)) // it may be a link
+	// assize.yaml may be a symbolic link, so check its target too
+	target, _ := c.Config.RelativeDir(filepath.Join(c.Config.Root, ConfigName))
 	return slices.Contains(c.changes.Paths, ConfigName) || slices.Contains(c.changes.Paths, target)
 }
 
@@ -83,7 +84,8 @@ func (c *comparison) compareWithBase(base fs.FS) error {
 	return c.addFormerStates(base, old)
 }
 
-// addMovePartners marks the source of each moved entry that the change adds or removes.
+// addMovePartners marks the source stack of each moved entry that the change adds or removes as having changed
+// settings.
 func (c *comparison) addMovePartners(base fs.FS) {
 	for _, name := range c.changes.Paths {
 		if path.Base(name) != DirectoryConfigName {
@@ -122,7 +124,8 @@ func (c *comparison) compareSettings(base fs.FS, old Config) error {
 			was.Stacks = append(was.Stacks, s)
 		}
 	}
-	// A stack may be deleted together with the entry that selected it.
+	// Look for deleted stacks under the old settings too, because a stack may be deleted together with the assize.yaml
+	// entry that selected it.
 	if err := c.addDeleted(base, old, was); err != nil {
 		return err
 	}
@@ -163,7 +166,8 @@ func (c Config) settingsOf(stacks []stack.Stack) map[stack.Key]map[string]any {
 		for i := range policySet.Policies {
 			policySet.Policies[i].At = settings.Position{}
 		}
-		instances, _, _ := c.instanceSettings(s.Key.Path) // the scan has resolved them before
+		// The scan has already resolved these settings, so the error can be ignored.
+		instances, _, _ := c.instanceSettings(s.Key.Path)
 		for _, e := range instances {
 			var unit settings.UnitSettings
 			if s.Unit != "" {
@@ -223,7 +227,8 @@ func (c Config) scanBase(base fs.FS, keys []stack.Key) (stacks []stack.Stack, br
 // optionsFor returns the options for scanning another tree with its own settings files.
 func (c Config) optionsFor(base fs.FS) scan.Options {
 	o := c.atBase()
-	o.Machine, o.External = c.machine(), c.External // so that an unchanged stack has the same state
+	// Scan with the same external inputs as the work tree, so that an unchanged stack gets the same state address.
+	o.Machine, o.External = c.machine(), c.External
 	o.Instances = func(dir string) ([]settings.Effective, []string, error) {
 		d, matched, err := c.directoryIn(base, dir)
 		if err != nil {

@@ -14,8 +14,8 @@ type BaseGroup struct {
 	Keys   []stack.Key
 }
 
-// AffectedSince returns the stacks that are affected since the commit of their own group. It prepares
-// the repository for planning as [Repository.Affected] does, with the warnings of the last group.
+// AffectedSince returns the stacks of each group that are affected by changes since that group's base commit. It
+// prepares the repository for planning as [Repository.Affected] does, and keeps only the warnings of the last group.
 func (r *Repository) AffectedSince(ctx context.Context, groups []BaseGroup) (keys []stack.Key, _ error) {
 	bases, dirs := map[stack.Key]string{}, map[string]string{}
 	for _, group := range groups {

@@ -21,7 +21,7 @@ type Freshness struct {
 	Ref string // the base that was asked for; "" for the default
 
 	Behind   map[string]*api.Behind // by stack key
-	Required bool                   // apply.require_up_to_date, here or on the base
+	Required bool                   // apply.require_up_to_date is set, in the checkout or on the base branch
 	Err      error                  // the comparison failed
 }
 
@@ -126,7 +126,8 @@ func (f Freshness) Warning(key string) string {
 	return text + "; missing commits: " + cmp.Or(strings.Join(commits, ", "), "too old to list")
 }
 
-// Refusals returns the reason against applying a stack, if it must be up to date.
+// Refusals returns the reason why a stack must not be applied, if the settings require it to be up to date with the
+// base branch and it may not be.
 func (f Freshness) Refusals(key string) []problem.Notice {
 	message := f.Warning(key)
 	if !f.Required || message == "" {

@@ -24,14 +24,15 @@ import (
 // A PatternProblem is a stacks pattern of a policy or exception that misses the stacks it was
 // probably written for (docs/reference/configuration.md#stack-patterns).
 type PatternProblem struct {
-	Setting string // where it is written
+	Setting string // the setting that contains the pattern
 	Pattern string
-	Below   string // a missed stack below a folder that it matches; "" if it matches nothing
-	Partial bool   // it also matches a stack
+	Below   string // a stack that the pattern misses, below a folder that it matches; "" if the pattern matches nothing
+	Partial bool   // the pattern also matches at least one stack
 
-	NoInstance bool // its directories have no such instance
+	NoInstance bool // the pattern names an instance that none of its directories has
 
-	// Replacement is set if the pattern's syntax turns a policy off. It covers the stacks meant.
+	// Replacement is set if the pattern has syntax that cannot match, and so turns a policy off. It is a pattern that
+	// covers the stacks that the author meant.
 	Replacement string
 }
 
@@ -124,7 +125,8 @@ func (c Config) lintPolicyPatterns(current string, known []stack.Stack) (out []P
 func (c Config) lintExceptionPatterns(current string, known []stack.Stack) (out []PatternProblem) {
 	for _, file := range c.governingConfigs() {
 		name := file.Settings.PolicySet(file.rootFrom(c), ".").Exceptions.Value
-		// A server checks pull requests, which must not make it read outside their checkout.
+		// Read the exceptions file only if it is inside the checkout. A server checks pull requests, and they must not
+		// make it read other files.
 		if _, err := relativeToRoot(file.Root, resolvePath(c.Root, name)); name != "" && err == nil {
 			out = append(out, c.patternCheck(file, current, known).lintExceptionPatterns(readExceptions(c.Root, name))...)
 		}
@@ -152,7 +154,7 @@ type patternCheck struct {
 	root    string
 	rules   scan.Rules
 	tool    string
-	current string          // "" for the whole repository
+	current string          // the directory that the command is about; "" for the whole repository
 	known   map[string]bool // stack directories, which need not be read again
 	units   []string        // the directories in known that are Terragrunt units; they may not exist on disk
 
@@ -189,7 +191,7 @@ func (p patternCheck) lintPatterns(setting string, patterns []string, instances 
 	}
 	files, err := scan.Checkout(p.root)
 	if err != nil {
-		return nil // reading the policies fails too
+		return nil // reading the policies will fail too, and report the error
 	}
 	globs := slices.Clone(patterns)
 	for i := range globs {
@@ -228,7 +230,8 @@ func (p patternCheck) replacementPattern(files fs.FS, glob string, all []string)
 	return ""
 }
 
-// checkGlob checks one of the globs in all.
+// checkGlob checks whether one stack pattern misses the stacks that it was probably written for. all is the list of
+// patterns that glob belongs to.
 func (p patternCheck) checkGlob(files fs.FS, glob string, all []string) (m PatternProblem, ok bool) {
 	recursive := withDescendants(glob)
 	if p.current != "" && doublestar.MatchUnvalidated(recursive, p.current) {
@@ -253,7 +256,8 @@ func (p patternCheck) checkGlob(files fs.FS, glob string, all []string) (m Patte
 		}
 	}
 	base, _ := doublestar.SplitPattern(recursive)
-	if p.current != "" && !missesCurrent && terragrunt.IsGenerated(glob) { // only a scan can tell
+	// only a full scan can tell which units Terragrunt generates
+	if p.current != "" && !missesCurrent && terragrunt.IsGenerated(glob) {
 		return m, false
 	}
 	if info, err := fs.Lstat(files, base); err != nil || !info.IsDir() { // no stack's path has a link in it
@@ -276,14 +280,15 @@ func (p patternCheck) checkGlob(files fs.FS, glob string, all []string) (m Patte
 		configured = configured || contents.Deployable || contents.Configuration && matched
 		if contents.Deployable && matched {
 			m.Partial = true
-			return fs.SkipDir // stacks nested in a matched one are left out on purpose
+			return fs.SkipDir // stacks nested in a matched stack are assumed to be left out on purpose
 		}
 		if contents.Deployable && !matchesAny(all, dir) && !matchesAny(p.rules.Modules, dir) && !matchesAny(p.rules.Exclude, dir) {
 			m.Below = dir
 		}
 		return nil
 	})
-	if err != nil || m.Partial && p.current != "" && !missesCurrent { // an unreadable part may contain a match
+	// after a read error, report nothing: the unread part of the tree may contain a match
+	if err != nil || m.Partial && p.current != "" && !missesCurrent {
 		return m, false
 	}
 	return m, m.Below != "" || !configured
@@ -297,7 +302,7 @@ func (p patternCheck) inspectDir(files fs.FS, dir string) scan.Contents {
 	if contents.Deployable && !contents.Backend && p.isParentModule(dir) {
 		contents.Deployable = false
 	}
-	if p.rules.Terragrunt && p.current != "" { // otherwise all units are known
+	if p.rules.Terragrunt && p.current != "" { // without a current directory, the scan has already listed all units
 		_, err := fs.Stat(files, path.Join(dir, terragrunt.StackName))
 		unit, _ := terragrunt.NewLoader(files, terragrunt.Options{Prefix: p.rules.Prefix}).Load(dir, nil)
 		contents.Configuration = contents.Configuration || err == nil || unit != nil

@@ -19,7 +19,7 @@ func PathInCheckout(dir string) string {
 	if root == "" {
 		return "."
 	}
-	rel, _ := filepath.Rel(root, abs) // both are absolute
+	rel, _ := filepath.Rel(root, abs) // Rel cannot fail, because both paths are absolute
 	return filepath.ToSlash(rel)
 }
 

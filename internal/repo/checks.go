@@ -26,7 +26,8 @@ const (
 	checkBytesMax = 16 << 20
 )
 
-// checkSource returns a check without its files, which a checkout reads in place.
+// checkSource returns the definition of a check without the content of its files, because a check that runs in a
+// checkout reads them in place.
 func checkSource(c settings.Check) policy.Source {
 	definition := checkspec.Definition{Command: c.Command, Format: check.Format(c.Format), BeforePlan: c.Stage == settings.BeforePlan,
 		Timeout: c.Timeout, Secrets: c.Secrets, Globs: c.Files, Scans: c.Scans, BlockUnchanged: c.BlockUnchanged, MinSeverity: check.Severity(c.MinSeverity)}
@@ -43,18 +44,19 @@ func (c Config) CheckSecrets() (names []string) {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// isParentModule reports whether a directory above a stack is not a stack itself, as with
-// source = "../". That takes a scan, so other directories are not examined.
+// isParentModule reports whether a directory above a stack is not a stack itself, as when the stack calls it with
+// source = "../". Finding out needs a scan, so it returns false at once for a directory that is above no stack.
 func (p patternCheck) isParentModule(dir string) bool {
 	isBelow := func(other string) bool { return other != "" && (dir == "." || strings.HasPrefix(other, dir+"/")) }
 	if p.scanOnce == nil || !isBelow(p.current) && !slices.ContainsFunc(slices.Collect(maps.Keys(p.known)), isBelow) {
 		return false
 	}
-	result, err := p.scanOnce() // commands that need the scan report its failure
+	result, err := p.scanOnce() // a scan error is ignored here; the commands that need the scan report it
 	return err == nil && !slices.ContainsFunc(result.Stacks, func(s stack.Stack) bool { return s.Key.Path == dir })
 }
 
-// lintCheckPatterns examines the directories in a check's patterns as a policy's, and then their instances.
+// lintCheckPatterns validates the stack patterns of a check. It examines their directory parts as it does a policy's
+// patterns, and then their instance names.
 func (p patternCheck) lintCheckPatterns(setting string, patterns []string) (out []PatternProblem) {
 	dirs := make([]string, len(patterns))
 	for i, pattern := range patterns {
@@ -79,8 +81,9 @@ func (p patternCheck) lacksInstance(pattern string) bool {
 	return err == nil && !slices.ContainsFunc(result.Stacks, func(s stack.Stack) bool { return alone.Covers(s.Key) })
 }
 
-// CheckFileWarnings reports, for the checks of some stacks, which files of a pull request they take from the
-// default branch instead, and which others may influence them. c is the default branch's configuration.
+// CheckFileWarnings returns warnings about the files that a pull request changes, for the checks that cover the given
+// stacks. They name the changed files that a check takes from the default branch instead, and the other changed files
+// that may influence a check. c is the default branch's configuration.
 func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warnings []string) {
 	changed = slices.Sorted(slices.Values(changed))
 	checks := map[string][]string{} // the names of checks, by the warning text that they share
@@ -162,7 +165,7 @@ func ReadCheck(root string, src policy.Source) (checkspec.Spec, error) {
 		}
 		info, broken := dir.Stat(name)
 		if broken == nil && info.IsDir() && checkspec.OwnsDirectory(owns, name) {
-			return fs.WalkDir(dir.FS(), name, visit) // os.Root ends a cycle of links
+			return fs.WalkDir(dir.FS(), name, visit) // a cycle of links cannot recurse forever, because os.Root fails on it
 		}
 		if broken != nil || !info.Mode().IsRegular() || !owns(name) { // a broken link must not fail every pull request
 			return nil

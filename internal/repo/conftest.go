@@ -62,7 +62,7 @@ func (c *Conftest) setOption(key string, value any) (want string, ok bool) {
 	fields := map[string]any{
 		"policy": &c.Policy, "data": &c.Data, "namespace": &c.Namespaces, "all-namespaces": &c.AllNamespaces,
 		"combine": &c.Combine, "fail-on-warn": &c.FailOnWarn, "no-fail": &c.NoFail, "no-color": &c.NoColor, "output": &c.Output,
-		"rego-version": new(string), // detected per file
+		"rego-version": new(string), // accepted and ignored, because the Rego version is detected per file
 	}
 	switch field := fields[strings.ToLower(key)].(type) {
 	case *bool:
@@ -104,7 +104,7 @@ func ConftestApplies(dir string, paths []string) (applies bool) {
 	for _, path := range SplitPaths(dir, paths) {
 		src, err := ReadPolicyAs(dir, path, api.Rego)
 		if err != nil {
-			continue // another language, or an error that evaluation reports
+			continue // the policy is not Rego, or has an error that evaluation will report
 		}
 		if src.Bundle != nil || !filepath.IsLocal(path) {
 			return false

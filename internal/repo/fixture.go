@@ -20,7 +20,7 @@ const wantExt = ".want"
 // A Fixture is a plan to test a policy with, and the expected result
 // (docs/reference/testing.md#fixtures).
 type Fixture struct {
-	Name    string // NAME.json and NAME.want
+	Name    string // the NAME in the fixture's file names, NAME.json and NAME.want
 	Plan    []byte
 	Want    []byte
 	HasWant bool

@@ -26,7 +26,7 @@ func (c Config) ReadFormerCode(ctx context.Context, ref, applied string) (codeed
 		return nil, err
 	}
 	if head, _ := checkout.Head(ctx); ref == "" && applied != "" && base.Commits[0] == head {
-		if earlier, err := checkout.Base(ctx, applied, event); err == nil { // the clone may have lost it
+		if earlier, err := checkout.Base(ctx, applied, event); err == nil { // the clone may no longer have the applied commit
 			base = earlier
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// FormerDependencies returns [stack.Graph.FormerDependencies] for the selected stacks, and for the others
-// that the change edits. Each is compared with its last applied commit if that is known, and otherwise
-// with the base of h.
+// FormerDependencies returns [stack.Graph.FormerDependencies] for the selected stacks, and for any other stacks that
+// the change edits. Each stack is compared with its last applied commit if that is known, and otherwise with the base
+// commit of h.
 func (r *Repository) FormerDependencies(ctx context.Context, h *MoveHistory, selected []stack.Key) (map[string][]string, error) {
 	if r.checkout == nil {
 		return nil, nil
@@ -81,6 +81,6 @@ func (r *Repository) graphAt(ctx context.Context, commit string) (stack.Graph, e
 	if err := errors.Join(err, tree.Close()); err != nil {
 		return stack.Graph{}, err
 	}
-	g, _ := stack.Build(scanned.Scanned) // nothing was applied from a commit with duplicate keys
+	g, _ := stack.Build(scanned.Scanned) // Build fails on duplicate keys, but nothing can have been applied from such a commit
 	return g, nil
 }

@@ -36,7 +36,7 @@ func RestoreSettings(ctx context.Context, checkout *git.Checkout, commit string)
 	}
 	for _, former := range commits {
 		data, err := checkout.ReadAt(ctx, former, source)
-		if err != nil || len(data) > settingsMax { // that commit deleted it
+		if err != nil || len(data) > settingsMax { // the file was deleted in that commit, or is too large
 			continue
 		}
 		if _, err := settings.ParseRoot(ConfigName, data); err == nil {

@@ -47,8 +47,9 @@ func (m *Moves) scanBackends(ctx context.Context, commit, dir string) (map[stack
 	return once.(scanning)()
 }
 
-// findBackend returns a key's backend in a commit. If the directory had no instances then, and this instance alone
-// takes over its state, the result is the directory's backend.
+// findBackend returns the backend that a stack key had in a commit. If the key names an instance, its directory had no
+// instances in that commit, and only this instance takes over the directory's state, the result is the directory's
+// backend.
 func (m *Moves) findBackend(ctx context.Context, commit, key string) (_ statemove.Backend, found bool, _ error) {
 	k := parseKey(key)
 	backends, err := m.scanBackends(ctx, commit, k.Path)
@@ -60,7 +61,7 @@ func (m *Moves) findBackend(ctx context.Context, commit, key string) (_ statemov
 	return backend, found, err
 }
 
-// listTakers returns the declared entries that take the former state of a matching key.
+// listTakers returns the declared moved entries that take over the former state of a stack whose key matches.
 func (m *Moves) listTakers(matches func(stack.Key) bool) (entries []statemove.Entry) {
 	for _, e := range m.Entries {
 		if e.TakesFormerState() && !e.Dropped && matches(parseKey(e.Source)) {
@@ -74,7 +75,7 @@ func (m *Moves) listTakersOf(key string) []statemove.Entry {
 	return m.listTakers(func(source stack.Key) bool { return source.String() == key })
 }
 
-// isContested reports whether several stacks would take a key's former state.
+// isContested reports whether the moved entries would give the former state of a stack key to several stacks.
 func (m *Moves) isContested(key string) bool {
 	takers := m.listTakersOf(key)
 	return slices.ContainsFunc(takers, func(e statemove.Entry) bool { return e.Destination != takers[0].Destination })
@@ -89,7 +90,8 @@ func (m *Moves) FindCurrentBackend(ctx context.Context, key string) (statemove.B
 	return backend, err
 }
 
-// listBackends yields the backends that a key has had, the likeliest first. Each may take a scan.
+// listBackends yields the backends that a stack key has had, the likeliest first. Finding each one may need a scan of a
+// commit.
 func (m *Moves) listBackends(ctx context.Context, key string) iter.Seq2[statemove.Backend, error] {
 	return func(yield func(statemove.Backend, error) bool) {
 		for _, applied := range m.history.Applied {
@@ -162,7 +164,7 @@ func (m *Moves) Locate(ctx context.Context, side statemove.Side) iter.Seq2[state
 		}
 		taken := len(m.listTakersOf(side.Key)) > 0
 		if taken && m.mayStillBeStack(parseKey(side.Key).Path) {
-			yield(statemove.Backend{}, nil) // the runner refuses an empty backend
+			yield(statemove.Backend{}, nil) // yield an empty backend, which makes the runner refuse the move
 			return
 		}
 
@@ -214,7 +216,7 @@ func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, 
 	if s, _ := m.repository.Graph.Stack(k); s.State.ID == "" || !m.isLeft(backends[was], statemove.Backend{}) {
 		return "", statemove.Backend{}, nil
 	}
-	// Unlike the graph's state, this backend does not depend on an earlier init.
+	// Look up the current backend in the files, because the graph's state address may come from an earlier init.
 	current, err := m.FindCurrentBackend(ctx, k.String())
 	if !m.isLeft(backends[was], current) {
 		return "", statemove.Backend{}, err
@@ -222,7 +224,8 @@ func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, 
 	return was.String(), backends[was], err
 }
 
-// findReplacedInstance returns the only former instance that dir has lost without an entry, or the zero key.
+// findReplacedInstance returns the former instance of dir that no longer exists and whose state no moved entry takes
+// over. It returns the zero key unless there is exactly one such instance.
 func (m *Moves) findReplacedInstance(former map[stack.Key]statemove.Backend, dir string) stack.Key {
 	lost := slices.DeleteFunc(slices.Collect(maps.Keys(former)), func(k stack.Key) bool {
 		_, remains := m.repository.Graph.Stack(stack.Key{Path: dir, Instance: k.Instance})

@@ -22,7 +22,8 @@ import (
 // another assize.yaml governs, is not gone. Warnings name the directories that could not be
 // determined.
 func (c Config) Gone(base fs.FS, now scan.Result, changed []string) (gone []stack.Key, warnings []string, err error) {
-	here := map[string][]stack.Key{} // a broken directory's stacks are unknown
+	// The current stacks, by directory. A directory with errors has a nil entry, because its stacks are unknown.
+	here := map[string][]stack.Key{}
 	for _, dir := range now.Broken {
 		here[dir] = nil
 	}
@@ -62,16 +63,17 @@ func (c Config) atBase() scan.Options {
 	return scan.Options{Rules: c.scanRules(), Tool: c.Settings.Tool.Value, Cache: scan.OpenCache(c.Root)}
 }
 
-// goneDirectories returns the directories that are stacks in base but not now. That depends on a
-// directory's own files and its callers, so each candidate has changed or is now called. Usually no
-// candidate was a stack, and the rest of the base need not be read.
+// goneDirectories returns the directories that are stacks in base but no longer are. Being a stack depends only on a
+// directory's own files and its callers, so only directories that have changed or are now called as modules are
+// examined. Usually none of them was a stack, and the rest of the base need not be read.
 func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, isHere func(string) bool) (gone, warnings []string, err error) {
 	o := c.atBase()
 	suspects := slices.Concat(now.Called, now.Linked)
 	for _, name := range changed {
 		suspects = append(suspects, name, path.Dir(name))
 	}
-	// The modules that units use may have a backend block, but they still exist.
+	// A module that a Terragrunt unit uses may have a backend block and so look like a former stack. It still exists,
+	// so it is not reported as gone.
 	suspects = slices.DeleteFunc(suspects, func(dir string) bool {
 		_, usedByUnit := slices.BinarySearch(now.Units.Modules, dir)
 		return usedByUnit
@@ -93,8 +95,9 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 	return gone, warnings, nil
 }
 
-// explainFormerUnits warns about units that are gone and may never have been applied. These are the units that are now
-// templates of a stack file, and the removed units that were excluded. rest is gone without the templates.
+// explainFormerUnits warns about Terragrunt units that are gone and may never have been applied. These are the units
+// that are now templates of a stack file, and the removed units that were excluded. rest lists the directories in gone
+// that are not templates.
 func explainFormerUnits(was, now scan.Result, gone []string, isHere func(string) bool) (rest, warnings []string) {
 	reasons := map[string]string{}
 	definedIn := map[string]string{}
@@ -119,9 +122,8 @@ func explainFormerUnits(was, now scan.Result, gone []string, isHere func(string)
 	return rest, groupWarnings(reasons, ": ")
 }
 
-// droppedInstances returns the instances that the directory's own files declared in base and no longer do.
-// If it had no instances, its only stack is not reported, since one of the new instances may be
-// that stack.
+// droppedInstances returns the instances that the directory's own files declared in base and no longer declare. If the
+// directory had no instances in base, its only stack is not reported, since one of the new instances may be that stack.
 func (c Config) droppedInstances(base fs.FS, dir string, here []stack.Key) (gone []stack.Key, err error) {
 	d, matched, err := c.directoryIn(base, dir)
 	if err != nil {

@@ -24,9 +24,9 @@ type Declaration struct {
 	Commit string
 }
 
-// LastDeclared finds, for each key, the newest of tip and its first parents that has the stack or a
-// readable .assize.yaml for it. It resolves that file under the root settings of c, as if it were still there.
-// The root directory of c is a work tree of tip, or "".
+// LastDeclared finds, for each stack key, the newest commit among tip and its first parents that has the stack or a
+// readable .assize.yaml for it. It resolves that file under the root settings of c, as if the file still existed.
+// c.Root must be a work tree of tip, or "".
 func (c Config) LastDeclared(ctx context.Context, checkout *git.Checkout, tip string, keys []stack.Key) (map[stack.Key]Declaration, error) {
 	if len(keys) == 0 {
 		return nil, nil
@@ -87,8 +87,8 @@ func (c Config) declaresInstance(dir, file string) bool {
 	return (inside || dir == ".") && doublestar.MatchUnvalidated(c.Settings.Stacks.FromVarFiles.Value, name)
 }
 
-// readDeclarations returns the settings of a directory's stacks in a commit. Invalid settings declare
-// none, so the version before them counts.
+// readDeclarations returns the settings of a directory's stacks in a commit. It returns no stacks for invalid settings,
+// so that the caller uses an earlier version of them.
 func (c Config) readDeclarations(ctx context.Context, checkout *git.Checkout, commit, dir string) ([]settings.Effective, error) {
 	files, err := checkout.ListAt(ctx, commit, dir)
 	if !slices.ContainsFunc(files, func(file string) bool { return c.declaresStack(dir, file) }) {

@@ -55,7 +55,7 @@ func (r *Repository) leftOutChanges() (warnings []problem.Notice, err error) {
 		}
 	}
 	for _, w := range r.Scan.Notes {
-		if w.Cause == stack.LeftOut || w.Cause == stack.CalledStack { // already reported
+		if w.Cause == stack.LeftOut || w.Cause == stack.CalledStack { // the scan has already warned about this directory
 			delete(dirs, w.Dir)
 		}
 	}

@@ -10,10 +10,11 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// This file tells the entries that a change adds from older ones.
+// This file distinguishes the moved entries that a change adds from those that existed before it.
 
-// markSettled marks the moved entries that were already applied, or that the base has. An entry still counts if it has
-// since gained an instance, followed a renamed directory, or been copied along with its source and destination stacks.
+// markSettled marks the moved entries that were already applied, or that the base commit has. An entry still counts as
+// the same entry if it has since gained an instance, followed a renamed directory, or been copied along with its source
+// and destination stacks.
 func (m *Moves) markSettled(base fs.FS) {
 	var older []statemove.Entry
 	for _, applied := range m.history.Applied {
@@ -36,7 +37,8 @@ func (m *Moves) markSettled(base fs.FS) {
 				return false
 			}
 			was, now := parseKey(old.Source), parseKey(e.Source)
-			if instance := parseKey(e.Destination).Instance; now.Instance != "" && now.Instance != instance { // it names another instance
+			// the source names a different instance from the destination
+			if instance := parseKey(e.Destination).Instance; now.Instance != "" && now.Instance != instance {
 				return was == now && parseKey(old.Destination).Instance == instance
 			}
 			return hasNewSource || was.Path == now.Path
@@ -44,7 +46,8 @@ func (m *Moves) markSettled(base fs.FS) {
 	}
 }
 
-// unsettleUnknownSources treats an entry as new for as long as it names a directory that had no stack when it was added.
+// unsettleUnknownSources keeps treating a moved entry as new if its source is gone, and the source's directory had no
+// stack even when the entry was added.
 func (m *Moves) unsettleUnknownSources(ctx context.Context) error {
 	for i, e := range m.Entries {
 		commits := m.commits[e.Source]
@@ -71,7 +74,8 @@ func (m *Moves) unsettleUnknownSources(ctx context.Context) error {
 }
 
 // markExisted marks the new moved entries whose source existed under that spelling, either at the base or before the
-// commit that added the entry. The second is needed because an environment's base can be older than the object.
+// commit that added the entry. The second check is needed because an environment's base commit can be older than the
+// moved object.
 func (m *Moves) markExisted(ctx context.Context) error {
 	bySource := map[string][]*statemove.Entry{}
 	for i, e := range m.Entries {

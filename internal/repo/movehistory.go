@@ -32,7 +32,7 @@ type MoveHistory struct {
 // An AppliedMove is a move that was applied, and whose entry may no longer be on any branch.
 type AppliedMove struct {
 	Entry   statemove.Entry
-	Backend statemove.Backend // of the destination, if it was recorded
+	Backend statemove.Backend // the destination's backend, if it was recorded
 }
 
 // ReadMoveHistory reads the base ref, which may be "", and the default branch. It does not scan the repository.
@@ -65,7 +65,8 @@ func readMoveHistory(ctx context.Context, checkout *git.Checkout, tips []string,
 	return h, err
 }
 
-// findReviewBase returns the merge base. On the base branch itself, and without edits, the change is the last commit.
+// findReviewBase returns the commit before the change under review, which is usually the merge base. On the base branch
+// itself it returns HEAD if stacks have uncommitted edits, and otherwise the parent of HEAD.
 func (c Config) findReviewBase(ctx context.Context, checkout *git.Checkout, ref string, event git.Event) string {
 	head, _ := checkout.Head(ctx) // "" before the first commit
 	base, err := checkout.Base(ctx, ref, event)
@@ -74,7 +75,8 @@ func (c Config) findReviewBase(ctx context.Context, checkout *git.Checkout, ref 
 	}
 	changes, err := checkout.Changes(ctx, git.Base{Commits: []string{head}})
 	isEdit := func(name string) bool {
-		return path.Base(name) != ".terraform.lock.hcl" && c.declaresStack(path.Dir(name), name) // init writes that file
+		// init writes the lock file, so a change to it does not count as an edit
+		return path.Base(name) != ".terraform.lock.hcl" && c.declaresStack(path.Dir(name), name)
 	}
 	if err != nil || slices.ContainsFunc(changes.Paths, isEdit) {
 		return head
@@ -83,7 +85,7 @@ func (c Config) findReviewBase(ctx context.Context, checkout *git.Checkout, ref 
 	return cmp.Or(append(parents, head)...)
 }
 
-// IsEmpty reports whether the repository is known to have no entry, and to have had none.
+// IsEmpty reports whether the repository is known to have no moved entry, now or in its history.
 func (h *MoveHistory) IsEmpty() bool {
 	return h.checkout != nil && len(h.current)+len(h.versions)+len(h.Applied) == 0
 }

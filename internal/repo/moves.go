@@ -18,21 +18,22 @@ import (
 
 // Moves are all the moved entries of a repository, past and present. Their methods are safe for concurrent use.
 type Moves struct {
-	Entries []statemove.Entry // the declared ones first
+	Entries []statemove.Entry // the moved entries, starting with those that current stacks declare
 
 	repository *Repository
 	history    *MoveHistory
-	// commits holds, for each stack key that an entry names, the commits in which that stack may have another state.
+	// commits holds, for each stack key that a moved entry names, the commits in which that stack may have had a
+	// different state address.
 	commits    map[string][]string
 	backends   sync.Map                          // the results of [Moves.scanBackends]
-	formerDirs func() (map[string]string, error) // as in [Repository], also if the command names its stacks
+	formerDirs func() (map[string]string, error) // computes Repository.FormerDirs, even if the command names its stacks
 }
 
-// ListMoves combines the entries of the work tree with those of its history.
+// ListMoves combines the moved entries of the work tree with those of its Git history.
 func (r *Repository) ListMoves(ctx context.Context, h *MoveHistory) (*Moves, error) {
 	m := &Moves{Entries: r.Graph.Moves(), repository: r, history: h, commits: map[string][]string{}}
 	m.formerDirs = sync.OnceValues(func() (map[string]string, error) {
-		compared := *r // the command's own selection and warnings stay
+		compared := *r // work on a copy, so that the command's own stack selection and warnings are not overwritten
 		_, err := compared.Affected(ctx, h.base())
 		return compared.FormerDirs, err
 	})
@@ -59,8 +60,8 @@ func (r *Repository) ListMoves(ctx context.Context, h *MoveHistory) (*Moves, err
 	return m, m.markExisted(ctx)
 }
 
-// parseMoves returns the entries of a settings file, for its own instances and the directory's present ones.
-// An invalid file has none, because nothing could be applied with it.
+// parseMoves returns the moved entries of a settings file, for the instances that the file declares and those that its
+// directory has now. An invalid file has no entries, because nothing could be applied with it.
 func (r *Repository) parseMoves(name string, data []byte) (entries []statemove.Entry) {
 	if len(data) > settingsMax || !bytes.Contains(data, []byte(movedKey)) {
 		return nil
@@ -72,7 +73,8 @@ func (r *Repository) parseMoves(name string, data []byte) (entries []statemove.E
 
 	dir := path.Dir(name)
 	keys := r.Graph.In(dir)
-	// The directory's var files may have declared any instance.
+	// If the directory has no stacks now, its var files may once have declared any instance, so try the instance names
+	// of all stacks.
 	if len(keys) == 0 && r.Config.Settings.Stacks.FromVarFiles.Value != "" {
 		keys = r.Keys()
 	}

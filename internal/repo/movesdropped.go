@@ -14,7 +14,8 @@ import (
 
 // This file finds the moved entries that no current stack declares. They move nothing, but still protect their objects.
 
-// addRenamedTargets repeats the dropped entries with the addresses that moved blocks give their objects on other branches.
+// addRenamedTargets adds a copy of each dropped moved entry whose object is renamed by a moved block on another branch,
+// with the object's new address.
 func (m *Moves) addRenamedTargets(ctx context.Context) error {
 	dropped := slices.DeleteFunc(slices.Clone(m.Entries), func(e statemove.Entry) bool { return !e.Dropped || e.To == "" })
 	if len(dropped) == 0 {
@@ -41,7 +42,8 @@ func (m *Moves) addRenamedTargets(ctx context.Context) error {
 	return nil
 }
 
-// addDropped adds the entries that are not known yet.
+// addDropped adds the moved entries that m does not have yet, and marks them as dropped: no current stack declares
+// them.
 func (m *Moves) addDropped(entries []statemove.Entry) {
 	known := map[statemove.Entry]bool{}
 	for _, e := range m.Entries {
@@ -55,7 +57,8 @@ func (m *Moves) addDropped(entries []statemove.Entry) {
 	}
 }
 
-// listUnscanned returns the entries of directories that are no stacks, as after a syntax error.
+// listUnscanned returns the moved entries of directories that the scan does not list as stacks, for example because of
+// a syntax error.
 func (m *Moves) listUnscanned() (entries []statemove.Entry) {
 	r, names := m.repository, slices.Clone(m.history.current)
 	for _, dir := range r.Scan.Broken {
@@ -66,7 +69,8 @@ func (m *Moves) listUnscanned() (entries []statemove.Entry) {
 			continue
 		}
 		for _, e := range r.readMoves(os.DirFS(r.Config.Root), name) {
-			// The destination is not missing, because the directory's configuration still counts.
+			// The destination stack does not count as missing, because its directory's configuration still exists even
+			// though the scan does not list it.
 			e.Missing, e.Position = false, e.Position+", in a directory that assize stacks does not list"
 			entries = append(entries, e)
 		}
@@ -79,10 +83,11 @@ func (m *Moves) isForeign(name string) bool {
 	return slices.ContainsFunc(m.repository.Scan.Foreign, func(root string) bool { return isInside(root, name) })
 }
 
-// listPast returns the entries of the history, each at its oldest position, and notes where to look for their stacks.
+// listPast returns the moved entries of the Git history, each with the position at which it first appeared. It also
+// records the commits in which to look for the stacks that they name.
 func (m *Moves) listPast() (entries []statemove.Entry) {
 	seen, parsed := map[statemove.Entry]bool{}, map[[2]string][]statemove.Entry{}
-	newest := map[string]string{} // commits, by key
+	newest := map[string]string{} // by destination key, the newest commit that has a moved entry for it
 	for _, v := range slices.Backward(m.history.versions) {
 		file := [2]string{v.Path, v.Content}
 		if _, done := parsed[file]; !done && !m.isForeign(v.Path) {
@@ -137,7 +142,8 @@ func (m *Moves) addSuccessors(ctx context.Context, base fs.FS) error {
 	return nil
 }
 
-// listSuccessors returns the stack with a former key's state or else, if this change removes that key, the stacks that it adds.
+// listSuccessors returns the stacks that may be the new name of a former stack. That is the stack which now uses the
+// former stack's state or, if there is none and this change removes the former stack, the stacks that the change adds.
 func (m *Moves) listSuccessors(ctx context.Context, base fs.FS, former string) (keys []string, _ error) {
 	for backend, err := range m.listBackends(ctx, former) {
 		if user := m.findUser(backend); user != "" || err != nil {

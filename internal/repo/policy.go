@@ -221,8 +221,10 @@ func regularFiles(root string) ([]string, error) {
 }
 
 type walk struct {
-	names    []string
-	dirs     int             // links that fan out double the walk with each level, even without a file
+	names []string
+	// The number of directories visited. It is limited because links that fan out can double the walk at each level,
+	// even if it finds no file.
+	dirs     int
 	visiting map[string]bool // resolved directories that the walk is in, so that a link cannot lead in a circle
 }
 
@@ -258,7 +260,7 @@ func (w *walk) visitDir(root, rel string) error {
 		info, err := os.Stat(filepath.Join(real, e.Name()))
 		switch {
 		case errors.Is(err, fs.ErrNotExist) && e.Type()&fs.ModeSymlink != 0:
-			// Whatever its name, the link may have pointed to a directory of policies.
+			// A broken link is an error whatever its name, because it may have pointed to a directory of policies.
 			return fmt.Errorf("%s is a broken symbolic link", name)
 		case err != nil:
 			return err
@@ -328,7 +330,7 @@ func readAtMost(path string, most int) ([]byte, error) {
 	if _, err := data.ReadFrom(io.LimitReader(f, int64(most)+1)); err != nil {
 		return nil, err
 	}
-	if data.Len() > most { // it has grown
+	if data.Len() > most { // the file has grown since its size was checked
 		return nil, errLarge
 	}
 	return data.Bytes(), nil

@@ -72,7 +72,7 @@ func (c Config) governingConfigs() []Config { return append(c.Outer[:len(c.Outer
 // chain, or "" if they are equal.
 func (c Config) rootFrom(other Config) string {
 	rel, err := filepath.Rel(other.Root, c.Root)
-	if err != nil || rel == "." { // both are absolute, so a relative path exists
+	if err != nil || rel == "." { // both roots are absolute, so a relative path exists
 		return ""
 	}
 	return filepath.ToSlash(rel)

@@ -17,7 +17,8 @@ func (c Config) DefinesPolicies(name string) bool {
 	if name == ConfigName || name == misnamed || name == c.settingsSource() {
 		return true
 	}
-	if scan.Matters(name) && path.Ext(name) != ".cue" { // a policy's directory can hold a stack
+	// a stack can live in a policy's directory, but its files are not policy files
+	if scan.Matters(name) && path.Ext(name) != ".cue" {
 		return false
 	}
 	listed := []string{c.Settings.Exceptions.Value}
@@ -35,7 +36,7 @@ func (c Config) DefinesPolicies(name string) bool {
 		case clean == ".":
 			return strings.HasSuffix(name, ".rego")
 		default:
-			return isInside(clean, name) || isInside(name, clean) // name can be a submodule
+			return isInside(clean, name) || isInside(name, clean) // the changed path can be a submodule that contains the policy
 		}
 	})
 }

@@ -20,13 +20,13 @@ import (
 // PolicyOptions select policies and configure Rego. If they name no policy, the
 // policies in assize.yaml apply.
 type PolicyOptions struct {
-	BaseDir string // for relative paths; "" is the stack's directory
+	BaseDir string // the directory that relative paths start from; "" means the stack's directory
 	// Trusted is another checkout's configuration, whose policies, exceptions and checks replace the stack's own.
 	Trusted *Config
 
 	Rules, Rego, CUE, Any []string
 	Exceptions            []string
-	Added                 []string // evaluated in addition to the others, or to those in assize.yaml
+	Added                 []string // policies evaluated in addition to those named above, or to those in assize.yaml
 
 	Namespaces, Data []string
 	AllNamespaces    bool
@@ -93,7 +93,7 @@ func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out [
 		for _, path := range SplitPaths(dir, group.paths) {
 			src, err := ReadPolicyAs(dir, path, group.lang)
 			if path == "" {
-				return nil, err // a usage error: there is no policy to give a verdict for
+				return nil, err // an empty path is a usage error: there is no policy to give a verdict for
 			}
 			if err != nil {
 				src = policy.Source{Path: path, Language: group.lang}
@@ -104,10 +104,11 @@ func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out [
 	return out, nil
 }
 
-// addedOrigin keeps added Rego from being compiled together with a repository's, which could weaken it.
+// addedOrigin is the origin of policies that are added from outside assize.yaml. A separate origin keeps their Rego
+// from being compiled together with the repository's own, which could weaken them.
 const addedOrigin = -1
 
-// readAdded reads the added policies. The exceptions of an assize.yaml do not apply to them.
+// readAdded reads the policies in [PolicyOptions.Added]. The exceptions of an assize.yaml do not apply to them.
 func (o PolicyOptions) readAdded(dir string, exceptions []except.File) ([]set.Policy, error) {
 	added, err := PolicyOptions{Any: o.Added, Exceptions: o.Exceptions}.readPolicies(dir, exceptions)
 	for i := range added {

@@ -15,7 +15,7 @@ import (
 
 // CheckReferences returns the first error in the inputs and after settings of the selected stacks. It runs nothing.
 func (r *Repository) CheckReferences(keys []stack.Key) error {
-	outputs := map[string][]string{} // by directory
+	outputs := map[string][]string{} // the names of the declared outputs, by stack directory
 	for _, k := range keys {
 		if refs := r.Graph.Dangling(k); len(refs) > 0 {
 			return r.explainDangling(refs[0])

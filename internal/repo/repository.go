@@ -22,7 +22,7 @@ type Repository struct {
 	Scan     scan.Result
 	Graph    stack.Graph
 	Base     git.Base         // set by [Repository.Affected]
-	Warnings []string         // from selecting stacks; the graph has its own
+	Warnings []string         // warnings from selecting stacks; the graph has its own warnings
 	Notices  []problem.Notice // the typed form of the warnings about removed stacks and left-out directories
 
 	// ReadsDeletedStates is set by the caller of [Repository.Affected]; see [stack.Changes].
@@ -41,9 +41,9 @@ type Repository struct {
 	checkout *git.Checkout // nil outside a Git checkout
 	gitErr   error         // explains a nil checkout
 	event    git.Event
-	early    *gitChanges // read during the scan, for the first call of [Repository.Affected]
+	early    *gitChanges // Git changes read while the scan runs, for the first call of [Repository.Affected]
 	changed  []string    // changed paths; nil before [Repository.Affected]
-	paths    []string    // like changed, but including ignored paths
+	paths    []string    // the changed paths, including the ignored ones
 
 	ownBases  map[stack.Key]string // each stack's base commit, from the last call of [Repository.AffectedSince]
 	appliedAt map[stack.Key]string // like ownBases, but accumulated over all calls
@@ -63,8 +63,8 @@ func Open(ctx context.Context, dir string) (*Repository, error) {
 	return Load(ctx, cfg)
 }
 
-// OpenSince is [Open] for a caller of [Repository.Affected] with ref. Git compares the
-// checkout while the scan runs.
+// OpenSince is like [Open], for a caller that will go on to call [Repository.Affected] with ref. It has Git compare the
+// checkout with ref while the scan runs.
 func OpenSince(ctx context.Context, dir, ref string) (*Repository, error) {
 	cfg, err := Settings(dir)
 	if err != nil {

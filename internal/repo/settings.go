@@ -57,7 +57,7 @@ func (c Config) Directory(dir string) (*settings.Directory, error) {
 // resolvedDirectory is Directory for a path without symlinks.
 func (c Config) resolvedDirectory(dir string) (*settings.Directory, error) {
 	name := path.Join(dir, DirectoryConfigName)
-	if terragrunt.IsGenerated(dir) { // a copy there may be out of date
+	if terragrunt.IsGenerated(dir) { // a settings file that Terragrunt copied into a generated directory may be out of date
 		return settings.ParseDirectory(name, nil)
 	}
 	if data, ok := c.Proposed[dir]; ok {

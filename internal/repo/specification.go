@@ -33,7 +33,8 @@ func outsideSpecification(src policy.Source, home string) error {
 
 // isSpecification reports whether the CUE files directly in dir are a specification.
 func isSpecification(dir string) bool {
-	entries, _ := os.ReadDir(dir) // already read once; no glob, since dir may contain brackets
+	// The caller has already read the directory, so the error is ignored. A glob would misread brackets in dir.
+	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		if filepath.Ext(e.Name()) != ".cue" {
 			continue

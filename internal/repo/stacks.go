@@ -45,7 +45,8 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 	return r, err
 }
 
-// machine returns the inputs that the tool gets from this process, or nil if it runs elsewhere.
+// machine returns the inputs that the tool gets from this process, such as its environment. It returns nil if the tool
+// will run on another machine.
 func (c Config) machine() *scan.Machine {
 	if !c.local {
 		return nil

@@ -67,7 +67,7 @@ func (r *Repository) AffectedUnder(ctx context.Context, base *Repository, commit
 		a.Warnings = append(a.Warnings, ConfigName+" differs from the default branch, whose gate settings, policies and stack selection still apply")
 	}
 	for _, g := range graphs {
-		more, err := stack.Affected(g.IgnoringCycles(), changes) // only the cycles of r can block
+		more, err := stack.Affected(g.IgnoringCycles(), changes) // only dependency cycles in r's own graph may block a stack
 		if err != nil {
 			return a, err
 		}
@@ -77,7 +77,7 @@ func (r *Repository) AffectedUnder(ctx context.Context, base *Repository, commit
 }
 
 func sameFile(dir, other, name string) bool {
-	a, _ := readSettings(filepath.Join(dir, name), dir) // both have been parsed, or are absent
+	a, _ := readSettings(filepath.Join(dir, name), dir) // errors can be ignored: each file has already been parsed, or is absent
 	b, _ := readSettings(filepath.Join(other, name), other)
 	return string(a) == string(b)
 }
@@ -93,7 +93,7 @@ func (r *Repository) checkVisible(base *Repository, paths []string) error {
 		if !nested && !dropped || slices.ContainsFunc(base.Config.Settings.Stacks.Exclude, excluded) {
 			continue
 		}
-		entries, _ := os.ReadDir(filepath.Join(r.Config.Root, dir)) // a deleted directory hides nothing
+		entries, _ := os.ReadDir(filepath.Join(r.Config.Root, dir)) // a deleted directory cannot hide any configuration
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return base.Config.definesStack(e.Name()) }) {
 			return problem.New(api.Invalid, "%s has changed, but is no longer a stack or is under a nested %s", dir, ConfigName).
 				WithHint("delete it, or first list it in stacks.exclude on the default branch")
@@ -102,8 +102,8 @@ func (r *Repository) checkVisible(base *Repository, paths []string) error {
 	return nil
 }
 
-// BehindKeys returns the stacks that commit changes and the checkout does not, according
-// to its own graph or that of base.
+// BehindKeys returns the stacks that are touched by changes which commit has and the checkout lacks. It looks them up
+// in both the checkout's graph and the graph of base.
 func (r *Repository) BehindKeys(ctx context.Context, base *Repository, commit string) ([]stack.Key, error) {
 	missing, err := r.checkout.Missing(ctx, commit, git.Event{})
 	own, errOwn := r.touchedBy(missing.Paths)

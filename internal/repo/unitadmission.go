@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// A unit can become a stack through files that it does not read: a filter file, or the
-// exclude_dependencies of another unit. Only the base tells which units they left out.
+// A Terragrunt unit can become a stack through a change to files that it does not read: a filter file, or the
+// exclude_dependencies of another unit. Only a scan of the base commit shows which units those files used to exclude.
 
 func isUnitConfiguration(name string) bool {
 	return path.Ext(strings.TrimSuffix(name, ".json")) == ".hcl"
@@ -31,7 +31,7 @@ func (c *comparison) addAdmittedUnits(base fs.FS) error {
 		if !isUnitConfiguration(name) {
 			return terragrunt.IsFilterFile(name)
 		}
-		text, _ := scan.ReadFile(base, name) // a new file excluded nothing
+		text, _ := scan.ReadFile(base, name) // a file that the base lacks excluded no unit
 		return bytes.Contains(text, []byte("exclude_dependencies"))
 	}
 	if !c.Config.unitsEnabled() || !c.Scan.Units.ExcludesDependencies && !slices.ContainsFunc(c.changes.Paths, excluded) {

@@ -13,13 +13,13 @@ import (
 // This file finds the secrets that a unit has stopped using (docs/reference/terragrunt.md#secrets).
 // Git is the only record of them, so a history that cannot be read gives none.
 
-// editsMax bounds the commits before HEAD that are compared with a unit.
+// editsMax limits how many recent commits are searched for earlier versions of a unit.
 const editsMax = 20
 
 // FormerSecretInputs is [Repository.FormerSecretInputs] for the unit in dir.
 func (c Config) FormerSecretInputs(ctx context.Context, dir string) []string {
 	checkout := git.At(c.Root)
-	base, _ := checkout.Base(ctx, "", git.Event{}) // without one, the recent commits remain
+	base, _ := checkout.Base(ctx, "", git.Event{}) // without a base commit, only the recent commits are compared
 	return c.findFormerSecrets(ctx, checkout, base.Commits, []string{dir})[dir]
 }
 
@@ -47,7 +47,9 @@ func (c Config) findFormerSecrets(ctx context.Context, checkout *git.Checkout, b
 	}
 	for _, commit := range slices.DeleteFunc(sortedSet(bases), func(commit string) bool { return commit == head }) {
 		h.compareUnits(ctx, commit, units, true)
-		clear(h.edited) // edits only settle older commits, and a base may be older than the commits compared next
+		// An edit of an input shows only that a secret lost in an older commit was applied. A base may be older than
+		// the commits that are compared next, so forget its edits.
+		clear(h.edited)
 	}
 	h.compareUnits(ctx, head, units, true)
 	edits, _ := checkout.RecentEdits(ctx, editsMax)
@@ -68,7 +70,8 @@ type unitHistory struct {
 	checkout *git.Checkout
 	config   Config
 	inputs   map[string][]string // the result, by directory
-	// edited lists the inputs that changed again after they lost a secret, which suggests that the loss was applied.
+	// edited lists the inputs whose value changed again after they stopped receiving a secret. That suggests that the
+	// removal of the secret has been applied.
 	edited map[string][]string
 }
 

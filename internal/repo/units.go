@@ -40,7 +40,7 @@ func (c Config) gitPrefix() string {
 	if top == "" || top == c.Root {
 		return ""
 	}
-	rel, _ := filepath.Rel(top, c.Root) // both are absolute
+	rel, _ := filepath.Rel(top, c.Root) // Rel cannot fail, because both paths are absolute
 	return filepath.ToSlash(rel)
 }
 

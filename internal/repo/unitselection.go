@@ -32,7 +32,8 @@ func (r *Repository) WithoutSkipped(keys []stack.Key) (kept []stack.Key, warning
 	return kept, groupWarnings(skipped, ": skipped, because ")
 }
 
-// skippedUnits returns the reasons by key. A directory's key stands for all its instances.
+// skippedUnits returns, by stack key, the reason why Terragrunt would skip a unit. A key without an instance stands for
+// all instances of its directory.
 func (r *Repository) skippedUnits() map[stack.Key]string {
 	options := r.Config.UnitOptions()
 	options.Env = os.LookupEnv
@@ -55,7 +56,7 @@ func (r *Repository) skippedUnits() map[stack.Key]string {
 
 		dir := from.Path
 		u, problems := loader.Load(dir, r.Scan.Units.Guarded[dir].Env[from.Instance])
-		if len(problems) > 0 { // its plan reports them
+		if len(problems) > 0 { // the unit's plan will report these problems
 			continue
 		}
 		if u.Exclusion.Covers(r.Config.Destroying) == terragrunt.Yes {
@@ -150,7 +151,7 @@ func (r *Repository) ExplainLeftOut(pattern string) error {
 // HiddenUnits returns the reason for each unit in a directory that the scan does not enter.
 func (c Config) HiddenUnits() map[string]string {
 	var names []string
-	if c.unitsEnabled() { // without Git there is no list, and no warning
+	if c.unitsEnabled() { // outside a Git checkout the file list is empty, so no hidden unit is reported
 		names, _ = git.At(c.Root).Files(context.Background(), "--cached", "--others", "--exclude-standard")
 	}
 	return c.scanRules().HiddenUnits(slices.DeleteFunc(names, func(name string) bool { return strings.Contains("/"+name, "/node_modules/") }))

@@ -26,11 +26,12 @@ type unreadableDirectory struct {
 	modules     []string        // the paths that are a module's source
 	words       map[string]bool // the words in the files of the directory and its modules
 	readsStates bool
-	unknown     bool // a file that it includes cannot be read
+	unknown     bool // a file that the directory includes cannot be read
 }
 
-// IncludeUnreadable adds a stand-in to the graph for each directory that could not be read,
-// so that a change can affect it and other stacks keep their order. base may know its stacks.
+// IncludeUnreadable adds a placeholder stack to the graph for each directory that could not be read, so that a change
+// can affect it and other stacks keep their order. If base has stacks in such a directory, they serve as the
+// placeholders.
 func (r *Repository) IncludeUnreadable(base *Repository) error {
 	if len(r.Scan.Faults) == 0 {
 		return nil
@@ -44,7 +45,7 @@ func (r *Repository) IncludeUnreadable(base *Repository) error {
 		isModule := slices.ContainsFunc(r.Scan.Modules, func(m stack.Module) bool { return m.Path == dir })
 		isStack := len(r.Graph.In(dir)) > 0
 		if !isStack && isModule && !slices.Contains(r.Scan.Broken, dir) && r.isCalled(dir) {
-			continue // its callers have its problems
+			continue // the stacks that call this module already report its errors
 		}
 		r.unreadable[dir] = &unreadableDirectory{problems: r.Scan.Faults[dir], words: map[string]bool{}}
 		r.unreadable[dir].readDirectory(r.Config, files, dir)
@@ -68,7 +69,8 @@ func (r *Repository) IncludeUnreadable(base *Repository) error {
 	return err
 }
 
-// isCalled reports whether a stack has the problems of a module directory.
+// isCalled reports whether a stack calls the module directory, as shown by the module's errors being among that stack's
+// errors.
 func (r *Repository) isCalled(module string) bool {
 	return slices.ContainsFunc(r.Scan.Stacks, func(s stack.Stack) bool {
 		return slices.ContainsFunc(r.Scan.Faults[s.Key.Path], func(p *problem.Error) bool { return slices.Contains(r.Scan.Faults[module], p) })
@@ -84,7 +86,8 @@ func (r *Repository) standInsFor(base *Repository, files fs.FS, dir string) (sta
 	if len(stacks) == 0 {
 		o := r.Config.atBase()
 		o.Repo, o.Instances = r.Scan.Repo, r.Config.instanceSettings
-		stacks, _, _ = scan.StacksIn(files, o, []string{dir}) // the bare directory stands in after an error
+		// after an error, a stack with only the directory's path is used below
+		stacks, _, _ = scan.StacksIn(files, o, []string{dir})
 	}
 	if len(stacks) == 0 {
 		return []stack.Stack{{Key: stack.Key{Path: dir}}}
@@ -92,8 +95,8 @@ func (r *Repository) standInsFor(base *Repository, files fs.FS, dir string) (sta
 	return stacks
 }
 
-// markPossibleModules keeps a directory from being planned as a stack only because the
-// call that makes it a module cannot be read.
+// markPossibleModules marks a directory as unreadable if a directory with errors appears to call it as a module.
+// Otherwise the module would be planned as a stack, only because the call cannot be parsed.
 func (r *Repository) markPossibleModules() {
 	for _, caller := range slices.Sorted(maps.Keys(r.unreadable)) {
 		for _, dir := range r.unreadable[caller].modules {
@@ -114,14 +117,14 @@ var (
 // readDirectory collects the paths and words of a stack's directory, and of the directories that it names.
 func (u *unreadableDirectory) readDirectory(c Config, files fs.FS, stackDir string) {
 	for queue := []string{stackDir}; len(queue) > 0; queue = queue[1:] {
-		entries, _ := fs.ReadDir(files, queue[0]) // most paths are no directory
+		entries, _ := fs.ReadDir(files, queue[0]) // Most queued paths are not directories, so an error from ReadDir is expected.
 		for _, e := range entries {
 			if e.IsDir() || !c.definesStack(e.Name()) {
 				continue
 			}
 			text, err := scan.ReadFile(files, path.Join(queue[0], e.Name()))
 			if err != nil {
-				u.paths = append(u.paths, ".") // it could name anything
+				u.paths = append(u.paths, ".") // an unreadable file could name any path, so watch the whole repository
 			}
 			u.addWords(string(text))
 			for _, match := range relativePath().FindAllStringSubmatch(string(text), -1) {

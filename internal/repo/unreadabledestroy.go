@@ -42,7 +42,8 @@ func (r *Repository) CheckUnreadableDependents(keys []stack.Key) error {
 			if k.Path == dir {
 				return refuse(u.problems[0], dir+" cannot be read")
 			}
-			// The units of a stack file have their dependencies in templates.
+			// A broken Terragrunt stack file may depend on any stack, because its units declare their dependencies in
+			// templates.
 			if s, _ := r.Graph.Stack(k); u.mayRead(s) || slices.Contains(r.Scan.Units.BrokenStacks, dir) {
 				return refuse(u.problems[0], dir+" cannot be read and may depend on "+k.String())
 			}
@@ -55,7 +56,7 @@ func (r *Repository) CheckUnreadableDependents(keys []stack.Key) error {
 func listHCLFiles(files fs.FS) (names []string) {
 	_ = fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
 		switch {
-		case err != nil: // the scan reports it
+		case err != nil: // ignore the error, which the scan reports
 		case e.IsDir() && name != "." && strings.HasPrefix(e.Name(), "."):
 			return fs.SkipDir
 		case path.Ext(strings.TrimSuffix(name, ".json")) == ".hcl" && !strings.HasPrefix(e.Name(), "."):

@@ -15,7 +15,8 @@ import (
 func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 	var units, shared, stateless []string
 	for _, name := range paths {
-		if scan.IsTerragrunt(name) && !r.Config.unitsEnabled() { // also if it was deleted
+		// check only the name, so that a deleted Terragrunt file counts too
+		if scan.IsTerragrunt(name) && !r.Config.unitsEnabled() {
 			units = append(units, path.Dir(name))
 			continue
 		}

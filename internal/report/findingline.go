@@ -26,7 +26,8 @@ type FindingLine struct {
 	label       string
 	overridable string // the path of the policy, if the line is a denial that an override can lift
 
-	// The parts of a finding's text. They are empty in other lines, and if Text is cut before the message.
+	// The parts of a finding's text. They are empty if the line is not a finding, or if Text was truncated before the
+	// message.
 	rule, source, address, message string
 }
 
@@ -45,7 +46,7 @@ func FindingLines(verdicts []api.Verdict) (lines []FindingLine) {
 	var findings []ranked
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
-			if v.Enforcement == api.Advisory { // it does not block, so it must not read or rank like a denial
+			if v.Enforcement == api.Advisory { // an advisory finding does not block, so it must not read or rank like a denial
 				f.Level = api.Warn
 			}
 			findings = append(findings, ranked{policy.Rank(f), newFindingLine(v, f)})

@@ -20,11 +20,11 @@ const (
 	// A comment holds 65,536 characters; a caller adds a marker and a link.
 	commentMax  = 60_000
 	policiesMax = 12_000 // so that 5,000 findings do not hide the list of policies
-	notesMax    = 1_000  // the title and the omission note
+	notesMax    = 1_000  // bytes reserved for the title and the note about omitted entries
 
 	messageMax = 1_000 // runes of one message; one finding must not hide the others
-	nameMax    = 200   // runes of a rule, an address, a path
-	foldAfter  = 20    // more entries than fit a screen are folded
+	nameMax    = 200   // runes of a rule name, an address or a path
+	foldAfter  = 20    // a list of more entries than this, about one screen, is collapsed
 )
 
 // A header is the opening and closing text of a group of entries. It takes space once, and only if
@@ -36,7 +36,7 @@ type header struct {
 
 // An entry is one list item of a comment, which is kept or left out as a whole.
 type entry struct {
-	under []*header // outermost first
+	under []*header // the headers that the entry is nested under, outermost first
 	text  string
 	noun  string // its type, for counting omitted entries
 	rank  int    // priority when not all entries fit
@@ -93,7 +93,8 @@ func leftOut(all []*entry) string {
 	return strings.Join(parts, ", ")
 }
 
-// failureEntries come before all findings, since an evaluation error may hide any number of them.
+// failureEntries returns an entry for each evaluation error. They rank before all findings, since an error may hide any
+// number of findings.
 func failureEntries(c api.Check) []*entry {
 	title := &header{open: "\nCould not be evaluated:\n\n"}
 	var out []*entry
@@ -358,7 +359,7 @@ func codeSpan(text string, limit int) string {
 	text = string(page.Disarm([]byte(page.Clip(page.Visible(text), limit))))
 	fence := 1
 	text = backticks().ReplaceAllStringFunc(text, func(run string) string {
-		if len(run) > 16 { // GitHub's parser ignores a fence of more than 80
+		if len(run) > 16 { // GitHub's parser ignores a fence of more than 80 backticks, so escape long runs
 			return strings.Repeat(`\x60`, len(run))
 		}
 		fence = max(fence, len(run)+1)
@@ -368,7 +369,7 @@ func codeSpan(text string, limit int) string {
 		return "(empty)"
 	}
 	if strings.HasPrefix(text, "`") || strings.HasSuffix(text, "`") || strings.Trim(text, " ") != text {
-		text = " " + text + " " // the parser takes one space off each end
+		text = " " + text + " " // pad the code span; Markdown removes one space from each end
 	}
 	quote := strings.Repeat("`", fence)
 	return quote + text + quote

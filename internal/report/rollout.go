@@ -16,7 +16,8 @@ import (
 // StickyMarker is the first line of the comment that Assize keeps up to date.
 const StickyMarker = "<!-- assize:sticky -->"
 
-// stickyMax leaves room below 65,000 bytes for headings and notes about omissions.
+// stickyMax limits the content of a pull request comment, in bytes. It leaves room below 65,000 bytes for headings and
+// notes about omissions.
 const stickyMax = 63_000
 
 // spanMax is the number of characters from which a finding or a code span is shortened.
@@ -93,7 +94,8 @@ func refusalItems(refusals []api.Refusal) (items []string) {
 	return items
 }
 
-// writeRefusalLinks names the manual's entries for refusals, if there is room.
+// writeRefusalLinks lists the sections of Assize's manual that explain why an apply was refused, if the comment has
+// room.
 func (c *comment) writeRefusalLinks(refusals []api.Refusal) {
 	var links []string
 	for _, link := range problem.RefusalLinks(refusals) {
@@ -196,7 +198,7 @@ func IsBrief(r v1.Rollout) bool {
 	if s.Error != "" || s.Skip != nil || s.SkipReason != "" || len(s.Moves) > 0 {
 		return false
 	}
-	if s.Operation != nil { // a destroy or a targeted plan deserves the tool's own text
+	if s.Operation != nil { // a destroy or a targeted plan always gets the full report
 		return false
 	}
 	if s.Apply != nil && s.Status != api.StackApplied {
@@ -261,7 +263,7 @@ func DriftCheckIssue(r v1.Rollout) string {
 	return fmt.Sprintf("The [drift check](%s) of commit `%.8s` planned no stack, so any drift is unknown:\n\n%s\n", r.URL, r.Commit, Prose(page.Clip(r.Error, 2000)))
 }
 
-// DriftIssue returns the text of the issue about a stack, which precedes the diff.
+// DriftIssue returns the text of the issue that reports a stack's drift. The diff goes after this text.
 func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 	if s.Status == api.StackFailed {
 		return fmt.Sprintf("%s could not be checked at commit `%.8s`, so its drift is unknown. See [the error](%s), then run %s.\n",

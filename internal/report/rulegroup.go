@@ -18,7 +18,7 @@ const groupMin = 3
 type RuleGroup struct {
 	Findings []api.Finding
 	Message  string   // the start of every message; may be ""
-	Details  []string // by finding: the rest of its message; may be ""
+	Details  []string // for each finding, the rest of its message after Message; may be ""
 }
 
 // IsSingle reports whether the entry is a finding on its own.
@@ -131,7 +131,8 @@ func GroupLines(lines []FindingLine) (groups []LineGroup) {
 	return groups
 }
 
-// gather returns the items of each key together if there are at least groupMin, and otherwise alone.
+// gather groups items by key. The items of a key form one group if there are at least groupMin of them; otherwise each
+// forms a group of its own.
 func gather[T any, K comparable](items []T, keyOf func(T) K) (groups [][]T) {
 	keys := make([]K, len(items))
 	counts := map[K]int{}

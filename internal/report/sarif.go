@@ -248,7 +248,7 @@ func findingFingerprint(c api.Check, f api.Finding) string {
 	if len(c.Plans) < 2 {
 		plan = ""
 	}
-	// Marshalling strings cannot fail, and no two lists have one encoding.
+	// Marshalling strings cannot fail, and different lists always get different encodings.
 	key, _ := json.Marshal([]string{plan, f.Policy, f.Rule, f.Address, f.Deposed, f.Path})
 	sum := sha256.Sum256(key)
 	return hex.EncodeToString(sum[:16])

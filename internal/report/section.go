@@ -45,7 +45,7 @@ func groupByPlan(c api.Check) []section {
 		}
 		out = append(out, section{plan: p})
 	}
-	// A finding need not name its plan if there is only one.
+	// If there is only one plan, a finding without a plan path belongs to that plan.
 	find := func(path string) int {
 		if _, ok := at[path]; !ok && path == "" && len(c.Plans) == 1 {
 			return 0

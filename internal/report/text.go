@@ -102,7 +102,8 @@ func (p writer) flushTo(w io.Writer) error {
 	return err
 }
 
-// writeViolations writes a rule once, and its findings below it. CUE's errors keep their own form.
+// writeViolations writes a rule once, with its findings below it. Findings of the CUE engine are not grouped, and are
+// written one by one.
 func (p writer) writeViolations(label string, g RuleGroup) {
 	first := g.Findings[0]
 	if g.IsSingle() || first.Engine == api.CUE {

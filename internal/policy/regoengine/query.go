@@ -123,7 +123,7 @@ func explainFailure(err error) error {
 		return evaluationError("%s failed on a value of the plan (%s)", name, formatPosition(e.Location)).
 			WithHint("test the value first, for example with is_string, is_number or json.is_valid")
 	case topdown.ConflictErr:
-		what, _, _ := strings.Cut(e.Message, ":") // the values themselves follow
+		what, _, _ := strings.Cut(e.Message, ":") // drop the rest of the message, which quotes the conflicting values
 		return evaluationError("%s (%s)", what, formatPosition(e.Location)).
 			WithHint("make the rule bodies mutually exclusive, or join them with else")
 	}

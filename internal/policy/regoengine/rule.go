@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The names that conftest evaluates, and those that an author may mistake for them.
+// The rule names that conftest evaluates, and similar names that an author may wrongly expect it to evaluate.
 var (
 	warnForm  = lazy.Regexp(`^warn(_[a-zA-Z0-9]+)*$`)
 	denyForm  = lazy.Regexp(`^(deny|violation)(_[a-zA-Z0-9]+)*$`)
@@ -34,7 +34,7 @@ type rule struct {
 
 	definitions []definition
 
-	mayBeHelper bool // another rule uses this one, so a value that is not a list counts as a constant
+	mayBeHelper bool // Another rule uses this rule, so if its value is not a list, it counts as a constant and not as an error.
 }
 
 // exceptionRef returns the path of the exception rule in r's package.

@@ -16,8 +16,8 @@ func (l layout) lacksStack(a *analysis) bool {
 	return !isFact && slices.ContainsFunc(a.gaps, func(g *gap) bool { return g.path.hasPrefix(docPath{"input", stackKey}) })
 }
 
-// withStack returns facts with the stack, in the form that a decision gets. A nil stack
-// stands for any: its metadata is null, so that every key counts as supplied.
+// withStack returns a copy of facts with the stack's ID and metadata added, in the form that a decision policy
+// receives. A nil stack stands for any stack: its metadata is null, so that every metadata key counts as supplied.
 func withStack(facts map[string]any, stack *api.InputSubject) map[string]any {
 	out := map[string]any{}
 	maps.Copy(out, facts)

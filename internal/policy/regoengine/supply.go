@@ -17,7 +17,7 @@ import (
 // Terraform and env0, Scalr, and Spacelift.
 var planWrappers = []string{"plan", "tfplan", "terraform"}
 
-// The keys that some version of either tool writes. Most are optional.
+// The keys that some version of OpenTofu or Terraform writes in a plan's JSON. Most are optional.
 var (
 	planKeys = []string{
 		"action_invocations", "applyable", "checks", "complete", "condition_results", "configuration",
@@ -61,7 +61,7 @@ func (p docPath) hasPrefix(prefix docPath) bool {
 	return len(prefix) <= len(p) && slices.Equal(p[:len(prefix)], prefix)
 }
 
-// isPlanLocation reports whether p looks for the plan, or a state, in some input shape.
+// isPlanLocation reports whether p is a path at which one of the known input layouts has the plan or a state.
 func (p docPath) isPlanLocation() bool {
 	return len(p) > 1 && p[0] == "input" && (p[1] == "values" || slices.Contains(planWrappers, p[1]) || slices.Contains(planKeys, p[1]))
 }
@@ -73,7 +73,7 @@ func (p docPath) isStateKey() bool {
 
 // A layout describes the input that a policy receives.
 type layout struct {
-	root     bool     // the document's keys are at the top level
+	root     bool     // the plan document's keys are at the top level of the input
 	wrappers []string // keys that hold the whole document
 	combined bool     // the input is a list of {path, contents}
 	keys     []string // top-level keys that the document may have
@@ -138,7 +138,8 @@ func unknownField(rest []string) bool {
 	return !slices.Contains(resourceKeys, rest[2])
 }
 
-// A binding is a policy's input layout and what the policy lacks with it.
+// A binding is the layout of a policy's input, with the notes or the error about data that the policy reads and that
+// this layout does not supply.
 type binding struct {
 	layout
 	seen  *reach.Tree // the part of the input that the policy can observe
@@ -177,7 +178,7 @@ func (c *compiledPolicy) bindInput(keys []string, doc policy.Document) *binding 
 	shape := c.options.InputShape
 	if c.contract == nil {
 		b.facts, b.combined = c.facts, c.options.Combine
-		if hasCost { // each document brings its own amounts
+		if hasCost { // an empty placeholder; each document supplies its own cost estimate
 			b.facts = withCost(c.facts, &api.CostEstimate{})
 		}
 		if slices.Contains(planWrappers, shape) {
@@ -204,8 +205,8 @@ func (c *compiledPolicy) bindInput(keys []string, doc policy.Document) *binding 
 	return b
 }
 
-// widenLayout adds a place where the policy looks for the plan, and reports whether
-// there was one. A policy that has a fallback and finds the plan needs no copy.
+// widenLayout adds to the layout one wrapper key under which the policy looks for the plan, and reports whether it
+// found such a key. A policy that has a fallback and already finds the plan needs no further copy of it.
 func (l *layout) widenLayout(a *analysis) bool {
 	for _, g := range a.gaps {
 		if g.path[0] != "input" || g.foreign || a.readsPlan && g != a.blocker && !g.constant {

@@ -16,7 +16,7 @@ import (
 // A TestSuite is a policy with its tests, ready to be compiled and run.
 type TestSuite struct {
 	Modules  map[string]*ast.Module
-	Compiler *ast.Compiler // erases print calls: no verdict depends on a test
+	Compiler *ast.Compiler // removes print calls, which is harmless because no verdict depends on a test
 	Data     map[string]any
 	Builtins map[string]*topdown.Builtin // conftest's parsers
 }
@@ -42,7 +42,7 @@ func Tests(src policy.Source) (*TestSuite, error) {
 	if tests == 0 {
 		return nil, nil
 	}
-	caps.Builtins = append(caps.Builtins, ast.InternalTestCase) // the runner's own
+	caps.Builtins = append(caps.Builtins, ast.InternalTestCase) // a built-in that OPA's test runner itself uses
 	t.Compiler = ast.NewCompiler().WithCapabilities(caps)
 	t.Data, err = mergeData(src.Rego.Data)
 	return t, err

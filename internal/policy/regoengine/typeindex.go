@@ -65,7 +65,7 @@ func (x *typeIndexer) rewriteBody(body ast.Body, bound []*ast.Term) ast.Body {
 
 func (x *typeIndexer) rewriteComprehension(t *ast.Term, bound []*ast.Term) {
 	if x.compiler.ComprehensionIndex(t) != nil {
-		return // OPA evaluates it once, with its outer variables unbound
+		return // OPA evaluates an indexed comprehension once, with its outer variables unbound, so leave it as it is
 	}
 	switch c := t.Value.(type) {
 	case *ast.ArrayComprehension:
@@ -154,7 +154,8 @@ func typeLookup(unindexed bool) *topdown.Builtin {
 	return &topdown.Builtin{Decl: decl, Func: call}
 }
 
-// positionsByType groups a list's positions. Types that are not strings share "".
+// positionsByType groups the indexes of a list by each element's "type" field. Elements whose type is not a string are
+// grouped under "".
 func positionsByType(list *ast.Array) map[ast.String][]*ast.Term {
 	positions, path := map[ast.String][]*ast.Term{}, ast.Ref{ast.InternedTerm("type")}
 	for i := range list.Len() {

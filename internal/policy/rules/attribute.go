@@ -69,8 +69,8 @@ func distinctViolations(p *plan.Plan, all []violation) []violation {
 	})
 }
 
-// emptyList reports a [*] that meets no element, which a walk does not mention
-// (docs/reference/rules.md#paths-and-shapes).
+// emptyList returns a violation if the path continues with [*] over an empty collection. Walking the path would yield
+// no value to check there (docs/reference/rules.md#paths-and-shapes).
 func emptyList(at plan.Cursor, rest plan.Path) []violation {
 	if len(rest) == 0 || rest[0].Kind != plan.Each {
 		return nil
@@ -108,8 +108,8 @@ func (r *Rule) checkValue(p *plan.Plan, f plan.Found) string {
 	present := f.State == plan.Present
 	switch {
 	case f.State == plan.Unknown && f.Reason != "":
-		// unknown: allow does not cover a value that is unknown for a special reason
-		// (docs/reference/rules.md#paths-and-shapes).
+		// The setting "unknown: allow" covers only values that are known after apply, not values that are unknown for
+		// another reason (docs/reference/rules.md#paths-and-shapes).
 		return fmt.Sprintf("%s is %s, so it cannot be checked", f.Path, f.Reason)
 	case f.State == plan.Unknown && r.AllowUnknown:
 		return ""

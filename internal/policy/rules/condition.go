@@ -43,8 +43,9 @@ func (r *Rule) Scope(c Condition) (steps int) {
 	return steps
 }
 
-// Negate returns the rule, relative to c's scope, that is violated exactly where c
-// holds. Values that cannot be checked violate rules, so they never switch one off.
+// Negate returns a rule that is violated exactly where the condition c holds. Its path is relative to c's scope. A
+// value that cannot be checked violates this rule, so the condition holds for it, and such a value never switches r
+// off.
 func (r *Rule) Negate(c Condition) Rule {
 	return Rule{
 		Path: c.Path[r.Scope(c):], Op: c.Op.Opposite(), Value: c.Value, patterns: c.patterns,

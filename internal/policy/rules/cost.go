@@ -20,14 +20,15 @@ func (r *ruleReader) readAmount(v strict.Node, rule *Rule) bool {
 	return err == nil && rule.amount >= 0
 }
 
-// maxMonthlyIncrease compares the plan's cost estimate with the limit. A missing one violates.
+// maxMonthlyIncrease compares the plan's cost estimate with the limit. A plan without an estimate violates the rule.
 func (j *evaluation) maxMonthlyIncrease(r *Rule) int {
 	cost := j.plan.Cost
 	if cost == nil {
 		j.addFinding(r, api.Finding{}, "the plan has no cost estimate; it needs a successful check with format: infracost")
 	} else if delta, err := strconv.ParseFloat(cost.Amounts().Delta, 64); err != nil || delta > r.amount {
 		shown := cost.Delta
-		if rounded, _ := strconv.ParseFloat(shown, 64); rounded <= r.amount { // cents would hide the excess
+		// rounded to cents, the amount would seem to be within the limit, so show it in full
+		if rounded, _ := strconv.ParseFloat(shown, 64); rounded <= r.amount {
 			shown = cost.Amounts().Delta
 		}
 		j.addFinding(r, api.Finding{}, fmt.Sprintf("the plan adds %s %s a month, want at most %s", shown, cost.Currency, strict.Cut(plan.Quote(r.Value))))

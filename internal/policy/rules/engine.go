@@ -98,7 +98,7 @@ type evaluation struct {
 	seen     []bool // by change: a rule examined it
 	findings []api.Finding
 	config   func() plan.Configuration
-	skipped  []string // see recordSkipped
+	skipped  []string // the unknown arguments that passed only because the rule has "unknown: allow"
 }
 
 // run evaluates one rule and returns the number of items examined. It reports all findings, so that

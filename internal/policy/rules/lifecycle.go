@@ -39,7 +39,8 @@ func (r *Rule) checkLifecycle(c *plan.Change) []violation {
 	return []violation{{problem: what}}
 }
 
-// checkMoves reports the objects that a move between stacks takes out of a protecting rule's addresses.
+// checkMoves reports each object that a move between stacks gives a new address which a no_delete, no_replace or
+// no_forget rule no longer selects.
 func (j *evaluation) checkMoves(r *Rule) {
 	if r.Check != NoDelete && r.Check != NoReplace && r.Check != NoForget {
 		return
@@ -105,7 +106,7 @@ func (j *evaluation) noInvoke(r *Rule) int {
 			j.addFinding(r, api.Finding{Address: in.Address, Action: in.Label()}, "the plan would invoke it; "+in.Reason)
 		}
 	}
-	return max(1, len(reported)) // without actions, it has still checked the plan
+	return max(1, len(reported)) // a plan without Terraform actions still counts as one examined item
 }
 
 // checksPass evaluates the plan's own checks: check blocks, pre- and postconditions, variable

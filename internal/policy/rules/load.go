@@ -18,7 +18,7 @@ func Load(src policy.Source) ([]Rule, error) {
 	for _, f := range src.Files {
 		loaded = append(loaded, l.readFile(shownName(src, f), f.Data)...)
 	}
-	if l.Len() == 0 && len(loaded) == 0 { // no file at all
+	if l.Len() == 0 && len(loaded) == 0 { // the policy has no files at all
 		l.Add(src.Path, 1, 1, "no rules; a policy without rules would pass everything")
 	}
 	if err := l.Err("correct the file; `assize policy schema rules` prints a JSON Schema that lets an editor check it"); err != nil {

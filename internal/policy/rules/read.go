@@ -15,7 +15,7 @@ import (
 // discards it.
 type ruleReader struct {
 	strict.ObjectReader
-	ids map[string]string // of the loader
+	ids map[string]string // the rule IDs seen so far, shared with the loader
 }
 
 func (r *ruleReader) readRule(n strict.Node) Rule {
@@ -33,7 +33,7 @@ func (r *ruleReader) readRule(n strict.Node) Rule {
 	}
 	r.readSelection(&rule)
 	if !r.opOrCheck(&rule) {
-		return rule // the other fields depend on it
+		return rule // the remaining fields cannot be read without a valid op or check
 	}
 	r.reportMisplaced(&rule)
 	if rule.Op != "" {
@@ -49,8 +49,8 @@ func (r *ruleReader) readRule(n strict.Node) Rule {
 	return rule
 }
 
-// readID reads the ID first, because errors name the rule by it. So do findings, exceptions and counts,
-// so it must be unique and a single line.
+// readID reads a rule's ID. It runs before the other fields are read, because errors name the rule by its ID. Findings,
+// exceptions and counts use the ID too, so it must be unique and a single line.
 func (r *ruleReader) readID(members []strict.Member) string {
 	i := slices.IndexFunc(members, func(m strict.Member) bool { return m.Key.Text == "id" })
 	if i < 0 {

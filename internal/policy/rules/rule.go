@@ -17,27 +17,27 @@ type Rule struct {
 	Message string
 
 	// Selectors. An empty list of types or addresses selects all.
-	Stack       map[string][]plan.Glob // by the name of the stack's metadata; all must match
+	Stack       map[string][]plan.Glob // globs by the name of a stack metadata field; every field must match
 	Types       []plan.Glob
-	ExceptTypes []plan.Glob // left out, even if Types selects them
+	ExceptTypes []plan.Glob // resource types to leave out, even if Types selects them
 	Addresses   []plan.Glob
 	Modes       []string
-	Actions     []plan.Action // attribute rules only
+	Actions     []plan.Action // the planned actions to select; only attribute rules use them
 
-	// Check.
+	// What the rule tests on the selected items.
 	Path         plan.Path
 	Op           Op
 	Check        Check
-	Value        any // as the plan's values are; nil where Op or Check takes none
+	Value        any // the operand, in the same form as a plan's values; nil if Op or Check takes none
 	AllowUnknown bool
 	Required     bool     // a missing or null value violates too
-	When         []Clause // the rule applies only where all hold
+	When         []Clause // the rule applies only where all of these clauses hold
 
 	Position string // file:line:column of the rule
 
-	patterns []*regexp.Regexp // of Value, for the operators and checks that take expressions
-	limit    int              // of Value, for max_deletes
-	amount   float64          // of Value, for max_monthly_increase
+	patterns []*regexp.Regexp // Value compiled, for the operators and checks that take regular expressions
+	limit    int              // Value as a number, for max_deletes
+	amount   float64          // Value as a number, for max_monthly_increase
 }
 
 // An Op compares the value at a path with a rule's value.
@@ -45,13 +45,13 @@ type Op string
 
 // Every operator of an attribute rule.
 const (
-	Exists     Op = "exists"      // a null value does not exist
-	Absent     Op = "absent"      // null is absent
+	Exists     Op = "exists"      // a null value counts as not existing
+	Absent     Op = "absent"      // a null value counts as absent
 	Eq         Op = "eq"          // ignores missing values, as do the comparisons below
 	Ne         Op = "ne"          // the opposite of eq, for present values
-	In         Op = "in"          // equal to one of a list
-	NotIn      Op = "not_in"      // equal to none of a list
-	Matches    Op = "matches"     // anywhere in a string, unless anchored
+	In         Op = "in"          // the value equals an element of a list
+	NotIn      Op = "not_in"      // the value equals no element of a list
+	Matches    Op = "matches"     // a regular expression matches anywhere in a string, unless it is anchored
 	NotMatches Op = "not_matches" // no match in a string; a non-string violates
 	Lt         Op = "lt"          // lt, lte, gt and gte accept only numbers, and compare them exactly
 	Lte        Op = "lte"
@@ -72,17 +72,17 @@ type Check string
 
 // Every check. The first four look at one change, the others at the plan.
 const (
-	NoDelete     Check = "no_delete"     // replacing and deposed objects included
-	NoReplace    Check = "no_replace"    // in either order
-	NoForget     Check = "no_forget"     // the object stays, unmanaged
-	NoImport     Check = "no_import"     // whatever identifies the object
-	MaxDeletes   Check = "max_deletes"   // once for the whole plan
-	ModuleSource Check = "module_source" // an allow-list
-	ChecksPass   Check = "checks_pass"   // the configuration's own checks
-	CompletePlan Check = "complete_plan" // no target, nothing deferred
-	NoInvoke     Check = "no_invoke"     // Terraform actions
+	NoDelete     Check = "no_delete"     // also forbids replacements and the deletion of deposed objects
+	NoReplace    Check = "no_replace"    // forbids replacements, whether they create or destroy first
+	NoForget     Check = "no_forget"     // forbids removing an object from the state without destroying it
+	NoImport     Check = "no_import"     // forbids imports, whatever identifies the imported object
+	MaxDeletes   Check = "max_deletes"   // limits the number of deletions in the whole plan
+	ModuleSource Check = "module_source" // module sources must match an allow-list
+	ChecksPass   Check = "checks_pass"   // the check blocks, conditions and validations of the configuration must pass
+	CompletePlan Check = "complete_plan" // the plan must have no -target and no deferred changes
+	NoInvoke     Check = "no_invoke"     // forbids invoking Terraform actions
 
-	MaxMonthlyIncrease Check = "max_monthly_increase" // of the cost estimate
+	MaxMonthlyIncrease Check = "max_monthly_increase" // limits the increase in the cost estimate
 )
 
 // Checks lists every check, in the order of the documentation.

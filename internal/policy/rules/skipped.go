@@ -23,7 +23,8 @@ func (j *evaluation) recordSkipped(r *Rule, c *plan.Change) {
 		if !mark.Any(unknown[name]) {
 			continue
 		}
-		// The configuration omits dynamic blocks, but a partly known value was set.
+		// The plan's configuration omits dynamic blocks, so it may not show that an argument is set. A partly known
+		// value proves that it is.
 		set, found := j.config().Sets(c, name)
 		if found && (set || unknown[name] != true) && len(denying.findViolations(j.plan, evaluatedAttributes(j.plan, c))) > 0 {
 			j.skipped = append(j.skipped, c.Address+"."+name)

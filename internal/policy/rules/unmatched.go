@@ -32,8 +32,9 @@ func (r *Rule) unmatchedPaths(p *plan.Plan) (notes []string) {
 		}
 		key := c.Path[depth].Key
 		nearest, distance := nearestKey(key, keys)
-		// A key that is tested for presence may well be absent, and a required one has a
-		// finding already. Only top-level attributes are always in the plan.
+		// A missing key is expected, and noted only if it looks like a typo, in two cases: the rule requires the key,
+		// so there is a finding already, or the rule tests for its presence. The second case excludes top-level
+		// attributes, which are always in the plan.
 		expected := anyType || c.Op == Declared || i == 0 && r.NeedsValue() || depth > 0 && (c.Op == Absent || c.Op == Exists)
 		if typo := nearest != "" && distance <= min(2, len(key)/3); expected && !typo {
 			continue

@@ -66,7 +66,8 @@ func (s Set) noteSeparation(ctx context.Context) {
 			parts, paths = append(parts, p.Source), append(paths, strings.Split(p.Source.Path, ",")...)
 			keys[p.linkKey()] = true
 		}
-		// A library that is listed once for each group of settings would make the groups seem to use each other.
+		// Skip policies that share a path. A Rego library that is listed in several policies with different settings
+		// would make those policies seem to use each other's rules.
 		repeats := len(slices.Compact(slices.Sorted(slices.Values(paths)))) < len(paths)
 		if len(keys) < 2 || repeats {
 			continue

@@ -42,9 +42,9 @@ type Policy struct {
 	Exceptions []except.File
 	Origin     int // identifies the assize.yaml that lists it
 
-	Covers func(instance string) bool // of a check; nil means every instance
+	Covers func(instance string) bool // reports whether a check applies to an instance; nil means every instance
 
-	separation string // why it is not compiled together with the other Rego folders
+	separation string // why this Rego policy is not compiled together with the other Rego folders
 }
 
 // An Input is a plan to evaluate, or the error from reading it.
@@ -63,8 +63,8 @@ func (s Set) WithRun(run policy.Run) Set {
 	return s
 }
 
-// WithInstance returns a copy of s for one instance of the stack: with its checks, and with
-// exceptions that know it.
+// WithInstance returns a copy of s for one instance of the stack. The copy has only the checks that cover the instance,
+// and its exception files are matched against that instance.
 func (s Set) WithInstance(instance string) Set {
 	bind := func(files []except.File) []except.File {
 		files = slices.Clone(files)
@@ -127,7 +127,7 @@ func FileError(kind, path string, err error) error {
 	if path == "" || strings.HasPrefix(text, kind+" "+path) {
 		return err
 	}
-	if !strings.HasPrefix(text, path+":") { // also the start of a source position
+	if !strings.HasPrefix(text, path+":") { // the text may already start with the path, as part of a source position
 		text = path + ": " + strings.TrimPrefix(text, path+" ")
 	}
 	return &problem.Error{Code: problem.Code(err), Message: kind + " " + text, Hint: problem.Hint(err), Actions: problem.Actions(err), Cause: err}
@@ -150,7 +150,7 @@ func (s Set) Evaluate(ctx context.Context, inputs []Input) []policy.EvaluatedPla
 		out[i].Plan = api.PlanCheck{Path: in.Path, Digest: in.Plan.Digest, Summary: in.Plan.Summary(), Invocations: in.Plan.InvokedAddresses()}
 		out[i].Verdicts = make([]api.Verdict, len(s.Policies))
 		for j, p := range s.Policies {
-			// The confined engines limit how many evaluations run at once.
+			// One goroutine per policy is safe, because the engines themselves limit how many evaluations run at once.
 			wg.Go(func() { out[i].Verdicts[j] = s.evaluatePolicy(p, in.Plan, now) })
 		}
 	}

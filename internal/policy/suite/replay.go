@@ -86,7 +86,8 @@ func findingSubject(f api.Finding) string {
 	return ""
 }
 
-// subtractFindings returns the findings of a that b does not have, counted; both are sorted.
+// subtractFindings returns the findings of a that b does not have; both must be sorted. Each finding of b cancels only
+// one equal finding of a.
 func subtractFindings(a, b []api.Finding) []api.Finding {
 	out := []api.Finding{}
 	for _, f := range a {

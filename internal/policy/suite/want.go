@@ -133,7 +133,7 @@ func (w Want) Warns() bool {
 // Passes reports whether the plan is expected not to be blocked.
 func (w Want) Passes() bool { return !w.Refuses() && !slices.Contains(w.lines, errored) }
 
-// subtract returns the lines of w that other does not have, counted.
+// subtract returns the lines of w that other does not have. Each line of other cancels only one equal line of w.
 func (w Want) subtract(other Want) []string {
 	out, rest := []string{}, other.lines
 	for _, line := range w.lines {

@@ -116,7 +116,8 @@ func isBareNumber(s plan.Step) bool {
 	return ok && s.Kind == plan.Key
 }
 
-// isObject also searches lists, since objects inside them are unified too.
+// isObject reports whether v is an object, or a list that contains an object at any depth. Lists count because CUE
+// unifies the objects inside them too.
 func isObject(v any) bool {
 	list, _ := v.([]any)
 	_, is := v.(map[string]any)
@@ -147,7 +148,7 @@ func cueRule(r *rules.Rule) string {
 		return each("changes", emitError(r, errorCall("the plan would forget it"), `action =~ "forget"`))
 	case rules.NoImport:
 		return each("changes", emitError(r, errorCall("the plan would import it"), "importing != _|_"))
-	case rules.MaxDeletes: // a loop over the changes would hide other rules' errors
+	case rules.MaxDeletes: // use the summary's count, because a CUE loop over the changes would hide other rules' errors
 		return fmt.Sprintf("summary: destroy: <=%s | %s\n", r.Value, errorCall(fmt.Sprintf("the plan destroys more than %s", r.Value)))
 	case rules.ModuleSource:
 		return each("modules?", emitError(r, errorCall("its source matches none of the allowed regular expressions"),
@@ -167,7 +168,8 @@ func cueRule(r *rules.Rule) string {
 	}
 }
 
-// emitError generates an error for selected items for which all of bad hold.
+// emitError generates CUE that raises an error for each item that the rule selects and that meets all the conditions in
+// bad.
 func emitError(r *rules.Rule, errorCall string, bad ...string) string {
 	return "if " + strings.Join(append(selectionConditions(r), bad...), " && ") + " {" + errorCall + "}"
 }
@@ -304,7 +306,8 @@ func cueClause(r *rules.Rule, clause rules.Clause, base string) string {
 	return "if len([" + strings.Join(held, ", ") + "]) > 0 "
 }
 
-// violationStatements returns statements that yield body where the value at base violates r.
+// violationStatements returns CUE statements that yield body if the value of the CUE expression base violates the rule
+// r.
 func violationStatements(r *rules.Rule, base, body string) (out []string) {
 	if r.NeedsValue() {
 		out = existsStatements(base, r.Path, body)
@@ -333,7 +336,8 @@ func knownConditions(r *rules.Rule, base string) []string {
 	for i := range r.Path {
 		out = append(out, base+pathSelectors(r.Path[:i+1])+`["$unknown"] == _|_`)
 	}
-	// Only a list must be wholly known: any other shape violates the rule, known or not.
+	// If the rule compares with a list, a list in the plan must be known in all its elements. A value of any other type
+	// violates the rule, whether it is known or not.
 	if slices.ContainsFunc(r.Operands(), isContainer) {
 		value := base + pathSelectors(r.Path)
 		out = append(out, fmt.Sprintf("((%s & [...]) == _|_ || (%s & _known) != _|_)", value, value))

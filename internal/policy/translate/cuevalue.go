@@ -12,15 +12,16 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// allowedValues returns the alternatives allowed where the path continues with rest. Fields
-// are optional (docs/reference/rules.md#operators), but a value must fit its step (docs/reference/rules.md).
+// allowedValues returns the CUE disjunction of the values that the rule allows at the point where its path continues
+// with rest. Fields are optional (docs/reference/rules.md#operators), but a value must have a type that the next path
+// step applies to (docs/reference/rules.md).
 func allowedValues(r *rules.Rule, rest plan.Path) string {
 	if len(rest) == 0 {
 		return strings.Join(allowedAlternatives(r), " | ")
 	}
 	below, s := allowedValues(r, rest[1:]), rest[0]
 	out := []string{"null", `""`}
-	if onlyEach(rest) { // a scalar is its own element
+	if onlyEach(rest) { // [*] treats a scalar as a list of that one element
 		out = []string{"_scalar & (" + allowedValues(r, nil) + ")"}
 	}
 	if s.Kind == plan.Each {
@@ -29,7 +30,7 @@ func allowedValues(r *rules.Rule, rest plan.Path) string {
 	if i, ok := indexOf(s); ok {
 		out = append(out, fmt.Sprintf("list.MaxItems(%d) | [%s%s, ...]", i, strings.Repeat("_, ", i), below))
 	}
-	if s.Kind == plan.Key { // quoted, or the name could capture the constraint's references
+	if s.Kind == plan.Key { // quote the key, or CUE could resolve references in the constraint to this field
 		out = append(out, fmt.Sprintf(`{"$unknown"?: _|_, %s?: %s, ...}`, cueText(s.Key), below))
 	}
 	return strings.Join(out, " | ")
@@ -39,9 +40,8 @@ func onlyEach(path plan.Path) bool {
 	return !slices.ContainsFunc(path, func(s plan.Step) bool { return s.Kind != plan.Each })
 }
 
-// existsStatements lists the statements that refuse a change whose value at base, or somewhere below, does
-// not exist along rest. A required field would be shorter, but CUE reports missing fields only if
-// there are no other errors.
+// existsStatements returns CUE statements that refuse a change unless the path rest exists below the value at base. A
+// required field would be shorter, but CUE reports missing fields only if there are no other errors.
 func existsStatements(base string, rest plan.Path, refuse string) []string {
 	i := slices.IndexFunc(rest, func(s plan.Step) bool { return s.Kind == plan.Each })
 	if i < 0 {
@@ -101,7 +101,8 @@ func allowedAlternatives(r *rules.Rule) []string {
 		compare := map[rules.Op]string{
 			rules.Matches: "=~", rules.NotMatches: "!~", rules.Lt: "<", rules.Lte: "<=", rules.Gt: ">", rules.Gte: ">=",
 		}[r.Op]
-		out = append(out, fmt.Sprintf("%s(%s)", compare, cueLiteral(r.Value))) // <-5 would be an arrow
+		// Without the parentheses, CUE would parse "<-5" as an arrow token.
+		out = append(out, fmt.Sprintf("%s(%s)", compare, cueLiteral(r.Value)))
 	}
 	return out
 }

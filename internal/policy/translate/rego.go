@@ -79,9 +79,9 @@ func checkPackage(pkg string) error {
 		WithHint("use identifiers joined by dots, such as main or policies.disks; conftest reads main unless --namespace is set")
 }
 
-// tooLarge returns the first number in v that OPA's parser refuses: beyond two to the power of
-// 100,000. In a plan's canonical form, only such numbers have so large an exponent
-// (docs/reference/plans.md#accepted-files).
+// tooLarge returns the first number in v that OPA's parser would refuse, or "". OPA's limit is about two to the power
+// of 100,000, so tooLarge looks for a decimal exponent beyond 30,000 in either direction. Checking the exponent is
+// enough, because the canonical form of a number with more than 400 digits always has one (see [plan.Number]).
 func tooLarge(v any) string {
 	switch v := v.(type) {
 	case json.Number:
@@ -124,7 +124,7 @@ func regoRule(r *rules.Rule) string {
 		thing, body = "check", []string{"some check in assize_checks(rule)", "problem := assize_check_problem(rule, check.status)"}
 	case rules.CompletePlan:
 		thing, body = "{}", []string{
-			"", // where the formatter puts a blank line
+			"", // opa fmt puts a blank line here
 			"# Plan JSON does not show -target; only `assize plan` can check for it.",
 			`problem := concat(": ", ["the plan is not the whole change", assize_incomplete])`,
 		}
@@ -257,7 +257,8 @@ func regoStep(from string, path plan.Path, i int) string {
 	return fmt.Sprintf("assize_down(%s, %s, %s)", from, formatLiteral(keysOf(path[i])), quoteString(path[:i+1].String()[done:]))
 }
 
-// regoCondition returns the set of indices of the nodes at which negated is violated.
+// regoCondition generates a Rego set comprehension that yields the indices of the nodes in from at which a condition
+// holds. negated is that condition as a rule that is violated at those nodes.
 func regoCondition(from string, negated rules.Rule) string {
 	nodes := "[node]"
 	for i := range negated.Path {

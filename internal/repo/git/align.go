@@ -31,7 +31,8 @@ func (m *Mirror) AlignCode(ctx context.Context, base, earlier, current string) (
 		return "", err
 	}
 	for _, name := range a.merge.conflicts {
-		// Git has left one side in the tree, as if it had been chosen on purpose.
+		// For some conflicts, Git leaves one side's version in the merged tree. If current has that same version, the
+		// conflict would go unnoticed, so treat the merge as failed.
 		if !slices.ContainsFunc(edits, func(e blobEdit) bool { return e.name == name }) {
 			return "", nil
 		}
@@ -59,10 +60,10 @@ func (m *Mirror) AlignCode(ctx context.Context, base, earlier, current string) (
 	return m.commitTree(ctx, tree, earlier)
 }
 
-// An alignment is one call of [Mirror.AlignCode].
+// An alignment holds the state of one call of [Mirror.AlignCode].
 type alignment struct {
 	mirror       *Mirror
-	ours, theirs string // commits
+	ours, theirs string // the two commits that are merged
 	merge        mergedTree
 	compared     int
 }
@@ -86,7 +87,8 @@ func (a *alignment) hasSameCode(ctx context.Context, e blobEdit) bool {
 	return hasAfter && hasOurs && hasTheirs && samecode.Conflict{Ancestor: ancestor, Ours: ours, Theirs: theirs}.KeepsBoth(e.name, after)
 }
 
-// findOtherSide returns a side of a conflict that differs from its resolution, or "". Unlike conflict markers, it can be scanned.
+// findOtherSide returns the blob of one side of a merge conflict that differs from the conflict's resolution, or "".
+// That version of the file can be scanned, whereas a file with conflict markers cannot.
 func (a *alignment) findOtherSide(ctx context.Context, e blobEdit) string {
 	if e.mode == "" || !slices.Contains(a.merge.conflicts, e.name) {
 		return ""
@@ -102,7 +104,7 @@ func (a *alignment) findOtherSide(ctx context.Context, e blobEdit) string {
 // A blobEdit is a path that differs between two trees.
 type blobEdit struct {
 	name          string
-	mode          string // "" unless it is a regular file with the same mode in both trees
+	mode          string // the file mode; "" unless the path is a regular file with the same mode in both trees
 	regular       bool   // mode is set, or a non-executable regular file was added or removed
 	before, after string // object IDs
 }

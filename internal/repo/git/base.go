@@ -14,8 +14,8 @@ import (
 // A Base is the revision that a change is compared with.
 type Base struct {
 	Name    string   // display name: origin/main, the pull request's base
-	Commits []string // one; several where two branches were merged into each other
-	Unknown bool     // it is the commit of a CI job itself, so committed changes do not show
+	Commits []string // usually one commit; several if two branches were merged into each other
+	Unknown bool     // The base is the CI job's own commit, so the comparison shows no committed changes.
 }
 
 // Base selects the revision to compare the checkout with: the merge base with ref when that is not
@@ -105,7 +105,7 @@ func (c *Checkout) mergeBase(ctx context.Context, head, ref string) (Base, error
 	if err == nil {
 		return Base{Name: name, Commits: strings.Fields(out)}, nil
 	}
-	if exitCode(err) != 1 { // exit code 1 means there is none
+	if exitCode(err) != 1 { // exit code 1 means that there is no merge base
 		return Base{}, err
 	}
 	if c.isShallow(ctx) {

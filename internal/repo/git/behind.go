@@ -11,7 +11,7 @@ import (
 
 // Missing is the work on a base branch that the checkout does not have.
 type Missing struct {
-	Base, Tip string   // its name and commit
+	Base, Tip string   // the name of the base branch, and its latest commit
 	Paths     []string // changed on the base and different in HEAD
 	Commits   []Commit // newest first, at most [maxMissing]
 }
@@ -54,7 +54,8 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 			seen[name] = true
 		}
 	}
-	// No path starts with a slash, so it marks a commit.
+	// Start each commit's header with a slash. No path starts with one, so headers can be told from paths in the
+	// output.
 	out, err := c.runGit(ctx, slices.Concat([]string{"log", "-c", "--format=/%H %s", "-n", strconv.Itoa(maxMissing)}, names, []string{"HEAD.." + m.Tip, "--"})...)
 	slices.Sort(m.Paths)
 	for field := range strings.SplitSeq(out, "\x00") {

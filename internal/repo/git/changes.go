@@ -56,7 +56,7 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 	for _, name := range untracked {
 		name = strings.TrimSuffix(name, "/")
 		d.paths[name] = true
-		delete(d.deleted, name) // removed from the index only
+		delete(d.deleted, name) // the file was removed from Git's index, but still exists
 	}
 	for _, name := range index.hidden {
 		d.paths[name] = true
@@ -74,7 +74,7 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 type difference struct {
 	paths, deleted map[string]bool
 	renamed        map[Rename]bool
-	contents       map[[2]string][]string // of added and deleted files, by side and object ID
+	contents       map[[2]string][]string // the paths of added and deleted files, by side of the diff and object ID
 }
 
 // diffBase compares each commit of a base with a revision, or with the work tree if none is given.
@@ -113,7 +113,7 @@ func (d difference) toChanges() Changes {
 }
 
 func (d difference) addContent(side, object, name string) {
-	if strings.Trim(object, "0") != "" { // Git does not hash files of the work tree
+	if strings.Trim(object, "0") != "" { // an all-zero ID stands for a work tree file, which Git does not hash
 		key := [2]string{side, object}
 		d.contents[key] = append(d.contents[key], name)
 	}

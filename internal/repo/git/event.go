@@ -46,7 +46,8 @@ func gitLabEvent(getenv func(string) string) (Event, error) {
 		return e, nil
 	}
 
-	// Another branch is compared with the default branch, whatever its last push has changed.
+	// Only the default branch is compared with the commit before the push. Any other branch is compared with the
+	// default branch, whatever its last push has changed.
 	if before := getenv("CI_COMMIT_BEFORE_SHA"); e.Branch == e.DefaultBranch && isCommit(before) && strings.Trim(before, "0") != "" {
 		e.Before = before
 	}

@@ -70,11 +70,12 @@ func exportParts(ctx context.Context, parts []*part, write func(*tar.Header, io.
 		return write(h, content)
 	}
 	for _, p := range parts {
-		// The default mask gives files mode 664, and archive_file hashes modes.
+		// Set the umask, because git archive's default gives files mode 664, and the archive_file data source includes
+		// file modes in its hash.
 		err := p.store.streamCommand(ctx, p.commit, []string{"-c", "tar.umask=0022", "archive", "--format=tar"}, func(r io.Reader) error {
 			return p.exportEntries(tar.NewReader(r), limited)
 		})
-		if err != nil && problem.Code(err) != api.TooLarge { // the objects are present, so a retry cannot help
+		if err != nil && problem.Code(err) != api.TooLarge { // the Git objects are already fetched, so a retry cannot help
 			return problem.New(api.Invalid, "cannot check out commit %s of %s: %w", shortCommit(p.commit), p.url, err).WithHint("check that git clone --recurse-submodules works")
 		} else if err != nil {
 			return err

@@ -22,7 +22,9 @@ type Checkout struct {
 	dir string
 	env []string // added to git's environment
 
-	mirrored bool // it has the files of HEAD, but Git does not know of its submodules and LFS files
+	// The work tree belongs to a [Mirror]: it has all the files of HEAD, but Git does not track its submodules and LFS
+	// files.
+	mirrored bool
 }
 
 // Open finds the checkout that dir is in.
@@ -82,7 +84,7 @@ func (c *Checkout) Repo(ctx context.Context) string {
 	} else if _, rest, ok := strings.Cut(url, ":"); ok {
 		url = rest
 	} else {
-		return "" // a path
+		return "" // the remote is a local path
 	}
 	owner, name, ok := strings.Cut(url, "/")
 	if !ok || owner == "" || name == "" {

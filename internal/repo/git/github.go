@@ -13,12 +13,12 @@ import (
 // An Event is what started a CI job. It is zero outside CI.
 type Event struct {
 	InCI          bool
-	Branch        string // of the job, or the target of its pull request
+	Branch        string // the job's branch, or the target branch of its pull request
 	Name          string // pull_request, push, ...
 	Repo          string // owner/repo
 	DefaultBranch string
 
-	PullRequest int    // its number; 0 for none
+	PullRequest int    // the pull request's number; 0 if there is none
 	Base, Head  string // commits of the pull request
 	InTrain     bool   // GitLab merges the request as soon as this pipeline passes
 
@@ -58,7 +58,7 @@ func GitHubEvent(getenv func(string) string) (Event, error) {
 	case "push":
 		e.Before = payload.Before
 	}
-	if strings.Trim(e.Before, "0") == "" { // of a new branch
+	if strings.Trim(e.Before, "0") == "" { // a push that creates a branch has an all-zero "before" commit
 		e.Before = ""
 	}
 	e.First = e.Name == "push" && e.Before == "" && e.DefaultBranch != "" && payload.Ref == "refs/heads/"+e.DefaultBranch

@@ -26,8 +26,8 @@ func (m *Mirror) SameFiles(ctx context.Context, a, b string) (bool, error) {
 	return trees[0] == trees[1], nil
 }
 
-// Graft returns a commit that has the files of commit and descends from parent. Its changes
-// since parent are their whole difference, also after a squash, a rebase or a force push.
+// Graft returns a commit that has the files of commit and descends from parent. The result's changes since parent are
+// then the whole difference between the two commits, even after a squash, a rebase or a force push.
 func (m *Mirror) Graft(ctx context.Context, commit, parent string) (string, error) {
 	_, err := m.bare.runGit(ctx, "merge-base", "--is-ancestor", "--end-of-options", parent, commit)
 	if exitCode(err) != 1 {

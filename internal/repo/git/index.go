@@ -15,8 +15,8 @@ import (
 // An index holds the relevant parts of Git's index: files that git was told to skip, and submodule
 // directories.
 type index struct {
-	hidden     []string // git takes them for unchanged, whatever they hold
-	absent     []string // not checked out
+	hidden     []string // files that git assumes to be unchanged, whatever they hold
+	absent     []string // files that are in the index but are not checked out
 	submodules []string
 }
 
@@ -79,7 +79,7 @@ func (c *Checkout) filterOverrides(ctx context.Context, submodules []string) ([]
 // collectFilters collects filter names. seen holds the visited directories, since links may form cycles.
 func (c *Checkout) collectFilters(ctx context.Context, submodules []string, drivers, seen map[string]bool) error {
 	out, err := c.runGit(ctx, "config", "-z", "--name-only", "--get-regexp", `^filter\..*\.(clean|process)$`)
-	if err != nil && exitCode(err) != 1 { // exit code 1 means there is none
+	if err != nil && exitCode(err) != 1 { // exit code 1 means that no filter is configured
 		return err
 	}
 	for key := range strings.SplitSeq(out, "\x00") {

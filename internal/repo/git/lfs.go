@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	pointerMax  = 1024 // a pointer file is smaller
+	pointerMax  = 1024 // every LFS pointer file is smaller than this many bytes
 	lfsPathspec = ":(attr:filter=lfs)"
 )
 
@@ -49,7 +49,7 @@ func parsePointer(text string) (p pointer, ok bool) {
 	return pointer{id, size}, ok && len(id) == 64 && strings.Trim(id, "0123456789abcdef") == "" && err == nil && size >= 0
 }
 
-// addLFS puts the content of a part's LFS files into the cache.
+// addLFS puts the content of one repository's LFS files into the cache.
 func (s *Snapshot) addLFS(ctx context.Context, p *part) error {
 	pointers, err := p.lfsPointers(ctx)
 	if err != nil || len(pointers) == 0 {
@@ -108,7 +108,7 @@ func (s *Snapshot) lfsEndpoint(p *part, config map[string]string) (string, error
 	return url, err
 }
 
-// indexCheckout returns a checkout without files, whose index is the part's commit.
+// indexCheckout returns a checkout with an empty work tree, whose Git index holds the commit of p.
 func (p *part) indexCheckout() *Checkout {
 	dir := filepath.Join(p.store.dir, "empty")
 	return &Checkout{dir: dir, env: append(slices.Clone(p.store.env), "GIT_WORK_TREE="+dir)}
@@ -137,7 +137,7 @@ func (p *part) lfsPointers(ctx context.Context) (map[string]pointer, error) {
 	texts, err := p.readFiles(ctx, names)
 	pointers := map[string]pointer{}
 	for i, text := range texts {
-		if !isPointer(text) { // committed without Git LFS
+		if !isPointer(text) { // the file's real content was committed, without Git LFS
 			continue
 		}
 		object, ok := parsePointer(text)

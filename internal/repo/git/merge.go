@@ -54,7 +54,7 @@ func (m *Mirror) mergeTrees(ctx context.Context, base, head string) (mergedTree,
 		return mergedTree{}, nil
 	case exitCode(err) == conflicts && len(fields) > 1:
 		return mergedTree{fields[0], fork, fields[1:]}, nil
-	case exitCode(err) == conflicts && len(fields) == 1: // as when both rename a directory
+	case exitCode(err) == conflicts && len(fields) == 1: // a conflict without a file name, as when both sides rename a directory
 		return mergedTree{fields[0], fork, []string{"."}}, nil
 	case err != nil:
 		return mergedTree{}, fmt.Errorf("git merge-tree: %w", err)

@@ -15,8 +15,8 @@ import (
 // caller must not change it concurrently.
 type Mirror struct {
 	dir        string
-	bare       Checkout            // its work trees ignore the commits' attributes
-	own        store               // shares the objects of bare
+	bare       Checkout            // the bare repository; its work trees ignore the .gitattributes conversions of the commits
+	own        store               // a second repository that shares the Git objects of the bare one
 	submodules map[string][]string // the directories that were populated, by work tree
 	pruned     time.Time
 }
@@ -38,7 +38,7 @@ func OpenMirror(ctx context.Context, dir string) (*Mirror, error) {
 	if err := os.MkdirAll(filepath.Join(data, "info"), 0o700); err != nil {
 		return nil, err
 	}
-	// A killed process can leave locks and half a checkout.
+	// Remove the lock files and incomplete work trees that a killed process can leave behind.
 	if err := removeMatches(dir, "git/*.lock", "git/refs/fetched/*.lock", "git/worktrees", "trees"); err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (m *Mirror) checkoutSnapshot(ctx context.Context, c *Checkout, s *Snapshot)
 		return err
 	}
 	defer root.Close()
-	for _, dir := range m.submodules[c.dir] { // Git leaves their files behind
+	for _, dir := range m.submodules[c.dir] { // remove the submodule directories, because Git leaves their files behind
 		if err := root.RemoveAll(dir); err != nil {
 			return err
 		}

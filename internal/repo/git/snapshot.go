@@ -108,7 +108,8 @@ func (s *Snapshot) addCommit(ctx context.Context, p *part) error {
 	return nil
 }
 
-// listTree reads a part's tree, and enforces the limits before anything is written.
+// listTree reads the file list of one repository's commit, and enforces the snapshot's limits before anything is
+// written.
 func (s *Snapshot) listTree(ctx context.Context, p *part) error {
 	var out []byte
 	err := p.store.streamCommand(ctx, p.commit, []string{"ls-tree", "-r", "-t", "-z", "-l"}, func(r io.Reader) (err error) {

@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// addSubmodules adds a part's submodules. One that cannot be fetched does not stop the others.
+// addSubmodules adds the submodules of one repository in the snapshot. A submodule that cannot be fetched does not stop
+// the others.
 func (s *Snapshot) addSubmodules(ctx context.Context, p *part) error {
 	var dirs []string
 	for name, e := range p.files {
@@ -27,7 +28,7 @@ func (s *Snapshot) addSubmodules(ctx context.Context, p *part) error {
 	if err != nil {
 		return err
 	}
-	sections := map[string]string{} // by path
+	sections := map[string]string{} // the names of the .gitmodules sections, by submodule path
 	for _, key := range slices.Sorted(maps.Keys(config)) {
 		if section, ok := strings.CutSuffix(key, ".path"); ok && strings.HasPrefix(section, "submodule.") {
 			sections[path.Clean(config[key])] = section
@@ -61,7 +62,7 @@ func (s *Snapshot) addSubmodule(ctx context.Context, p *part, parent, reference 
 	if p.store, err = openStore(ctx, s.mirror.cacheDir("modules", p.url)); err != nil {
 		return err
 	}
-	// The ref marks a complete fetch.
+	// The ref refs/fetched/COMMIT exists only after a complete fetch of the commit.
 	if !p.store.hasCommit(ctx, "refs/fetched/"+p.commit) {
 		if err := s.remotes.Fetch(ctx, p.url, func(address string) error { return p.fetchCommit(ctx, address) }); err != nil {
 			return err

@@ -14,7 +14,7 @@ func (m *Mirror) Tips(ctx context.Context, url string, branches []string) (map[s
 	out, err := m.bare.runGit(ctx, args...)
 	for line := range strings.Lines(out) {
 		commit, name, _ := strings.Cut(strings.TrimSpace(line), "\trefs/heads/")
-		if _, wanted := tips[name]; wanted { // a pattern also matches the end of a longer name
+		if _, wanted := tips[name]; wanted { // ls-remote also lists longer ref names that only end with a requested name
 			tips[name] = commit
 		}
 	}

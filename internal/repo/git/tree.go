@@ -37,7 +37,7 @@ type entry struct {
 	mode   fs.FileMode
 	object string
 	tree   *Tree
-	list   func() ([]*entry, error) // of a directory, sorted by name
+	list   func() ([]*entry, error) // lists a directory's entries, sorted by name
 }
 
 func (e *entry) Name() string               { return e.name }

@@ -12,7 +12,7 @@ import (
 
 // Unfetched lists the committed content that is missing from a work tree. Paths are absolute.
 type Unfetched struct {
-	Submodules []string // that are not checked out
+	Submodules []string // submodules that are not checked out
 	Pointers   []string // LFS files that have a pointer in place of their content
 }
 
@@ -32,7 +32,7 @@ func (c *Checkout) Unfetched(ctx context.Context) (u Unfetched, err error) {
 		dir := filepath.Join(c.dir, filepath.FromSlash(name))
 		if content, _ := os.ReadDir(dir); len(content) == 0 {
 			u.Submodules = append(u.Submodules, dir)
-		} else if info, err := os.Lstat(dir); err == nil && info.IsDir() && c.isPopulated(name) { // a link could lead back
+		} else if info, err := os.Lstat(dir); err == nil && info.IsDir() && c.isPopulated(name) { // do not follow a link, which could lead back into this checkout
 			nested, err := At(dir).Unfetched(ctx)
 			if err != nil {
 				return u, err
@@ -78,6 +78,6 @@ func holdsPointer(file string) bool {
 	if err != nil || !info.Mode().IsRegular() || info.Size() >= pointerMax {
 		return false
 	}
-	text, _ := os.ReadFile(file) // the tool cannot read it either
+	text, _ := os.ReadFile(file) // an unreadable file is not a pointer; the tool could not read it either
 	return isPointer(string(text))
 }

@@ -117,7 +117,8 @@ func (c *Checkout) readVersions(ctx context.Context, versions []Version) error {
 	}
 	var names strings.Builder
 	for _, v := range versions {
-		fmt.Fprintf(&names, "%s:./%s\n", v.Commit, strings.ReplaceAll(v.Path, "\n", "")) // no stack's path has a newline
+		// A newline would break git's batch input. Dropping it is safe, because no stack's path has one.
+		fmt.Fprintf(&names, "%s:./%s\n", v.Commit, strings.ReplaceAll(v.Path, "\n", ""))
 	}
 	rest, err := c.gitWithInput(ctx, strings.NewReader(names.String()), "cat-file", "--batch=%(objectsize)")
 	for i := range versions {

@@ -16,8 +16,8 @@ import (
 
 // A workTree is a linked work tree that is being created.
 type workTree struct {
-	clone   *Checkout   // has the job's login
-	lenders []*Checkout // the repositories that have linked a directory of the work tree
+	clone   *Checkout   // the CI job's clone, whose Git configuration has the job's credentials
+	lenders []*Checkout // the repositories in which a directory of this work tree is registered by git worktree add
 }
 
 // AddWorkTree checks a commit out in a temporary directory, with its submodules.
@@ -50,7 +50,7 @@ func (c *Checkout) AddWorkTreeAt(ctx context.Context, dir, commit string) (remov
 // checkout of that submodule, if that checkout has the required commit or can fetch it.
 func (w *workTree) checkOut(ctx context.Context, lender *Checkout, dir, commit string) error {
 	w.lenders = append(w.lenders, lender)
-	// A killed job may have left the directory registered, which needs --force.
+	// A killed job may have left the directory registered as a work tree, and adding it again needs --force.
 	if _, err := lender.runGit(ctx, "worktree", "add", "--quiet", "--force", "--detach", dir, commit); err != nil {
 		return err
 	}
@@ -139,7 +139,8 @@ func (c *Checkout) updateSubmodules(ctx context.Context, clone *Checkout, paths 
 
 // readLogin returns the local settings with which a clone reaches its forge.
 func (c *Checkout) readLogin(ctx context.Context) []setting {
-	// Headers add up, and forges reject a repeated login. An empty value drops the copy that a submodule already has.
+	// Git sends every configured extraheader, and forges reject a repeated login header. An empty value first clears
+	// the header that a submodule already has.
 	var resets []setting
 	login := c.readSettings(ctx, "--local", `^(http\.|url\.|credential\.|core\.sshcommand$)`)
 	for _, s := range login {

@@ -32,18 +32,18 @@ type fileAccess struct {
 	inputs    map[input]bool
 	anchors   map[string]bool // results of abspath for relative paths
 	mentioned []mention
-	written   []string    // globs in the tree
+	written   []string    // globs for the paths in the tree that the stack writes
 	inCommand bool        // a command is being searched
 	opaque    []hcl.Range // commands and requests that may read any file
-	scripts   [][2]string // already searched: path and working directory
+	scripts   [][2]string // the scripts already searched, each as its path and working directory
 
 	mentionsUnknown bool // an argument that may be a path comes from a variable without a known value
 }
 
-// An input is a recorded read.
+// An input is a file, or a pattern of files, that the scan has found a stack to read.
 type input struct {
 	FileInput
-	unknown bool // not even its directory is known
+	unknown bool // the path is wholly unknown, including its directory
 	outside bool // a relative path that leaves the tree
 }
 
@@ -150,7 +150,7 @@ func (a *fileAccess) Abs(name string) string {
 	case !path.IsAbs(name) && !strings.HasPrefix(name, partial.Hole):
 		name = a.root + "/" + a.run.dir + "/" + name
 	}
-	if strings.Contains(name, partial.Hole) { // ".." must not cancel a hole
+	if strings.Contains(name, partial.Hole) { // do not clean the path, because ".." must not cancel an unknown part
 		return name
 	}
 	return path.Clean(name)
@@ -232,8 +232,8 @@ func (a *fileAccess) recordMentions(text string, kind siteKind) {
 	}
 }
 
-// mentionNearby records a word that may name a path in the stack's own directory. That
-// directory itself counts only if the word is the whole value.
+// mentionNearby records a word of an argument that may name a path inside the stack's own directory. The directory
+// itself is recorded only if the word is the argument's whole value.
 func (a *fileAccess) mentionNearby(word string, whole bool) {
 	if known, _, partly := strings.Cut(word, partial.Hole); partly {
 		dir, _ := path.Split(known)

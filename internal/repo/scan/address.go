@@ -73,7 +73,8 @@ func (s scope) addReads(st *stack.Stack, b *stackBuild) {
 	})
 }
 
-// addFallbacks adds to each read the patterns that its block has in this scope.
+// addFallbacks evaluates the reads of other states again in this scope. It sets the Fallback of each of reads to the
+// state patterns that the same data block has here.
 func (s scope) addFallbacks(reads []stack.PartialRead) {
 	var wider stack.Stack
 	s.addReads(&wider, &stackBuild{})
@@ -92,7 +93,8 @@ func (p location) locateState(st *stack.Stack, workspace, dir string) {
 	if st.State == (stack.State{}) {
 		st.StatePatterns = p.statePatterns([]string{workspace}, dir)
 	}
-	if workspace == "" && p.values["workspace_key_prefix"] != "" { // it has workspaces that the settings do not list
+	// workspace_key_prefix suggests that the stack has workspaces that the settings do not list
+	if workspace == "" && p.values["workspace_key_prefix"] != "" {
 		st.StatePatterns = append(st.StatePatterns, p.statePatterns([]string{partial.Hole}, dir)...)
 	}
 }

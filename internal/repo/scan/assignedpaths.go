@@ -33,7 +33,8 @@ func (s *scanner) listAssignedPaths(d *directory, e settings.Effective) (paths [
 	}
 	for _, name := range names {
 		name = path.Join(d.path, name)
-		if data, _, err := s.tree.readFile(name); err != nil || !bytes.Contains(data, []byte("../")) { // spares the parsing
+		// a file without "../" need not be parsed
+		if data, _, err := s.tree.readFile(name); err != nil || !bytes.Contains(data, []byte("../")) {
 			continue
 		}
 		values := s.varFile(name).values

@@ -21,10 +21,12 @@ import (
 // A location is a state's location, from a backend block, its partial configuration or the config of
 // terraform_remote_state.
 type location struct {
-	backend string              // as declared
-	kind    string              // s3, local, ...; cloud is remote
-	values  map[string]string   // by attribute; those of workspaces as workspaces.name
-	unknown map[string][]string // for each attribute that is not completely known, its possible values, with holes
+	backend string // the backend type as it is declared
+	kind    string // the backend type: s3, local, ...; a cloud block counts as remote
+	// known values by attribute name; an attribute of the workspaces block is keyed like workspaces.name
+	values map[string]string
+	// For each attribute that is not completely known, its possible values, with [partial.Hole] for each unknown part.
+	unknown map[string][]string
 }
 
 // identifying lists the attributes that distinguish one state from another.
@@ -46,7 +48,7 @@ var identifyingSchema = func() *hcl.BodySchema {
 func newLocation(backend string) location {
 	kind := backend
 	if backend == "cloud" || backend == tfeProvider {
-		kind = "remote" // another name for the same backend
+		kind = "remote" // a cloud block is another name for the remote backend
 	}
 	return location{backend: backend, kind: kind, values: map[string]string{}, unknown: map[string][]string{}}
 }
@@ -69,7 +71,7 @@ type locationFields struct {
 
 // identifyingFields extracts the attributes that identify a state.
 func identifyingFields(body hcl.Body) locationFields {
-	content, _, _ := body.PartialContent(identifyingSchema) // the tool reports a wrong type
+	content, _, _ := body.PartialContent(identifyingSchema) // errors are left for the tool to report
 	if content == nil {
 		return locationFields{}
 	}
@@ -139,11 +141,12 @@ func (p location) setValue(name string, v cty.Value) {
 
 var machineParts = strings.NewReplacer(machinePath+"root", partial.Hole, machinePath+"home", partial.Hole, machinePath, partial.Hole)
 
-// An identity reads attributes. ok becomes and stays false once a required one is unknown.
+// An identity reads the backend attributes that identify a state. ok turns false, and stays false, once a required
+// attribute is unknown.
 type identity struct {
 	location
 	ok     bool
-	chosen map[string]string // one possible value for unknown attributes
+	chosen map[string]string // for each unknown attribute, the possible value that is being tried
 	open   string            // an unknown attribute that was read and has no chosen value
 }
 
@@ -245,7 +248,7 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 		if rest, ok := strings.CutPrefix(name, virtualRoot+"/"); ok {
 			return path.Clean(rest)
 		}
-		if strings.HasPrefix(name, partial.Hole) { // it may lead anywhere
+		if strings.HasPrefix(name, partial.Hole) { // a path with an unknown start may lead anywhere, so it is not joined to dir
 			return name
 		}
 		if path.IsAbs(name) {
@@ -254,7 +257,7 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 		return path.Join(dir, name)
 	},
 	"http": func(i *identity, workspace, _ string) string {
-		i.ok = i.ok && workspace == "default" // it has no workspaces
+		i.ok = i.ok && workspace == "default" // the http backend does not support workspaces
 		return sanitizeURL(i.requiredValue("address"))
 	},
 	"pg": func(i *identity, workspace, _ string) string {
@@ -274,7 +277,7 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 	},
 	"remote": func(i *identity, workspace, _ string) string {
 		name := i.valueOr("workspaces.name", "")
-		if name == "" { // a prefix or tags: the selected workspace decides
+		if name == "" { // with a workspace prefix or tags instead of a name, the selected workspace decides the name
 			if workspace == "default" {
 				workspace, i.ok = partial.Hole, false
 			}
@@ -294,7 +297,7 @@ func sanitizeURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" && u.User == nil {
 		base, query, ok := strings.Cut(text, "?")
-		if strings.Contains(query, "@") { // the secret may be before or after the "?"
+		if strings.Contains(query, "@") { // an "@" after the "?" means that a password may lie on either side of it
 			return shortDigest(text)
 		}
 		if at := strings.LastIndex(base, "@"); at >= 0 {

@@ -36,7 +36,7 @@ var attributeVariables = map[string]map[string][]string{
 	tfeProvider: {"hostname": {"TFE_HOSTNAME"}, "organization": {"TFE_ORGANIZATION"}},
 }
 
-// tfeProvider stands in for the backend of a workspace that this provider names.
+// tfeProvider takes the place of the backend type for a workspace that is named through the tfe provider.
 const tfeProvider = "provider.tfe"
 
 // storeAttributes select the service that holds a state, and are not part of its ID.
@@ -45,7 +45,7 @@ var storeAttributes = []string{
 	"region", "storage_custom_endpoint",
 }
 
-// locating lists all attributes of a location.
+// locating lists all the backend attributes that locate a state.
 var locating = slices.Concat(identifying, storeAttributes)
 
 // AddressVariables returns the environment variables that can be part of a state's address.
@@ -63,13 +63,13 @@ func (p location) clone() location {
 	return p
 }
 
-// attributeText returns an attribute's value, with holes where it is unknown.
+// attributeText returns a backend attribute's value, with [partial.Hole] for each unknown part.
 func (p location) attributeText(name string) string {
 	return p.values[name] + strings.Join(p.unknown[name], partial.Hole)
 }
 
-// withEnvironment returns p with its unset attributes taken from getenv, which may be nil
-// and may return text with holes.
+// withEnvironment returns p with its unset attributes taken from environment variables. getenv may be nil, and may
+// return text with unknown parts ([partial.Hole]).
 func (p location) withEnvironment(getenv func(string) string) location {
 	if getenv == nil || attributeVariables[p.backend] == nil {
 		return p
@@ -107,7 +107,8 @@ var connectionField = lazy.Regexp(`(\w+)\s*=\s*('(?:\\.|[^'\\])*'|(?:\\.|\S)*)`)
 // parseConnection reads a PostgreSQL connection string in either of its forms.
 func parseConnection(conn string) (fields map[string]string, query url.Values) {
 	if u, err := url.Parse(conn); err == nil && strings.Contains(conn, "://") {
-		if strings.Contains(u.Path+u.Fragment, "@") { // an unescaped password was taken for the host
+		// an "@" after the host means that part of an unescaped password was parsed as the host
+		if strings.Contains(u.Path+u.Fragment, "@") {
 			return nil, nil
 		}
 		return map[string]string{"host": u.Hostname(), "port": u.Port(), "dbname": strings.Trim(u.Path, "/"), "user": u.User.Username()}, u.Query()
@@ -126,7 +127,8 @@ func (i *identity) databaseAddress() string {
 	return i.valueOr(":host", fields["host"]) + ":" + i.valueOr(":port", cmp.Or(fields["port"], "5432")) + "/" + i.valueOr(":dbname", fields["dbname"])
 }
 
-// storeParts returns the settings that select p's service. All are "" for a backend's usual one.
+// storeParts returns the backend settings that select the service which holds the state, such as a custom S3 endpoint.
+// All are "" if the backend uses its default service.
 func (p location) storeParts(dir string) []string {
 	text := p.attributeText
 	switch p.kind {
@@ -177,7 +179,7 @@ func customEndpoint(text string) string {
 	return text
 }
 
-// storeDigest returns a value for [stack.State.Store].
+// storeDigest returns a value for [stack.State.Store], which identifies the service that holds a state.
 func storeDigest(parts ...string) string {
 	if strings.Join(parts, "") == "" {
 		return ""
@@ -185,8 +187,8 @@ func storeDigest(parts ...string) string {
 	return shortDigest(fmt.Sprintf("%q", parts))
 }
 
-// lacksService reports whether p leaves the choice of a database, cluster or endpoint to
-// values that it does not have.
+// lacksService reports whether the backend's known settings leave it open which database, cluster or endpoint holds the
+// state.
 func (p location) lacksService(dir string) bool {
 	text, store := p.attributeText, strings.Join(p.storeParts(dir), "")
 	switch p.kind {

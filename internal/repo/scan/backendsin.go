@@ -17,7 +17,7 @@ var accessAttributes = []string{
 	"unlock_address", "unlock_method", "update_method", "use_azuread_auth", "use_lockfile", "use_path_style",
 }
 
-// backendAttributes are all those that the scan reads.
+// backendAttributes lists all the backend attributes that the scan reads.
 var backendAttributes = slices.Concat(locating, accessAttributes)
 
 // BackendsIn returns the backends of a directory's stacks, as the files and the environment give them.

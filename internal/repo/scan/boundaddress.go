@@ -24,7 +24,8 @@ var backendLogins = map[string][]string{
 		"client_id", "client_id_file_path", "client_secret", "client_secret_file_path", "msi_endpoint",
 		"oidc_request_token", "oidc_request_url", "oidc_token", "oidc_token_file_path", "sas_token",
 		"use_aks_workload_identity", "use_azuread_auth", "use_cli", "use_msi", "use_oidc",
-		"resource_group_name", "subscription_id", "tenant_id", // only to look up a key: an account's name is unique in its cloud
+		// These only serve to look up the access key; a storage account's name is unique in its Azure cloud.
+		"resource_group_name", "subscription_id", "tenant_id",
 	},
 	"consul": {"ca_file", "cert_file", "http_auth", "key_file"},
 	"gcs":    {"impersonate_service_account", "impersonate_service_account_delegates"},
@@ -39,8 +40,8 @@ var backendLogins = map[string][]string{
 	},
 }
 
-// boundVariables lists environment variables in addition to [attributeVariables]. They do not distinguish two states,
-// but must not change for a plan.
+// boundVariables lists environment variables of backends, in addition to [attributeVariables]. They do not distinguish
+// two states, but must not change between a plan and its apply.
 var boundVariables = map[string]map[string][]string{
 	"cloud": {"project": {"TF_CLOUD_PROJECT"}},
 	"http":  {"lock_address": {"TF_HTTP_LOCK_ADDRESS"}, "unlock_address": {"TF_HTTP_UNLOCK_ADDRESS"}},

@@ -26,7 +26,7 @@ func (s *scanner) resolveCalls(d *directory) {
 	for _, c := range d.calls {
 		text, ok := sc.evalText(c.source)
 		if !ok {
-			c.variable = c.source != nil // the tool reports a missing source
+			c.variable = c.source != nil // a call without a source is not variable; the tool reports that error
 			continue
 		}
 		resolved, err := s.resolveSource(sc, c, text)
@@ -42,11 +42,12 @@ func (s *scanner) resolveCalls(d *directory) {
 // A resolvedCall is a module call whose source is known.
 type resolvedCall struct {
 	stack.Call
-	dir string   // of a local module
+	dir string   // the module's directory, if it is local
 	via []string // the paths that dir had before links were followed
 }
 
-// resolveSource returns nil for a path that leads into the remote source of a unit.
+// resolveSource resolves the source of a module call. It returns nil for a local path that leads into the remote source
+// of a Terragrunt unit.
 func (s *scanner) resolveSource(caller scope, c *moduleCall, source string) (*resolvedCall, *problem.Error) {
 	version, _ := caller.evalText(c.version)
 	call := parseSource(source, version)
@@ -90,15 +91,16 @@ func (d *directory) calledModules() []string {
 
 // A stackBuild accumulates the scan results for one directory.
 type stackBuild struct {
-	stacks     []stack.Stack
-	modules    map[string]bool
-	packages   map[string][]stack.Call // imports of CUE packages, by directory
-	warnings   []stack.Warning
-	problems   []*problem.Error // errors that make the directory broken
-	elsewhere  []*problem.Error // errors in its modules, as the stack's own tool reads them
-	claimed    []claim          // the states in the repository that it reads
-	workspaces []Workspace      // of HCP Terraform, which it creates
-	vague      bool             // its state may be anywhere in the repository
+	stacks   []stack.Stack
+	modules  map[string]bool
+	packages map[string][]stack.Call // imports of CUE packages, by directory
+	warnings []stack.Warning
+	problems []*problem.Error // errors that make the directory broken
+	// errors in the modules that the stack calls, when read as the stack's tool (OpenTofu or Terraform) reads them
+	elsewhere  []*problem.Error
+	claimed    []claim     // the states of this repository that the stack reads
+	workspaces []Workspace // the HCP Terraform workspaces that the stack creates
+	vague      bool        // the stack's state address is unknown, and may be anywhere in the repository
 }
 
 // buildStacks makes the stacks of one directory, one for each instance.
@@ -118,7 +120,7 @@ func (s *scanner) buildStacks(dir string) stackBuild {
 			return b
 		}
 	}
-	if len(instances) == 0 { // it must not vanish
+	if len(instances) == 0 { // report an error, so that the stack does not silently vanish
 		b.addProblem(dir, problem.New(api.Internal, "%s: the settings define no instances", quotePath(dir)))
 	}
 	for _, e := range instances {
@@ -157,7 +159,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		Calls: d.known, Position: d.stackPosition(),
 	}
 
-	// The state's location and the stack's files.
+	// Determine the state's location and collect the stack's files.
 	files := slices.Concat(d.files, d.extra)
 	configs, overlays := s.backendConfig(e, b, dir)
 	files = append(files, configs...)
@@ -167,7 +169,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	varFiles := s.varFiles(e, b, dir)
 	files = append(files, varFiles...)
 
-	// The states that it reads, directly and through its modules.
+	// Find the states that the stack reads, directly and through its modules.
 	modules := s.reachedModules(d, tool)
 	if hasVariableSource(d) || slices.ContainsFunc(modules, hasVariableSource) {
 		evaluate := func() scope { return s.evaluateStack(d, tool, t.Workspace, given) }
@@ -178,7 +180,9 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		b.elsewhere = append(b.elsewhere, m.problems...)
 		b.warnings = append(b.warnings, m.warnings...)
 		files = append(files, m.files...)
-		if m != s.read[reading{m.path, s.Tool}] { // the graph's module node has the default tool's calls
+		// The graph's node for a module lists its calls as the default tool reads them. If this stack's tool reads the
+		// module differently, record those calls on the stack.
+		if m != s.read[reading{m.path, s.Tool}] {
 			st.Calls = append(slices.Clip(st.Calls), m.known...)
 		}
 	}
@@ -205,7 +209,8 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	}
 	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, t.getenv, b)...))
 	st.WatchPaths = s.watchedFiles(d, modules, files)
-	// An unconfigured workspace may be selected outside Assize, so paths must not assume the default.
+	// If the settings name no workspace, one may be selected outside Assize, so paths that use terraform.workspace must
+	// not assume "default".
 	s.watchInputs(&st, func() scope { return s.evaluateStack(d, tool, t.Named(), given) }, given, e, b)
 	s.addTerraformInputs(&st, e, modules, b)
 	b.addWarnings(stack.InvalidVarFile, given.warnings...)
@@ -259,8 +264,8 @@ func (s *scanner) reachedModules(d *directory, tool string) []*directory {
 	return all
 }
 
-// buildModule returns a local module's graph node. Content that only another tool reads is recorded on
-// that tool's stacks.
+// buildModule returns a local module's graph node, as the default tool reads the module. Calls that only the other tool
+// (OpenTofu or Terraform) sees are recorded on that tool's stacks.
 func (s *scanner) buildModule(dir string) stack.Module {
 	d := s.read[reading{dir, s.Tool}]
 	if d == nil {
@@ -291,7 +296,7 @@ func (d *directory) stackPosition() string {
 	return quotePath(d.path)
 }
 
-// relativeSource returns the path of a module as the tool that runs in dir writes it.
+// relativeSource returns a module's path relative to dir, in the form that the tool uses when it runs in dir.
 func relativeSource(dir, module string) string {
 	up := strings.Split(dir, "/")
 	to := strings.Split(module, "/")

@@ -24,15 +24,15 @@ import (
 
 // Limits of the scan cache.
 const (
-	cacheSizeMax  = 256 << 20 // bytes of the cache of one root
-	cacheFilesMax = 32        // roots
+	cacheSizeMax  = 256 << 20 // the maximum size in bytes of the cache for one scanned root
+	cacheFilesMax = 32        // the number of cache files that are kept, one for each scanned root
 )
 
 // A Cache stores parsed directories between scans, keyed by a digest of path and content. A scan
 // still reads every file, so no change is missed; the cache only saves parsing
 // (docs/concepts/scan.md#cache). A nil Cache stores nothing.
 type Cache struct {
-	name string // of the file
+	name string // the path of the cache file
 	kept map[string][]byte
 
 	mu    sync.Mutex
@@ -52,7 +52,7 @@ func OpenCache(root string) *Cache {
 	}
 	sum := sha256.Sum256([]byte(root))
 	c := &Cache{name: filepath.Join(dir, "assize", fmt.Sprintf("scan-%x", sum[:12])), used: map[string][]byte{}}
-	c.kept, _ = readCache(c.name) // no cache is as good as an unreadable one
+	c.kept, _ = readCache(c.name) // a missing or unreadable cache file counts as an empty cache
 	return c
 }
 
@@ -147,7 +147,7 @@ func (c *Cache) Save() error {
 		fmt.Fprintf(&rest, "%s %s\n", key, c.used[key])
 	}
 	dir := filepath.Dir(c.name)
-	// Do not create parents: without a home directory there is no cache.
+	// Create only these two directories, not their parents: a user without a home directory gets no cache.
 	_ = os.Mkdir(filepath.Dir(dir), 0o700)
 	_ = os.Mkdir(dir, 0o700)
 	err := atomicfile.WriteFunc(c.name, 0o600, func(w io.Writer) error {

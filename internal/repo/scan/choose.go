@@ -129,7 +129,7 @@ func (s *scanner) isCalledByStack(dir string, seen map[string]bool) bool {
 	if isCalled, ok := seen[dir]; ok {
 		return isCalled
 	}
-	seen[dir] = false // for calls that lead back
+	seen[dir] = false // set in advance, so that a cycle of module calls ends here
 	isCalled := slices.ContainsFunc(s.called[dir], func(caller string) bool {
 		d := s.read[reading{caller, s.Tool}]
 		return caller != dir && (s.isCalledByStack(caller, seen) || s.isCandidate(d) || s.belongsToUnit(caller) || matchesAnyGlob(s.Include, caller) && !s.isExcluded(caller))

@@ -12,7 +12,8 @@ const (
 	UseOverwrite     // it writes the file before any read
 )
 
-// These match the text before a path, which may start with a quote or a variable.
+// These expressions match the text that precedes a path in a shell command. The path may start with a quote or a
+// variable.
 const (
 	commandStart = `(?:^|[\n;&|({]|\b(?:then|do|else|if|until|while|sudo) )[ \t!]*`
 	pathStart    = `(?:["']?(?:\$\{\w+\}|\$\([^()]*\))?["']?)$`

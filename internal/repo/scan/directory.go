@@ -23,9 +23,9 @@ type directory struct {
 	path             string
 	files            []file // the files that the tool reads, sorted, overrides last
 	backend          *backend
-	locked           bool           // a lock file is there
+	locked           bool           // the directory has a dependency lock file
 	hasSpecification bool           // it has CUE files of package estate
-	spec             *specification // parsed from those; nil if absent or unreadable
+	spec             *specification // the CUE specification in the directory; nil if it is absent or unreadable
 	resources        bool           // it declares at least one resource
 	calls            []*moduleCall
 	reads            []*read
@@ -38,7 +38,7 @@ type directory struct {
 	outputs          map[string]hcl.Expression
 	written          map[string]hcl.Expression // paths that resources write, by reference
 	sites            []site
-	reparse          func() *directory // parses the files in full; set if the directory was restored from a fact
+	reparse          func() *directory // parses the files in full; set if the directory was restored from its cacheable summary
 
 	known   []stack.Call // calls with resolved sources; local keys are paths from the root
 	through []string     // paths of modules that are called through links
@@ -57,13 +57,13 @@ type moduleCall struct {
 	at              hcl.Range
 	variable        bool                      // its source is not constant, so it has no target
 	repeated        bool                      // it has count or for_each
-	args            map[string]hcl.Expression // not part of a fact
+	args            map[string]hcl.Expression // the call's arguments; not stored in the scan cache
 	target          string                    // the directory of a local module
 }
 
 // A read is a data source that reads the state of another stack.
 type read struct {
-	block, kind, name       string // data or ephemeral; terraform_remote_state or tfe_outputs
+	block, kind, name       string // block is data or ephemeral; kind is terraform_remote_state or tfe_outputs
 	backend, config         hcl.Expression
 	workspace, organization hcl.Expression
 	repetition
@@ -106,7 +106,7 @@ func newDirectory(dir string) *directory {
 	return &directory{path: dir, locals: map[string]hcl.Expression{}, variables: map[string]variable{}, outputs: map[string]hcl.Expression{}}
 }
 
-// fullyParsed returns d with the locals, outputs and module arguments that a fact omits.
+// fullyParsed returns d with the locals, outputs and module arguments that its cached summary omits.
 func (d *directory) fullyParsed() *directory {
 	if d.reparse != nil {
 		return d.reparse()
@@ -148,8 +148,8 @@ func (t *tree) readDirectory(dir, tool string, cache *Cache) *directory {
 	return d
 }
 
-// loadAll reads the named files and parses them unless they are cached. Either way, d is rebuilt
-// from a fact if one can represent it.
+// loadAll reads the named files and parses them unless they are cached. Either way, d is rebuilt from its cacheable
+// summary (a fact) if a summary can represent it.
 func (d *directory) loadAll(t *tree, from openDir, names []string, tool string, cache *Cache) {
 	data := make(map[string][]byte, len(names))
 	for _, name := range names {
@@ -182,7 +182,7 @@ func (d *directory) loadAll(t *tree, from openDir, names []string, tool string, 
 		d.reparse = sync.OnceValue(func() *directory {
 			full := newDirectory(d.path)
 			for _, f := range d.files {
-				if text, _, err := t.readFile(f.name); err == nil { // otherwise its values are unknown
+				if text, _, err := t.readFile(f.name); err == nil { // the values of an unreadable file stay unknown
 					full.loadFile(text, f.name)
 				}
 			}
@@ -197,7 +197,7 @@ var clause = lazy.Regexp(`(?m)^\s*package\s+estate\b`)
 // loadExtra records a file that is part of a stack but is not configuration.
 func (d *directory) loadExtra(t *tree, from openDir, name string) {
 	data, f, err := t.readFrom(from, name)
-	if errors.Is(err, fs.ErrNotExist) && isVariables(name) { // usually a link to a file that git ignores
+	if errors.Is(err, fs.ErrNotExist) && isVariables(name) { // usually the var file is a link to a file that git ignores
 		real, via, _ := t.resolveLinks(name)
 		f, err = file{name: name, also: append(via, real)}, nil
 		d.addWarning(stack.MissingVarFile, quotePath(name)+" links to "+quotePath(real)+", which does not exist; create it or remove the link")

@@ -24,7 +24,8 @@ type evaluation struct {
 
 	// variable returns the value of a root variable with the given declaration.
 	variable func(name string, declaration map[string]hcl.Expression) cty.Value
-	// module returns the directory of a call, or nil. key is its path, such as a.b.
+	// module returns the directory of the module that a call refers to, or nil. key is the path of the call from the
+	// root module, such as a.b.
 	module func(caller scope, key string, call *moduleCall) *directory
 }
 
@@ -51,11 +52,11 @@ type frame struct {
 	d      *directory
 	key    string
 	call   *moduleCall // nil in the root module
-	caller *scope      // nil if the inputs are unknown
+	caller *scope      // the calling module's scope; nil if this module's inputs are unknown
 	values map[[3]string]cty.Value
 }
 
-// A scope evaluates the expressions of a frame.
+// A scope evaluates the expressions of one module instance.
 type scope struct {
 	partial.Scope
 	*frame
@@ -175,7 +176,7 @@ func (s scope) enterModule(call *moduleCall) (scope, bool) {
 // A repetition is the count or for_each of a block.
 type repetition struct {
 	count, forEach hcl.Expression
-	iterator       string // of a dynamic block
+	iterator       string // the name of a dynamic block's iterator variable
 }
 
 // instanceScopes yields a scope for each instance of a block.
@@ -193,7 +194,9 @@ func (s scope) instanceScopes(r repetition) iter.Seq2[scope, partial.Element] {
 		for e := range s.Each(elements) {
 			name, attrs := "count", map[string]cty.Value{"index": e.Key}
 			if r.forEach != nil {
-				if r.iterator == "" && e.Key.Type() == cty.Number { // a conditional converts such a list to a set
+				// A resource's for_each cannot be a list, so assume that a conditional converts the list to a set,
+				// whose keys are its values.
+				if r.iterator == "" && e.Key.Type() == cty.Number {
 					e.Key = e.Value
 				}
 				name, attrs = cmp.Or(r.iterator, "each"), map[string]cty.Value{"key": e.Key, "value": e.Value}
@@ -214,9 +217,11 @@ func (s scope) walkModules(wanted func(*directory) bool, visit func(scope)) {
 }
 
 type walker struct {
-	wanted       func(*directory) bool
-	visit        func(scope)
-	leads, final map[string]bool // by directory
+	wanted func(*directory) bool
+	visit  func(scope)
+	// By module directory: leads caches whether the module leads to a wanted one, and final marks a module that had its
+	// last visit after the evaluation budget ran out.
+	leads, final map[string]bool
 }
 
 func (w walker) walkScope(s scope) {
@@ -250,7 +255,8 @@ func (w walker) leadsToWanted(s scope, call *moduleCall) bool {
 	}
 	leads, done := w.leads[child.d.path]
 	if !done {
-		// Another instance of the module may give a variable source another value.
+		// A module with a variable in a call's source always counts, because another instance of the module may resolve
+		// that source differently.
 		leads = w.wanted(child.d) || hasVariableSource(child.d) ||
 			slices.ContainsFunc(child.d.calls, func(c *moduleCall) bool { return w.leadsToWanted(child, c) })
 		w.leads[child.d.path] = leads

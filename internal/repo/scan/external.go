@@ -15,18 +15,18 @@ import (
 // External describes the inputs that a plan gets from outside the repository's settings:
 // from the command line, the shell or a server (docs/concepts/scan.md#variables).
 type External struct {
-	Variables []string // names
+	Variables []string // the names of the variables that are set
 	VarFiles  []string // relative to each stack, or absolute
-	Files     []string // files that other options name; relative to each stack, or absolute
-	Unknown   bool     // any variable may be set
+	Files     []string // files that options other than -var-file name; relative to each stack, or absolute
+	Unknown   bool     // the inputs are not fully known, so any variable may be set
 	Defaults  bool     // any variable that the repository leaves at its default may be set
 
-	// Env has, by stack key, the server's variables that can be part of a state's address.
+	// Env holds, by stack key, the environment variables that a server sets and that can be part of a state's address.
 	Env map[string]map[string]string
 	// Inputs has, by stack key, the server's input variables. They are used only to evaluate a state's address.
 	Inputs map[string]map[string]Input
 
-	options []option // of the command line
+	options []option // the options of the command line
 }
 
 // An Input is the value that a server gives to an input variable.
@@ -95,8 +95,8 @@ func (x External) withoutDefaults(given *assignment) *assignment {
 	return &open
 }
 
-// readsWithExternalValues returns the state reads of sc that become uncertain if external
-// inputs replace the repository's values, apart from those that are uncertain anyway.
+// readsWithExternalValues returns the reads of other states in sc whose address becomes uncertain if external inputs
+// replace the repository's variable values. It leaves out the reads that are already in uncertain.
 func (s *scanner) readsWithExternalValues(sc scope, uncertain []stack.PartialRead) []stack.PartialRead {
 	given := sc.run.variable
 	sc.run.variable = func(name string, declaration map[string]hcl.Expression) cty.Value {

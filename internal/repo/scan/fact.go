@@ -57,7 +57,7 @@ type readFact struct {
 
 // A factPosition is a source position.
 type factPosition struct {
-	File   string `json:"f"` // in the directory
+	File   string `json:"f"` // the file's name within the directory
 	Line   int    `json:"l"`
 	Column int    `json:"c"`
 }
@@ -67,10 +67,10 @@ type factPosition struct {
 type factExpression struct {
 	Text   *string  `json:"t,omitempty"`
 	Source string   `json:"s,omitempty"`
-	File   string   `json:"f,omitempty"` // where Source is
+	File   string   `json:"f,omitempty"` // the file that contains Source
 	Pos    *hcl.Pos `json:"@,omitempty"`
 	Object []member `json:"o,omitempty"`
-	IsMap  bool     `json:"m,omitempty"` // the expression is Object, even if Object is empty
+	IsMap  bool     `json:"m,omitempty"` // the expression is an object, even if the Object field is empty
 }
 
 type member struct {
@@ -81,8 +81,8 @@ type member struct {
 // credentialAttributes lists the attributes that may hold a password.
 var credentialAttributes = []string{"address", "conn_str"}
 
-// A factBuilder builds a fact. ok becomes and stays false if an expression reads files, depends on a
-// non-constant local or may be a secret.
+// A factBuilder builds the cacheable summary of a directory. ok turns false, and stays false, if an expression reads
+// files, depends on a non-constant local or may be a secret.
 type factBuilder struct {
 	scope         scope
 	data          map[string][]byte // the files of the directory, by path
@@ -90,7 +90,7 @@ type factBuilder struct {
 	usedVariables map[string]bool // the variables used by recorded expressions
 }
 
-// toFact summarises d; ok is false if only the syntax tree can represent it.
+// toFact summarises d in cacheable form. ok is false if d has content that only its full syntax tree can represent.
 func (d *directory) toFact(data map[string][]byte) (f fact, ok bool) {
 	if len(d.problems)+len(d.sites)+len(d.workspaces) > 0 {
 		return f, false
@@ -120,8 +120,8 @@ func (d *directory) toFact(data map[string][]byte) (f fact, ok bool) {
 	return f, n.ok
 }
 
-// recordVariables records the variables that were used. A default is stored only if it is part of a
-// state's name, which shows it anyway.
+// recordVariables records the declarations of the non-sensitive variables that the recorded expressions use. A default
+// is thus cached only if it is part of a state's name, where it is visible anyway.
 func (n *factBuilder) recordVariables(declared map[string]variable) map[string]map[string]factExpression {
 	all := map[string]map[string]factExpression{}
 	for name := range n.usedVariables {
@@ -185,7 +185,8 @@ func (n *factBuilder) recordSource(expr hcl.Expression) *factExpression {
 	return &recorded
 }
 
-// recordConfig notes the config of a read: its members that name a state.
+// recordConfig records the config argument of a data source that reads a state. It keeps only the members that identify
+// the state.
 func (n *factBuilder) recordConfig(expr hcl.Expression) *factExpression {
 	if expr == nil {
 		return nil
@@ -193,7 +194,7 @@ func (n *factBuilder) recordConfig(expr hcl.Expression) *factExpression {
 	pairs, diags := hcl.ExprMap(expr)
 	if diags.HasErrors() {
 		recorded := n.recordExpression(expr)
-		n.ok = n.ok && recorded.Source == "" // it may hold anything
+		n.ok = n.ok && recorded.Source == "" // the source text may hold a secret, so it must not be cached
 		return recorded
 	}
 	whole := &factExpression{IsMap: true}
@@ -207,7 +208,7 @@ func (n *factBuilder) recordConfig(expr hcl.Expression) *factExpression {
 	return whole
 }
 
-// restoreFact replaces d's content with the fact's.
+// restoreFact replaces d's content with that of a cacheable summary.
 func (d *directory) restoreFact(f fact) {
 	d.backend, d.calls, d.reads, d.locals, d.cloud = nil, nil, nil, nil, d.restoreExpressions(f.Cloud)
 	d.resources, d.outputs = f.Resources, nil

@@ -10,7 +10,8 @@ import (
 // collectFaults returns [Result.Faults], or nil. built is in the order of s.stacks.
 func (s *scanner) collectFaults(built []stackBuild) map[string][]*problem.Error {
 	all := map[string][]*problem.Error{}
-	for _, dir := range s.broken { // a module cycle is reported for only one of its directories
+	// give every broken directory an entry, although a module cycle is reported for only one of them
+	for _, dir := range s.broken {
 		all[dir] = nil
 	}
 	add := func(dir string, problems []*problem.Error) {

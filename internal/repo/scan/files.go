@@ -35,7 +35,8 @@ type config struct {
 // overlays, in order.
 func (s *scanner) backendConfig(e settings.Effective, b *stackBuild, dir string) (files []file, overlays []func(location)) {
 	fromOptions := slices.DeleteFunc(backendOptions(e.Env, dir), func(entry string) bool {
-		return !strings.Contains(entry, "=") && s.readConfig(entry).err != nil // a hook may generate the file
+		// Skip a backend config file that cannot be read, because a hook may generate it.
+		return !strings.Contains(entry, "=") && s.readConfig(entry).err != nil
 	})
 	for _, entry := range append(fromOptions, e.BackendConfig...) {
 		if name, value, ok := strings.Cut(entry, "="); ok {
@@ -105,9 +106,9 @@ func (s *scanner) varFiles(e settings.Effective, b *stackBuild, dir string) []fi
 	return files
 }
 
-// watchedFiles returns a stack's input files that its directory does not own: a path belongs to the
-// deepest stack around it. Files in the directories of modules belong to the modules; every
-// traversed link is watched (docs/concepts/scan.md#watched-files).
+// watchedFiles returns the input files that a stack must watch explicitly because it does not own them; a path is owned
+// by the deepest stack directory that contains it. Files in module directories belong to those modules. Every symbolic
+// link on the way to an input is watched too (docs/concepts/scan.md#watched-files).
 func (s *scanner) watchedFiles(d *directory, modules []*directory, files []file) []string {
 	seen, home := map[string]bool{}, map[string]bool{}
 	watch := func(name string) {
@@ -116,7 +117,8 @@ func (s *scanner) watchedFiles(d *directory, modules []*directory, files []file)
 		}
 	}
 	if d.spec != nil {
-		for _, f := range d.spec.files { // in the directories of its packages, and in cue.mod
+		// files in the directories of the specification's packages, and in cue.mod, are treated like module files
+		for _, f := range d.spec.files {
 			home[path.Dir(f.name)] = true
 		}
 	}

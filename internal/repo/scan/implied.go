@@ -71,7 +71,7 @@ func (s *scanner) missingVarFileWarning(dir, name string) string {
 
 type versionFile struct {
 	name   string
-	dir    string // of name
+	dir    string // the directory that contains the file
 	exists bool
 }
 

@@ -20,7 +20,7 @@ import (
 // (docs/concepts/scan.md#indirect-reads).
 
 const (
-	maxScripts    = 64 // searched per stack
+	maxScripts    = 64 // the most scripts that are searched for one stack
 	maxScriptSize = 256 << 10
 )
 
@@ -51,7 +51,7 @@ func hasComputedPath(source []byte) bool {
 			value, quoted := bytes.CutPrefix(bytes.TrimLeft(rest, " \t"), []byte(`"`))
 			value, _, _ = bytes.Cut(value, []byte(`"`))
 			if bytes.HasSuffix(name, []byte("source")) && !(quoted && bytes.Contains(value, []byte("}/"))) {
-				continue // more often a network address
+				continue // an argument named "source" is more often a network address than a path
 			}
 			if !quoted || bytes.Contains(value, []byte("${")) || isDirectoryName(name) && !bytes.HasPrefix(value, []byte("/")) {
 				return true
@@ -112,15 +112,16 @@ func (a *fileAccess) visitUnit(u *terragrunt.Unit, root string) {
 		}
 	}
 
-	// A directory above the unit is a working directory, whichever one the command starts in.
+	// Drop mentions of the unit's directory and its parents. They are assumed to be working directories and not inputs,
+	// whichever directory the command starts in.
 	a.mentioned = slices.DeleteFunc(a.mentioned, func(m mention) bool { return strings.HasPrefix(a.run.dir+"/", m.name+"/") })
 }
 
 // pathWord matches a word with a slash or a dot.
 var pathWord = lazy.Regexp(`[\pL\d_$@+\x01-]*[./][\pL\d_$@+./\x01-]*`)
 
-// searchScript records the existing paths in text, and searches those that are scripts.
-// With bare, every word may be a path.
+// searchScript records the existing paths that the text of a command or script names, and in turn searches those that
+// are scripts. If bare is true, even a word without a slash or a dot may be a path.
 func (a *fileAccess) searchScript(text, workDir, scriptDir string, bare bool) {
 	a.recordRedirections(text, workDir)
 	words := findWords(text, bare)
@@ -129,9 +130,10 @@ func (a *fileAccess) searchScript(text, workDir, scriptDir string, bare bool) {
 		candidates := []string{word}
 		if !strings.HasPrefix(word, virtualRoot) {
 			bases := slices.Compact([]string{workDir, scriptDir})
-			if word[0] == '$' || word[0] == '/' { // as in $ROOT/a and $(dirname "$0")/a
+			if word[0] == '$' || word[0] == '/' { // drop the unknown first segment of a path such as $ROOT/a or $(dirname "$0")/a
 				_, word, _ = strings.Cut(word, "/")
-				bases = append(bases, a.root) // also an absolute path, where the tree is the file system
+				// Also try the root. If the tree is the whole file system, that restores an absolute path.
+				bases = append(bases, a.root)
 			}
 			if before, _, varies := strings.Cut(word, "$"); varies {
 				word = path.Dir(before)
@@ -183,7 +185,7 @@ var commentLine = lazy.Regexp(`(?m)^[ \t]*(#|//).*`)
 // file name is unknown, it records the request as opaque.
 func (a *fileAccess) recordRequest(url string, at hcl.Range) {
 	url, _, _ = strings.Cut(strings.ReplaceAll(url, "%2F", "/"), "?")
-	url = strings.TrimSuffix(url, "/raw") // GitLab's API
+	url = strings.TrimSuffix(url, "/raw") // in GitLab's API, "/raw" follows the file's path
 	for _, rest, more := strings.Cut(url, "/"); more; _, rest, more = strings.Cut(rest, "/") {
 		_, inDir := a.tree.dirs[path.Dir(rest)]
 		switch {

@@ -53,14 +53,14 @@ func AllInputs(o InputOptions) (all []FileInput, watched Watched, err error) {
 		return nil, watched, l.err
 	}
 	run := &evaluation{dir: root.path, workspace: cmp.Or(o.Workspace, "default"), sensitive: true, module: l.loadModule}
-	home, _ := os.UserHomeDir() // without one, the tool rejects ~
+	home, _ := os.UserHomeDir() // without a home directory, the tool rejects paths that start with ~
 	run.files = &fileAccess{tree: t, run: run, home: slashPath(home)}
 	run.variable = func(name string, declaration map[string]hcl.Expression) cty.Value {
 		v, ok := o.Variables[name]
 		if !ok {
 			return cty.DynamicVal
 		}
-		if text, ok := v.(string); ok && !takesText(declaration) { // a plan may record -var unparsed
+		if text, ok := v.(string); ok && !takesText(declaration) { // a plan may record a -var value as unparsed text
 			if kind, _ := typeOf(declaration); kind != cty.DynamicPseudoType {
 				return parseValue(text)
 			}

@@ -14,12 +14,14 @@ import (
 // backend settings and a workspace. `assize init` matches it against the files nearby. The zero value
 // is ready for Add.
 type Layout struct {
-	Backend         string          // the type, "cloud" for a cloud block, "" without either
-	BackendSettings []string        // names that the block sets to something; those of workspaces as workspaces.NAME
+	Backend string // the backend type; "cloud" for a cloud block, "" if there is neither
+	// The names of the attributes that the backend block sets. An attribute of its workspaces block is listed as
+	// workspaces.NAME.
+	BackendSettings []string
 	BackendVaries   bool            // the block refers to variables or locals
-	Variables       map[string]bool // declared variables; true without a default
+	Variables       map[string]bool // the declared variables; the value is true if the variable has no default
 	UsesWorkspace   bool            // terraform.workspace is mentioned
-	HasProvider     bool            // it configures one, as a root module does
+	HasProvider     bool            // the directory configures a provider, as a root module does
 	Managed         []ManagedWorkspace
 }
 
@@ -63,7 +65,7 @@ func (l *Layout) Add(name string, data []byte) {
 func (l *Layout) setBackend(kind string, body hcl.Body) {
 	l.Backend, l.BackendSettings, l.BackendVaries = kind, nil, false
 	for name, attr := range layoutAttributes(body) {
-		// An empty string is the documented placeholder of a partial configuration.
+		// An empty string is the documented placeholder in a partial backend configuration, so it counts as unset.
 		if text, ok := layoutLiteral(attr.Expr); !ok || text != "" {
 			l.BackendSettings = append(l.BackendSettings, name)
 		}
@@ -110,7 +112,7 @@ func AssignedNames(name string, data []byte) (names []string, ok bool) {
 // layoutAttributes returns a body's attributes, with those of its workspaces block.
 func layoutAttributes(body hcl.Body) hcl.Attributes {
 	all := hcl.Attributes{}
-	attrs, _ := body.JustAttributes() // nested blocks are reported, and the attributes still returned
+	attrs, _ := body.JustAttributes() // JustAttributes reports nested blocks as errors, but still returns the attributes.
 	maps.Copy(all, attrs)
 	for _, b := range tfconfig.FindBlocks(body, "workspaces") {
 		attrs, _ := b.Body.JustAttributes()

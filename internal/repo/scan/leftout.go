@@ -33,8 +33,8 @@ func (r Result) LeftOut(files fs.FS, o Options, dirs []string) map[string]string
 	return r.leftOut(files, o, dirs, func(c Contents) bool { return c.Backend })
 }
 
-// LockedLeftOut is [Result.LeftOut] for the directories that have a lock file instead, and
-// that are neither called as modules nor deselected by name.
+// LockedLeftOut is like [Result.LeftOut], but for directories that have a lock file and no backend. It skips
+// directories that are called as modules or that match an exclude pattern.
 func (r Result) LockedLeftOut(files fs.FS, o Options, dirs []string) map[string]string {
 	called := map[string]bool{}
 	for _, s := range r.Stacks {

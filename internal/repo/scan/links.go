@@ -45,12 +45,13 @@ func (t *tree) linksIn(dir string) []string {
 		return t.links
 	}
 	from, _ := slices.BinarySearch(t.links, dir+"/")
-	to, _ := slices.BinarySearch(t.links, dir+"0") // the byte after the slash
+	to, _ := slices.BinarySearch(t.links, dir+"0") // "0" is the byte after "/", so this ends the range of paths below dir
 	return t.links[from:to]
 }
 
-// markConfiguredDirs records the directories that contain configuration at any depth. Links to them are used to
-// call modules, and a caller watches only the module it calls.
+// markConfiguredDirs records the directories that contain configuration at any depth. A symbolic link to such a
+// directory is assumed to be for calling modules, so a stack watches only the modules that it calls and not the link's
+// whole target.
 func (t *tree) markConfiguredDirs() {
 	for dir, names := range t.dirs {
 		if !slices.ContainsFunc(names, tfconfig.IsConfiguration) {

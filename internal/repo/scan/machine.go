@@ -13,13 +13,14 @@ import (
 type Machine struct {
 	Root          string // absolute path of the scanned tree
 	Getenv        func(name string) string
-	BackendConfig []string // entries that follow those of the settings
+	BackendConfig []string // extra backend_config entries, applied after those of the stack's settings
 }
 
 // dataFileMax limits the size of the files that are read from a data directory, in bytes.
 const dataFileMax = 1 << 20
 
-// readDataFile returns nothing for an unreadable file, which the plan reports.
+// readDataFile reads a file in the tool's data directory. It returns nil for an unreadable file, and leaves the error
+// for the plan to report.
 func (m *Machine) readDataFile(dir, dataDir, name string) []byte {
 	file := filepath.Join(dataDir, name)
 	if !filepath.IsAbs(file) {

@@ -48,7 +48,7 @@ func (d *directory) mergeFile(body hcl.Body, override bool) {
 			}
 		case "data", "ephemeral":
 			d.mergeRead(block, override)
-		case "check": // it may have a data source of its own
+		case "check": // a check block may contain a data source of its own
 			inside, _, _ := block.Body.PartialContent(checkSchema)
 			for _, data := range inside.Blocks {
 				d.mergeRead(data, override)
@@ -145,7 +145,7 @@ func configBlock(body hcl.Body) hcl.Expression {
 
 func readAttributes(body hcl.Body, schema *hcl.BodySchema) map[string]hcl.Expression {
 	all := map[string]hcl.Expression{}
-	if native, ok := body.(*hclsyntax.Body); ok { // PartialContent copies the body
+	if native, ok := body.(*hclsyntax.Body); ok { // read native syntax directly, because PartialContent would copy the body
 		for _, wanted := range schema.Attributes {
 			if attr := native.Attributes[wanted.Name]; attr != nil {
 				all[attr.Name] = attr.Expr

@@ -14,7 +14,8 @@ import (
 
 const argsVariable = "TF_CLI_ARGS"
 
-// An option is a word that starts with a dash, and its value or else the next word.
+// An option is a command-line word that starts with a dash, with its value. If the word contains no value, the next
+// word is taken as the value.
 type option struct{ name, value string }
 
 func (o option) namesFile() bool {

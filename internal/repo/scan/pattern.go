@@ -32,7 +32,8 @@ func (s *scanner) checkPatterns() {
 	})
 	configured = slices.AppendSeq(configured, maps.Keys(s.units))
 	configured = sortedSet(slices.AppendSeq(configured, maps.Keys(s.generates)))
-	// check reports whether the pattern matches configuration, or a folder above one of missed.
+	// check reports whether the pattern matches a directory that has configuration, or a folder above one. If it
+	// matches only folders, and missed is true for a directory below them, check also records an error.
 	check := func(setting, pattern string, missed func(dir string) bool) bool {
 		if slices.ContainsFunc(configured, func(dir string) bool { return doublestar.MatchUnvalidated(pattern, dir) }) {
 			return true

@@ -16,21 +16,21 @@ import (
 
 // Reading describes one stack's reads of other states.
 type Reading struct {
-	Reads []Read   // by module directory, then in source order
+	Reads []Read   // ordered by module directory, then by position in the source
 	Links []string // links on the way to its local modules, relative to the root
 }
 
 // A Read is one block of a stack, or of a local module that it calls, that reads
 // states.
 type Read struct {
-	Module   string // its directory, relative to the root
+	Module   string // the directory of the module that contains the block, relative to the root
 	Block    string // data or ephemeral
 	Kind     string // terraform_remote_state or tfe_outputs
 	Name     string
 	Position string // file:line:column
 
-	// States holds the states that it reads, by each.key, or under "" without for_each. The zero
-	// state means that the code does not determine it.
+	// States holds the states that the block reads, by each.key, or under "" without for_each. A zero State means that
+	// the code does not determine which state is read.
 	States map[string]stack.State
 	// Each is true if the block has for_each.
 	Each bool
@@ -41,8 +41,8 @@ type Read struct {
 	JSON bool
 }
 
-// Reads finds the reads of the stack with those settings, as tool sees it. It reads only the
-// directories of the stack and its local modules, and identifies states as [Scan] does.
+// Reads finds the data sources with which the stack that has the settings e reads other states, as tool would see them.
+// It parses only the directories of the stack and its local modules, and identifies states as [Scan] does.
 func Reads(files fs.FS, e settings.Effective, tool string) (Reading, error) {
 	s := &scanner{Options: Options{Tool: tool}, tree: &tree{files: files, verbatim: true}, read: map[reading]*directory{}}
 	d := s.readOnce(e.Path)
@@ -97,9 +97,9 @@ func (s *scanner) describeRead(m *directory, block *read, states map[*read]map[s
 	return r, err
 }
 
-// statesByBlock returns the states of each block by each.key. A preview replaces
-// a block for all instances of its module and count at once, so the entry is nil
-// if they disagree, as it is if anything is uncertain.
+// statesByBlock returns the states that each data block reads, by each.key. A preview overrides a block for all
+// instances of its module and of its count at once. A block's entry is therefore nil if those instances read different
+// states, or if anything about them is uncertain.
 func (s scope) statesByBlock() map[*read]map[string]stack.State {
 	all := map[*read]map[string]stack.State{}
 	s.walkModules(hasReads, func(module scope) {

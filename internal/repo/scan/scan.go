@@ -26,8 +26,8 @@ import (
 type Rules struct {
 	Discover []string // where to look for stacks; empty means everywhere
 	Include  []string // paths that are stacks, whatever they hold
-	Exclude  []string // never stacks; beats the two above
-	Modules  []string // modules, and no stacks even with a backend
+	Exclude  []string // directories that are never stacks; takes precedence over Discover and Include
+	Modules  []string // directories that are modules and not stacks, even if they have a backend
 
 	Terragrunt bool   // Terragrunt units are stacks
 	Prefix     string // the root's path in its Git checkout, for Terragrunt's get_repo_root
@@ -63,7 +63,7 @@ type Result struct {
 	Linked     []string // directories with a file of a stack that is a link, sorted
 	Terragrunt []string // directories of Terragrunt units while those are not enabled, sorted
 	Units      Units
-	Workspaces []Workspace      // of HCP Terraform, which the repository creates
+	Workspaces []Workspace      // the HCP Terraform workspaces that the repository creates
 	Problems   []*problem.Error // with file, line and column if known; sorted
 
 	// Faults are the Problems by directory, including those of a stack's modules. Problems
@@ -78,11 +78,12 @@ func Checkout(root string) (fs.FS, error) {
 	if err != nil {
 		return nil, problem.New(api.Invalid, "%s cannot be opened: %w", quotePath(root), err)
 	}
-	return checkout{dir.FS().(rootFS), dir}, nil // package os promises all of these methods
+	// package os documents that the file system of a Root has all of rootFS's methods
+	return checkout{dir.FS().(rootFS), dir}, nil
 }
 
-// A checkout can also open a directory, so that its files are found without resolving every parent
-// again.
+// A checkout is a file system on disk that can also hold a directory open, so that the files in the directory are found
+// without resolving every parent again.
 type checkout struct {
 	rootFS
 	root *os.Root
@@ -96,8 +97,8 @@ type rootFS interface {
 	fs.ReadLinkFS
 }
 
-// ReadDir lists a directory without os.Root, which would stat each entry. If the directory becomes
-// a link during the listing, that at most reveals names that cannot be opened.
+// ReadDir lists a directory without os.Root, which would stat each entry. This is safe: if the directory is replaced by
+// a symbolic link meanwhile, the listing can reveal names outside the root, but those files still cannot be opened.
 func (c checkout) ReadDir(name string) ([]fs.DirEntry, error) {
 	if !fs.ValidPath(name) {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: fs.ErrInvalid}
@@ -155,11 +156,11 @@ type scanner struct {
 	read      map[reading]*directory
 	called    map[string][]string // callers of each local module, sorted
 	stacks    []string            // directories, sorted
-	demoted   []string            // would be stacks, and are called as modules
-	stateless []string            // hold resources, and are neither stacks nor modules
+	demoted   []string            // directories that would be stacks if they were not called as modules
+	stateless []string            // directories that hold resources, but are neither stacks nor modules
 	broken    []string
 	configs   sync.Map // files of backend_config, by path
-	others    sync.Map // directories as a tool other than the default reads them
+	others    sync.Map // directories parsed for a tool (OpenTofu or Terraform) other than the default one
 	values    sync.Map // var files read so far, by path
 	versions  sync.Map // version files by parent directory
 	hookOnce  sync.Once
@@ -253,7 +254,7 @@ func (s *scanner) buildResult() Result {
 			modules[at.dir] = true
 		}
 		r.Problems = append(r.Problems, d.problems...)
-		if isStack || modules[at.dir] { // other directories are irrelevant
+		if isStack || modules[at.dir] { // warnings about directories that are neither stacks nor modules are irrelevant
 			r.Notes = append(r.Notes, d.warnings...)
 		}
 	}
@@ -269,7 +270,8 @@ func (s *scanner) buildResult() Result {
 	s.assignWorkspaces(built, &r)
 	r.Notes = append(r.Notes, s.unownedStateWarnings(built, r)...)
 	r.Broken = sortedSet(r.Broken)
-	s.stateless = slices.DeleteFunc(s.stateless, func(dir string) bool { return modules[dir] }) // called through a variable
+	// a directory that is called through a variable source is a module after all
+	s.stateless = slices.DeleteFunc(s.stateless, func(dir string) bool { return modules[dir] })
 	r.Stateless = s.stateless
 	r.StatelessCallers = s.statelessCallers()
 	r.Units, r.Linked, r.Excluded = s.summary, s.linkedDirectories(), s.excludedUnits()

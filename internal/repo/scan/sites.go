@@ -19,25 +19,25 @@ type site struct {
 	expr    hcl.Expression
 	kind    siteKind
 	block   string         // such as data.archive_file.code
-	repeats []*repetition  // of the enclosing blocks, outermost first
-	workDir hcl.Expression // of a command; may be nil
+	repeats []*repetition  // the count or for_each of each enclosing block, outermost first
+	workDir hcl.Expression // a command's working directory; may be nil
 }
 
 type siteKind int
 
 const (
-	callSite      siteKind = iota // calls a file function
-	fileSite                      // its value is a file that the provider reads
-	directorySite                 // its value is a directory that the provider reads
-	uploadSite                    // its value names files or directories that a provisioner copies
-	mentionSite                   // its value may name a path that a provider or remote module reads
+	callSite      siteKind = iota // the argument calls a file function
+	fileSite                      // the argument is a file that the provider reads
+	directorySite                 // the argument is a directory that the provider reads
+	uploadSite                    // the argument names files or directories that a provisioner copies
+	mentionSite                   // the argument may name a path that a provider or remote module reads
 	passedSite                    // like mentionSite, but the value may also be passed on to a file function
-	assignedSite                  // for mentions only: a value that the repository gives to a variable
-	outputSite                    // its value is a path that is written, or a state
-	commandSite                   // its value is a command that runs locally
-	urlSite                       // its value is a URL that the provider requests
-	symbolsSite                   // its value is the source of a symbol library
-	nearbySite                    // for mentions only: a word that may be a path in the stack's own directory
+	assignedSite                  // for mentions only: the path is in a value that the repository assigns to a variable
+	outputSite                    // the argument is a path that is written, or the path of a state
+	commandSite                   // the argument is a command that runs locally
+	urlSite                       // the argument is a URL that the provider requests
+	symbolsSite                   // the argument is the source of a symbol library
+	nearbySite                    // for mentions only: a word of an argument that may be a path in the stack's own directory
 )
 
 // pathArguments classifies the arguments that are known to hold paths.
@@ -71,7 +71,7 @@ var siteSchema = &hcl.BodySchema{Blocks: slices.Concat(rootSchema.Blocks, symbol
 	{Type: "import"}, {Type: "removed"},
 })}
 
-// findSites records the sites of one file.
+// findSites records the arguments in one file that may read files.
 func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 	if !override && !mayHaveSites(source) {
 		return
@@ -125,7 +125,7 @@ type siteFinder struct {
 	source    []byte
 	block     string
 	arguments map[string]siteKind
-	mentions  siteKind // of arguments that contain "../"; callSite to skip them
+	mentions  siteKind // the site kind to give to arguments that contain "../"; callSite means that they are skipped
 }
 
 func (f siteFinder) searchBody(body hcl.Body, repeats []*repetition) {
@@ -142,7 +142,8 @@ func (f siteFinder) searchBody(body hcl.Body, repeats []*repetition) {
 		switch {
 		case kind == fileSite || kind == directorySite || kind == uploadSite || kind == commandSite || kind == urlSite:
 		case kind == outputSite && (name == "filename" || name == "output_path"):
-		case name == "provisioner" && bytes.Contains(text, []byte(`"local-exec"`)): // in JSON
+		// in JSON syntax, a provisioner block looks like an attribute
+		case name == "provisioner" && bytes.Contains(text, []byte(`"local-exec"`)):
 			kind = commandSite
 		case partial.MayReadFiles(text):
 			kind = callSite
@@ -161,7 +162,7 @@ func (f siteFinder) searchBody(body hcl.Body, repeats []*repetition) {
 		f.d.sites = append(f.d.sites, at)
 	}
 	native, ok := body.(*hclsyntax.Body)
-	if !ok { // nested JSON blocks were searched as attributes
+	if !ok { // in JSON, nested blocks look like attributes, so they have already been searched
 		return
 	}
 	for _, block := range native.Blocks {
@@ -179,7 +180,7 @@ func (f siteFinder) searchBody(body hcl.Body, repeats []*repetition) {
 			inner.arguments = map[string]siteKind{"script": fileSite, "scripts": uploadSite}
 		case block.Type == "provisioner" && slices.Contains(block.Labels, "file"):
 			inner.arguments = map[string]siteKind{"source": uploadSite}
-		case block.Type == "data" && len(block.Labels) == 2: // in a check
+		case block.Type == "data" && len(block.Labels) == 2: // a data block nested in a check block
 			inner.arguments = pathArguments["data."+block.Labels[0]]
 		}
 		inner.searchBody(block.Body, nested)
@@ -195,7 +196,7 @@ func allAttributes(body hcl.Body) map[string]hcl.Expression {
 	return all
 }
 
-// visitSites evaluates every site of a stack, which records its inputs.
+// visitSites evaluates every argument of a stack that may read files, which records those files as the stack's inputs.
 func (s scope) visitSites() {
 	s.walkModules(func(d *directory) bool { return len(d.sites) > 0 }, func(module scope) {
 		for _, at := range module.d.sites {
@@ -214,11 +215,12 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	if at.kind == callSite || at.kind == commandSite || at.kind == urlSite || at.kind == outputSite {
 		s.Visit(at.expr)
 	}
-	// A request reads a published copy of a file, so it does not bind a plan.
+	// An HTTP request reads a published copy of a file, so a change to the local file does not invalidate a saved plan.
 	if at.kind == callSite || at.kind == urlSite && s.run.files.root == "" {
 		return
 	}
-	// A file that a provider block names does not bind a plan either: its credentials may be renewed before the apply.
+	// A change to a file that a provider block names does not invalidate a saved plan either, because such credentials
+	// may be renewed before the apply.
 	if strings.HasPrefix(at.block, "provider.") && s.run.files.root == "" {
 		return
 	}

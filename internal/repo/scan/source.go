@@ -93,7 +93,7 @@ func gitRepository(address string) (string, bool) {
 	repo = strings.TrimSuffix(strings.Trim(repo, "/"), ".git")
 	host = strings.ToLower(host)
 	if host == "github.com" {
-		// A path in an address of the short form is a directory in the repository.
+		// In an address such as github.com/owner/repo/dir, the rest of the path is a directory in the repository.
 		if parts := strings.SplitN(repo, "/", 3); len(parts) == 3 {
 			return parts[0] + "/" + strings.TrimSuffix(parts[1], ".git") + "//" + parts[2], true
 		}
@@ -120,7 +120,8 @@ var (
 
 // withoutSecret returns an address with its credentials removed.
 func withoutSecret(address string) string {
-	if !strings.ContainsAny(address, "@?&") { // neither can match
+	// without these characters, an address has neither user information nor a query with a secret
+	if !strings.ContainsAny(address, "@?&") {
 		return address
 	}
 	address = userinfo().ReplaceAllStringFunc(address, func(user string) string {

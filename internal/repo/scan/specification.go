@@ -25,7 +25,7 @@ type specification struct {
 	calls  []stack.Call            // its imports of packages, recorded like module calls
 	uses   map[string][]stack.Call // the imports of each package, by the package's directory
 	files  []file                  // the files of its packages and of its CUE module
-	passed []string                // links on the way to packages
+	passed []string                // the symbolic links on the paths to the specification's packages
 
 	fileReaders []string // files that call a file function
 }

@@ -53,7 +53,7 @@ func StacksIn(files fs.FS, o Options, dirs []string) (stacks []stack.Stack, brok
 		if u := s.units[dir]; u == nil && len(s.dirs[dir]) == 0 || u != nil && !u.isStack {
 			continue
 		}
-		s.readOnce(dir) // a backend cannot depend on modules, so they stay unread
+		s.readOnce(dir) // a backend cannot depend on modules, so the directory's modules are not read
 		b := s.buildStacks(dir)
 		stacks = append(stacks, b.stacks...)
 		if len(b.problems) > 0 {

@@ -20,7 +20,8 @@ type target struct {
 	hooked   bool   // a Terragrunt hook may select a workspace
 }
 
-// targetFacts returns the facts for a plan of the stack with those settings.
+// targetFacts returns the settings and environment that decide which state a plan of the stack with the settings e
+// uses.
 func (s *scanner) targetFacts(e settings.Effective) stack.TargetFacts {
 	facts := e.TargetFacts(settings.Plan)
 	if m := s.Machine; m != nil {
@@ -51,7 +52,7 @@ func configuredLocation(backend string, config map[string]any) location {
 	return p
 }
 
-// storedState is [location.stateOf] with the store.
+// storedState is like [location.stateOf], but also sets Store, which identifies the service that holds the state.
 func (p location) storedState(workspace, dir string) stack.State {
 	state := p.stateOf(workspace, dir)
 	if state != (stack.State{}) {
@@ -89,11 +90,14 @@ func (s *scanner) locateTarget(st *stack.Stack, declared location, t target, wor
 	}
 	switch {
 	case st.State == (stack.State{}):
-	case !certain, s.Machine == nil && p.lacksService(t.runDir): // a server has variables for each stack
+	// On a server, each stack can have its own environment variables, which may select the service that holds its
+	// state.
+	case !certain, s.Machine == nil && p.lacksService(t.runDir):
 		st.State.Store = stack.UnknownStore(st.Key)
 	case recorded != (stack.State{}) && recorded != st.State:
-		// Either init overrode the block, or the block was edited since. Another stack
-		// certainly has the same state only if both addresses agree.
+		// The last init recorded a different state: either init overrode the backend block, or the block was edited
+		// since. Another stack certainly has the same state only if both its declared and its recorded address agree
+		// with this stack's.
 		st.State.Store, st.Initialised = storeDigest(st.State.Store, recorded.ID, recorded.Store), recorded
 	}
 }
@@ -120,8 +124,8 @@ func (s *scanner) initEntries(t target) (entries []string, reconfigures bool) {
 	return entries, reconfigures
 }
 
-// overlayEntries applies backend_config entries, and reports whether it could read them all.
-// A hook may generate a file.
+// overlayEntries applies backend_config entries to p, and reports whether it could read them all. A missing file is not
+// an error, because a hook may generate it.
 func (s *scanner) overlayEntries(p location, entries []string) (complete bool) {
 	complete = true
 	for _, entry := range entries {
@@ -157,7 +161,7 @@ func (s *scanner) completeFromRecord(p location, t target) stack.State {
 			p.setAttribute(name, text, true)
 		}
 	}
-	if len(p.unknown) > 0 { // the addresses cannot be compared
+	if len(p.unknown) > 0 { // with unknown attributes, the declared and the recorded address cannot be compared
 		return stack.State{}
 	}
 	return record.withEnvironment(t.getenv).storedState(t.Workspace, t.runDir)
@@ -168,7 +172,7 @@ var selectsWorkspace = lazy.Regexp(`\bworkspace\s+(select|new)\b`)
 // selectsLate reports whether a hook may choose a workspace that the scan does not know.
 func (s *scanner) selectsLate(t target) bool {
 	s.selectOnce.Do(func() {
-		hook, _, _ := s.tree.readFile(prePlanHook) // the runner reports an unreadable one
+		hook, _, _ := s.tree.readFile(prePlanHook) // the runner reports an unreadable hook
 		s.hookSelects = len(hook) > 0 && selectsWorkspace().Match(commentLine().ReplaceAll(hook, nil))
 	})
 	return t.ChosenBy == stack.ByDefault && (t.hooked || s.hookSelects)

@@ -32,7 +32,7 @@ const linksMax = 40
 // which is ".".
 type tree struct {
 	files      fs.FS
-	verbatim   bool                   // expressions are kept as they are written
+	verbatim   bool                   // keep expressions as they are written in the source
 	dirs       map[string][]string    // every directory that was walked: the names in it that matter, sorted
 	odd        map[string]fs.FileMode // entries that are neither directories nor regular files: links, pipes
 	links      []string               // those of odd that are links, sorted
@@ -42,7 +42,7 @@ type tree struct {
 	problems   []*problem.Error
 	foreign    []string // directories with an assize.yaml of their own
 
-	entries map[string][]fs.DirEntry // of the walked directories, if units are enabled
+	entries map[string][]fs.DirEntry // the entries of each walked directory; set only if Terragrunt units are enabled
 
 	configured map[string]bool // directories with configuration in them or below
 	versioned  map[string]bool // directories with an entry that is, or may hold, a version file
@@ -113,7 +113,7 @@ func (t *tree) visitDirectory(dir string, entries []fs.DirEntry, rules Rules) (n
 			t.links = append(t.links, name)
 		}
 		switch {
-		case e.IsDir() && !utf8.ValidString(e.Name()): // Go cannot open it below a root
+		case e.IsDir() && !utf8.ValidString(e.Name()): // Go cannot open a directory with such a name through an os.Root
 			if rules.entersDirectory(name) && !matchesAnyGlob(rules.Exclude, name) {
 				t.problems = append(t.problems, problem.New(api.Invalid, "cannot scan %s: its name is not valid UTF-8", quotePath(name)).
 					WithHint("rename the directory, or exclude it with stacks.exclude"))
@@ -212,7 +212,7 @@ func (t *tree) resolveLinks(name string) (real string, via []string, err error) 
 			continue
 		}
 		target, err := fs.ReadLink(t.files, at)
-		if err != nil { // not a link, or missing: opening it reports that
+		if err != nil { // the path is not a link, or is missing, which a later open will report
 			done, rest = at, rest[1:]
 			continue
 		}
@@ -258,14 +258,14 @@ func escapesRoot(name string) bool { return name == ".." || strings.HasPrefix(na
 // A file is a file that was read, with its content digest.
 type file struct {
 	name string   // relative to the root
-	also []string // the other paths that it has, where links lead to it
+	also []string // the file's other paths, through symbolic links
 	sum  [32]byte
 }
 
 // readFile returns the bytes of a file.
 func (t *tree) readFile(name string) ([]byte, file, error) { return t.readFrom(openDir{}, name) }
 
-// An openDir is an open directory, or none.
+// An openDir is a directory that is held open to read its files faster. root is nil if no directory is open.
 type openDir struct {
 	dir  string
 	root *os.Root
@@ -290,7 +290,7 @@ func (s openDir) close() {
 // openFile opens a file, whose path has no links in it.
 func (s openDir) openFile(files fs.FS, real string) (fs.File, error) {
 	if s.root != nil && path.Dir(real) == s.dir {
-		// O_NONBLOCK saves the four system calls with which Go sets and clears it.
+		// Passing O_NONBLOCK saves the four system calls with which Go would otherwise set and clear that flag.
 		return s.root.OpenFile(path.Base(real), os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	}
 	return files.Open(real)

@@ -17,7 +17,8 @@ import (
 )
 
 var (
-	// declaration matches generated code that makes a unit more than shared settings.
+	// declaration matches generated code that declares a resource, module, output or data source. A Terragrunt unit
+	// that generates such code is more than shared settings.
 	declaration = lazy.Regexp(`(?m)^\s*"?(resource|module|output|data)\b|\A\s*\x00`)
 	// graphBlock matches generated code that may name a state, a module or a file.
 	graphBlock = lazy.Regexp(`\b(backend|cloud|module|terraform_remote_state|tfe_outputs)"?\s*[:{"]`)
@@ -193,7 +194,7 @@ func (s *scanner) watchUnit(u *unit, st *stack.Stack, b *stackBuild) {
 	for _, name := range u.Files {
 		w.addPath(name, "")
 	}
-	listed := len(u.settings.Watch) > 0 // the watch list covers unknown paths
+	listed := len(u.settings.Watch) > 0 // A watch setting is taken to cover the paths that the scan cannot determine.
 	globs := slices.Clone(u.Globs)
 	for _, pattern := range u.Source.Patterns {
 		if pattern == terragrunt.Everything {
@@ -262,7 +263,7 @@ func (s *scanner) readsAbove(scripts []string, unitDir string) (all []mention) {
 	return all
 }
 
-// namedIn returns the files of dir whose names a script has as words.
+// namedIn returns the files in dir whose names appear as words in a script.
 func (s *scanner) namedIn(script, dir string) (all []mention) {
 	known, _ := s.nearby.LoadOrStore(script, sync.OnceValue(func() []string {
 		text, _, _ := s.tree.readFile(script) // an unreadable script names nothing
@@ -298,7 +299,9 @@ func (s *scanner) evaluateRoots(u *unit, st *stack.Stack, b *stackBuild, home *d
 		s.watchInputs(st, evaluate, given, u.settings, b)
 		st.OpaqueRead = cmp.Or(opaque, st.OpaqueRead)
 		b.addWarnings(stack.InvalidVarFile, given.warnings...)
-		for _, name := range st.Inputs { // the unit's files are copied over the module's, even ignored ones
+		// Terragrunt copies the unit's files over the module's, even ignored ones, so each input of the module may be
+		// replaced by a file of the unit.
+		for _, name := range st.Inputs {
 			if rest, ok := strings.CutPrefix(name, d.path+"/"); ok && d.path != home.path {
 				implied = append(implied, path.Join(home.path, rest))
 			}

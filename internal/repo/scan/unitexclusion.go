@@ -48,8 +48,8 @@ func (s *scanner) exclusionReason(u *unit) string {
 	return ""
 }
 
-// findFilter returns the excludes or filters file that leaves a unit out, or "". One that cannot be
-// evaluated is an error of the unit.
+// findFilter returns the excludes or filters file that leaves a unit out, or "". If such a file cannot be evaluated,
+// the error is added to the unit's problems.
 func (s *scanner) findFilter(u *unit) string {
 	if matchesAnyGlob(s.Include, u.Dir) {
 		return ""

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// AnyInput stands for a secret that may be anywhere in a unit's state.
+// AnyInput takes the place of an input's name when a secret may be anywhere in a unit's state.
 const AnyInput = "*"
 
 var outputBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "output", LabelNames: []string{"name"}}}}
@@ -68,7 +68,8 @@ func (t *FormerTree) CompareInputs(now *terragrunt.Unit) (inputs, edited []strin
 			inputs = append(inputs, AnyInput)
 		}
 	}
-	// An output that one of these blocks no longer uses counts as lost, even if the unit now uses it elsewhere.
+	// A dependency output that the generate, extra_arguments or hook blocks no longer use counts as a lost secret if it
+	// is likely to be sensitive, even if the unit now uses it elsewhere.
 	for _, block := range []string{"generate", "extra_arguments", "hooks"} {
 		if _, _, likely := t.findLost(usedOutputs(was, was.Blocks[block]), usedOutputs(now, now.Blocks[block])); likely {
 			inputs = append(inputs, AnyInput)
@@ -84,7 +85,8 @@ func (t *FormerTree) compareUnnamedInputs(was, now *terragrunt.Unit) []string {
 	if likely {
 		inputs = append(inputs, AnyInput)
 	}
-	// A new input may override an attribute of a sensitive object.
+	// If the unit used to take all its inputs from a sensitive output, a newly named input may override one attribute
+	// of that output, so it counts as a former secret too.
 	objects := slices.DeleteFunc(former, func(output usedOutput) bool { return output.name == "" })
 	if _, _, likely := t.findLost(objects, nil); likely {
 		for name := range now.Inputs {
@@ -96,9 +98,10 @@ func (t *FormerTree) compareUnnamedInputs(was, now *terragrunt.Unit) []string {
 	return inputs
 }
 
-// findLost reports whether an output that is no longer used may be sensitive, and whether that is likely.
-// names are the lost sensitive outputs of a dependency that was used as a whole. It does not help that
-// the dependency is still read, because the state may hold the value from before a rotation.
+// findLost reports whether a dependency output that a unit no longer uses may be sensitive, and whether that is likely.
+// names are the lost sensitive outputs of a dependency whose outputs were used as a whole. An output counts as lost
+// even if the unit still reads its dependency, because the unit's state may hold the value from before the secret was
+// rotated.
 func (t *FormerTree) findLost(former, current []usedOutput) (names []string, lost, likely bool) {
 	for _, output := range former {
 		declared, stillUsed := t.declaredOutputs(output.dir), slices.Contains(current, output)
@@ -121,8 +124,8 @@ func (t *FormerTree) findLost(former, current []usedOutput) (names []string, los
 	return names, lost, likely
 }
 
-// receivesSecret reports whether the unit in dir gets a sensitive output, also through other units.
-// Any of its own outputs may then hold it.
+// receivesSecret reports whether the unit in dir gets a sensitive output of a dependency, directly or through other
+// units. Any of the unit's own outputs may then hold that secret.
 func (t *FormerTree) receivesSecret(dir string, visited map[string]bool) bool {
 	if dir == "" || visited[dir] {
 		return false

@@ -32,7 +32,7 @@ func (s *scanner) loadUnit(dir string) *unit {
 			return nil
 		}
 		u.problems = append(u.problems, own.problems...)
-		if u.Generated != nil { // Terragrunt generates all units of a file or none
+		if u.Generated != nil { // Terragrunt generates all units of a stack file or none, so its errors apply to each unit
 			u.problems = append(u.problems, s.stackFault[path.Dir(u.Generated.StackFile)]...)
 		}
 
@@ -94,7 +94,8 @@ func (u *unit) chooseInstances(d terragrunt.Dependency, upstream *unit, b *stack
 	return []string{upstream.Dir}
 }
 
-// findDifference names a setting that tells an upstream's instance from the others and that the reader lacks, or returns "".
+// findDifference names a setting that distinguishes the upstream instance from the other instances of its unit, and
+// that the reading unit does not share. It returns "" if there is no such setting.
 func findDifference(reader, upstream settings.Effective, instances []*unit) string {
 	if reader.Workspace != upstream.Workspace {
 		return "workspace"

@@ -28,7 +28,7 @@ type Units struct {
 	Generated    map[string][]string    // units by the directory of their outermost stack file
 	StackInputs  []string               // files that decide which units the stack files generate, sorted
 	BrokenStacks []string               // directories of stack files with errors
-	Binaries     map[string]string      // terraform_binary of the units that set it, by directory
+	Binaries     map[string]string      // the terraform_binary of each unit that sets one, by directory
 	Guarded      map[string]GuardedUnit // by directory
 
 	ExcludesDependencies bool // a unit has exclude_dependencies, whatever its condition
@@ -37,8 +37,8 @@ type Units struct {
 // A LeftOutUnit is a Terragrunt unit that is not a stack.
 type LeftOutUnit struct {
 	Reason    string
-	Excluded  bool     // by its own configuration
-	Position  string   // of its exclude block, if that is the reason
+	Excluded  bool     // the unit's own configuration excludes it
+	Position  string   // the position of the unit's exclude block, if that block is the reason
 	By        string   // the filter file or the other unit's configuration that excludes it, if any
 	Files     []string // if Excluded, the files that its configuration reads, sorted
 	Upstreams []string // if Excluded, the directories that it depends on
@@ -51,11 +51,11 @@ type unit struct {
 	problems []*problem.Error
 	isStack  bool
 
-	others            []*unit // its further instances
+	others            []*unit // the unit's other instances
 	excludedInstances []string
 
-	roots     []string     // the local modules that it may use as its root, without links
-	through   []string     // links on the way to them
+	roots     []string     // the local modules that the unit may use as its root module, with links resolved
+	through   []string     // the symbolic links on the paths to those root modules
 	generated []*directory // the generated files that matter to the graph
 }
 
@@ -333,7 +333,7 @@ func (s *scanner) refuseDependencyCycles(units []*unit) {
 		}
 		scanned.Stacks = append(scanned.Stacks, node)
 	}
-	graph, _ := stack.Build(scanned) // the keys are distinct
+	graph, _ := stack.Build(scanned) // Build cannot fail, because the stack keys are distinct
 	for _, u := range units {
 		cycle := graph.Cycle(stack.Key{Path: u.Dir})
 		onCycle := func(d terragrunt.Dependency) bool { return certain(d) && graph.Cycle(stack.Key{Path: d.Dir}) != "" }

@@ -62,7 +62,7 @@ func (s *scanner) locateUnitState(u *unit, st *stack.Stack, b *stackBuild, roots
 	}
 }
 
-// unitTargets returns a target for each workspace that a unit may have. Its name may have holes.
+// unitTargets returns a target for each workspace that a unit may have. A workspace's name may be partly unknown.
 func (s *scanner) unitTargets(u *unit) (all []target) {
 	facts := s.targetFacts(u.settings)
 	facts.Selection = nil // the data directory is in Terragrunt's cache

@@ -51,8 +51,8 @@ func (u *unit) generatedVariables() varFile {
 	return varFileOf(options)
 }
 
-// overriddenVariables returns the values of extra_arguments. Each may also be unknown, because
-// the block may be for another command, or rank below a var file.
+// overriddenVariables returns the variable values that a unit's extra_arguments blocks set. Each variable may also be
+// unknown, because the block may be for another command, or a var file may take precedence.
 func (u *unit) overriddenVariables() varFile {
 	options := map[string][]cty.Value{}
 	for name, texts := range u.Evaluated.Overridden {

@@ -14,8 +14,8 @@ type claim struct {
 	state  stack.State
 }
 
-// recordLocalStates notes which of the states that a block reads lie in the repository, by
-// their place.
+// recordLocalStates records, among the states that a data block reads, the local states whose files are inside the
+// repository. by is the reading stack, and at is the block's position.
 func (b *stackBuild) recordLocalStates(by stack.Key, at string, states ...stack.State) {
 	for _, state := range states {
 		if state.Type == "local" && !path.IsAbs(state.ID) && !escapesRoot(state.ID) {

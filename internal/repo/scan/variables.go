@@ -22,7 +22,7 @@ import (
 // A variable is a variable's declaration. Few are ever needed, so their blocks are not decoded in
 // advance.
 type variable struct {
-	blocks []hcl.Body                // those that declare it, overrides last
+	blocks []hcl.Body                // the blocks that declare the variable; those from override files come last
 	attrs  map[string]hcl.Expression // the blocks' attributes; nil until first use
 }
 
@@ -54,7 +54,8 @@ func literalValue(expr hcl.Expression) cty.Value {
 	if expr == nil {
 		return cty.DynamicVal
 	}
-	if _, native := expr.(hclsyntax.Expression); !native { // in JSON too, no string is a template
+	// as in native syntax, a JSON string here is literal and not a template
+	if _, native := expr.(hclsyntax.Expression); !native {
 		v, _ := expr.Value(nil)
 		expr = &hclsyntax.LiteralValueExpr{Val: v}
 	}
@@ -64,10 +65,10 @@ func literalValue(expr hcl.Expression) cty.Value {
 // An assignment holds the variable values for a plan of one stack (docs/concepts/scan.md#variables).
 type assignment struct {
 	env       map[string]settings.PerMode
-	getenv    func(name string) string // for the addresses of states
-	read      func() []varFile         // in the order in which the tool merges them
+	getenv    func(name string) string // looks up the environment variables that are part of state addresses
+	read      func() []varFile         // returns the var files, in the order in which the tool merges them
 	listPaths func() []string          // see [scanner.listAssignedPaths]
-	inputs    cty.Value                // of a Terragrunt unit, which rank below all other values; null otherwise
+	inputs    cty.Value                // the inputs of a Terragrunt unit, which have the lowest precedence; null for other stacks
 	outputs   []stack.Input
 	server    map[string]Input
 	warnings  []string
@@ -239,8 +240,9 @@ func parseValue(text string) cty.Value {
 // A varFile is an unevaluated variable file.
 type varFile struct {
 	values map[string]hcl.Expression
-	texts  map[string]string // of a -var option, which stands in for a file
-	wrong  string            // a warning; "" if it parses, or is unreadable, which is reported elsewhere
+	texts  map[string]string // the unparsed values of a -var option, if the varFile stands for such an option
+	// A warning about invalid syntax. It is "" if the file parses, or if it is unreadable, which is reported elsewhere.
+	wrong string
 }
 
 // varFile reads and caches the named var file.
@@ -252,7 +254,7 @@ func (s *scanner) varFile(name string) varFile {
 			return f
 		}
 		body, diags := tfconfig.Parse(data, name)
-		if diags.HasErrors() { // only the position: it may hold secrets
+		if diags.HasErrors() { // report only the position, because the file may hold secrets
 			f.wrong = formatPosition(*diags[0].Subject) + ": invalid var file syntax; dependencies that use its values may be missed"
 		}
 		if body != nil {

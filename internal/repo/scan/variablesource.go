@@ -51,7 +51,8 @@ func (s *scanner) followVariableSources(evaluate func() scope, modules []*direct
 		}
 	})
 
-	// The plan may get other values than the repository has.
+	// The plan may get variable values from outside the repository. Evaluate the sources again without those variables,
+	// and warn about each source that is then unknown.
 	certain := evaluate()
 	fromRepository := certain.run.variable
 	certain.run.variable = func(name string, declaration map[string]hcl.Expression) cty.Value {

@@ -49,7 +49,8 @@ func (s *scanner) watchInputs(st *stack.Stack, evaluate func() scope, given *ass
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matchesAnyGlob(st.WatchGlobs, name) })
 }
 
-// noteInstanceFiles lists the files that the settings give to an instance, if the scan knows all its reads.
+// noteInstanceFiles records in st.InstanceFiles the files that the settings give to one instance of a stack, and its
+// automatic var files. It records nothing unless the scan knows every file that the instance reads.
 func (s *scanner) noteInstanceFiles(st *stack.Stack, d *directory, given []file, b *stackBuild) {
 	unknown := slices.ContainsFunc(b.warnings, func(w stack.Warning) bool { return w.Cause == stack.UnknownFile })
 	if st.Key.Instance == "" || unknown || st.OpaqueRead != "" || s.External.Unknown {
@@ -61,15 +62,15 @@ func (s *scanner) noteInstanceFiles(st *stack.Stack, d *directory, given []file,
 	}
 }
 
-// An inputPass holds the reads of a stack for one choice of variable values.
+// An inputPass holds the files that a stack reads for one choice of variable values.
 type inputPass struct {
 	files       *fileAccess
-	speculative bool // nothing shows that these values are used, so it causes no warnings
+	speculative bool // The pass tries variable values that may never be used, so it must not cause warnings.
 }
 
-// visitInputs evaluates a stack's reads with the values in the repository. If it matters, it
-// does so again without the values that are replaced from outside, and without the defaults:
-// the command that selects stacks may not see the variables of the one that plans them.
+// visitInputs finds the files that a stack reads, using the variable values in the repository. If it can make a
+// difference, it evaluates the stack again with externally set variables unknown, and with defaults unknown. The
+// command that selects stacks may not see the variable values of the command that plans them.
 func (s *scanner) visitInputs(evaluate func() scope, given *assignment) []inputPass {
 	replaced := false
 	visit := func(hideReplaced bool) *fileAccess {
@@ -161,15 +162,16 @@ func (w watcher) addPath(name, pattern string) {
 	}
 }
 
-// isIndirectRead reports whether a mentioned path affects the stack and binds its plan.
+// isIndirectRead reports whether a path that an argument mentions counts as an input of the stack. A change to such a
+// path affects the stack and invalidates its saved plan.
 func (w watcher) isIndirectRead(m mention) bool {
 	isPassed := m.kind == passedSite || m.kind == assignedSite
 	return !stack.IsStateFile(m.name) && (!isPassed || !w.explainsPath(m))
 }
 
-// explainsPath reports whether a path in a local or variable has a known use. It has one if it leads to configuration
-// or to a file that is read. It also has one if it is an alternative to such a file, in the same directory and with the
-// same extension, unless the repository assigns it to a variable.
+// explainsPath reports whether a path that appears in a local value or a variable is already accounted for. That is so
+// if the path leads to configuration or to a file that the stack reads. It is also so if the path has the same
+// directory and extension as such a file, unless the repository assigns the path to a variable.
 func (w watcher) explainsPath(m mention) bool {
 	name := m.name
 	for input := range w.seen {

@@ -32,7 +32,7 @@ type PathSource int
 const (
 	FromSetting  PathSource = iota // the watch setting, or a pattern that a unit reads
 	FromArgument                   // an argument of a provider or module
-	FromCommand                    // a word of a command, which may also be its output
+	FromCommand                    // a word of a command; the command may write the path instead of reading it
 )
 
 // AddGlobs adds patterns that are relative to root.

@@ -27,12 +27,12 @@ type Workspace struct {
 	Directory string
 	Name      string // "" if it is not completely known
 
-	states []stack.State // with wildcards
+	states []stack.State // the workspace's possible states, with wildcards for unknown parts
 }
 
 // workspaceResources returns the bodies of a file's tfe_workspace resources.
 func workspaceResources(body hcl.Body) (bodies []hcl.Body) {
-	if native, ok := body.(*hclsyntax.Body); ok { // PartialContent copies the body
+	if native, ok := body.(*hclsyntax.Body); ok { // read native syntax directly, because PartialContent would copy the body
 		for _, b := range native.Blocks {
 			if isWorkspace(b) {
 				bodies = append(bodies, b.Body)
@@ -52,7 +52,8 @@ func isWorkspace(b *hclsyntax.Block) bool {
 	return b.Type == "resource" && len(b.Labels) > 0 && b.Labels[0] == workspaceType
 }
 
-// mergeWorkspace records a block that sets a working directory.
+// mergeWorkspace records a resource or module call as an HCP Terraform workspace, if its attributes include a name and
+// a working_directory.
 func (d *directory) mergeWorkspace(call string, attrs map[string]hcl.Expression) {
 	if attrs["workspace_name"] != nil {
 		attrs["name"] = attrs["workspace_name"]
@@ -71,7 +72,7 @@ func (s scope) createdWorkspaces() (all []Workspace) {
 	s.walkModules(createsWorkspaces, func(module scope) {
 		for _, block := range module.d.workspaces {
 			if module.d.callNamed(block.call).target != "" {
-				continue // the walk reads a local module's own resources
+				continue // the walk enters a local module, and finds the module's own tfe_workspace resources
 			}
 			for instance := range module.instanceScopes(repetition{count: block.attrs["count"], forEach: block.attrs["for_each"]}) {
 				dir, known := instance.evalText(block.attrs["working_directory"])
@@ -90,7 +91,8 @@ func (s scope) createdWorkspaces() (all []Workspace) {
 func (s scope) hcpWorkspace(organization, name hcl.Expression) location {
 	p := newLocation(tfeProvider)
 	p.overlayBody(locationFields{attrs: s.d.cloud}, s)
-	for outer := s.caller; outer != nil && len(p.values) == 0; outer = outer.caller { // providers are inherited
+	// a module inherits the tfe provider from its callers
+	for outer := s.caller; outer != nil && len(p.values) == 0; outer = outer.caller {
 		p.overlayBody(locationFields{attrs: outer.d.cloud}, *outer)
 	}
 	if v := s.Eval(organization); !v.IsNull() {
@@ -105,7 +107,7 @@ func (s *scanner) assignWorkspaces(built []stackBuild, r *Result) {
 	for _, b := range built {
 		r.Workspaces = append(r.Workspaces, b.workspaces...)
 	}
-	for _, dir := range s.stateless { // run by HCP Terraform, it needs no backend itself
+	for _, dir := range s.stateless { // a root module that creates workspaces may have no backend, because HCP Terraform runs it
 		r.Workspaces = append(r.Workspaces, s.evaluateWorkspaces(dir)...)
 	}
 	states := map[string][]stack.State{}
@@ -113,7 +115,7 @@ func (s *scanner) assignWorkspaces(built []stackBuild, r *Result) {
 		states[w.Directory] = append(states[w.Directory], w.states...)
 	}
 	for i, st := range r.Stacks {
-		if st.State.Type == "remote" { // it names its workspace itself
+		if st.State.Type == "remote" { // a stack with a remote backend or cloud block names its own workspace
 			continue
 		}
 		if own := states[st.Key.Path]; len(own) > 0 {
@@ -131,8 +133,8 @@ func (s *scanner) evaluateWorkspaces(dir string) []Workspace {
 	return s.buildStacks(dir).workspaces
 }
 
-// ofInstance returns the states whose workspace name has the instance as a word, or
-// all if none has.
+// ofInstance returns the states whose workspace name contains the instance name as a whole word. If no workspace name
+// does, it returns all the states.
 func ofInstance(states []stack.State, instance string) []stack.State {
 	words := strings.NewReplacer("_", "-", partial.Hole, "-")
 	named := slices.DeleteFunc(slices.Clone(states), func(s stack.State) bool {

@@ -12,9 +12,10 @@ import (
 // This file finds the files that a stack writes, which are no reason to refuse a plan that
 // watches them (docs/concepts/warrant.md#watched-paths).
 
-// recordWritten records an output as a glob, in which an unknown part stands for part of one name.
+// recordWritten records a path that the stack writes, as a glob. Each unknown part of the path becomes *, so it matches
+// within one path segment.
 func (a *fileAccess) recordWritten(name string) {
-	const unknown = "\x03" // replaces partial.Hole, because inTree rejects a path with holes
+	const unknown = "\x03" // stands in for partial.Hole, because inTree rejects a path with unknown parts
 	if name == "" || strings.HasPrefix(name, partial.Hole) {
 		return
 	}

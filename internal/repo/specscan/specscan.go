@@ -123,7 +123,7 @@ type reader struct {
 	unseen  []string // the positions of code that uses an imported package which the scan cannot read
 	items   []item
 	gaps    map[ast.Node]bool // the syntax nodes that the search for state reads could not analyse
-	covered map[ast.Node]bool // the mentions of a data source that became reads, and the loops that were expanded
+	covered map[ast.Node]bool // the mentions of a data source that were recorded as state reads, and the loops that were expanded
 }
 
 // stepsMax limits the work on one specification to a few hundred milliseconds.

@@ -149,8 +149,8 @@ func matchesWord(n ast.Node, words []string) bool {
 // terraform_remote_state. It compares only names and ignores scopes, so it can give false positives.
 type reach struct {
 	words         []string
-	names         map[string]bool // the names of the fields and lets that lead to one of the words
-	dynamicLabels []ast.Node      // the dynamic labels of the fields that lead to one of the words
+	names         map[string]bool // the names of the fields and lets that lead to an entry of words
+	dynamicLabels []ast.Node      // the computed labels of the fields that lead to an entry of words
 	steps         int             // the remaining budget; once it is spent, every node counts as leading to a word
 }
 
@@ -193,8 +193,9 @@ func (r *reader) newReach(words []string) *reach {
 	return reach
 }
 
-// reachableFrom reports whether the syntax node n may lead to one of the reach's words. In a chain of selectors, only the last
-// counts, because net.outputs.id is not the same value as net.
+// reachableFrom reports whether the syntax node n may lead, through references, to one of h.words, such as
+// terraform_remote_state. In a chain of selectors only the last selector counts, because net.outputs.id is not the same
+// value as net.
 func (h *reach) reachableFrom(n ast.Node) bool {
 	found := false
 	ast.Walk(n, func(n ast.Node) bool {
@@ -222,7 +223,8 @@ func (h *reach) reachableFrom(n ast.Node) bool {
 	return found
 }
 
-// mayMatchDynamicLabel reports whether a field with a dynamic label that leads to one of the words may have this key.
+// mayMatchDynamicLabel reports whether key may be the name of a field that has a computed label and leads to one of the
+// searched words, such as terraform_remote_state.
 func (h *reach) mayMatchDynamicLabel(key string) bool {
 	return slices.ContainsFunc(h.dynamicLabels, func(label ast.Node) bool {
 		x, ok := label.(*ast.Interpolation)

@@ -18,8 +18,8 @@ type Unread struct {
 	Glob     string // if Path is not known, a glob for the possible files; "" if they are outside the root
 }
 
-// candidateConfigs returns the configurations that a path with holes may name. The unit has an
-// [Unread] entry instead if they cannot be listed.
+// candidateConfigs returns the configuration files that a partly unknown path may name. If they cannot be listed, it
+// adds an [Unread] entry to the unit instead.
 func (c *config) candidateConfigs(text string, at hcl.Range) []string {
 	c.markIncomplete(at)
 	unread := Unread{Position: formatPosition(at)}
@@ -44,7 +44,8 @@ func (c *config) candidateConfigs(text string, at hcl.Range) []string {
 	return nil
 }
 
-// isNoCandidate reports whether reading a file on a guess could give the unit a false error or cycle.
+// isNoCandidate reports whether a file must not be read as a guess for a partly unknown path, because reading it could
+// give the unit a false error or cycle.
 func (c *config) isNoCandidate(name string) bool {
 	f := c.parseFile(name)
 	return name == c.path || strings.HasPrefix(path.Base(name), "terragrunt.") || len(f.problems) > 0 || f.sections["include"] != nil

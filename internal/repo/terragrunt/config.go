@@ -47,7 +47,7 @@ type config struct {
 	owner    *config
 	includes []*include
 	included bool      // its include blocks have been evaluated
-	values   cty.Value // null without a values file
+	values   cty.Value // the content of the values file; null if there is none
 	guessed  bool      // it is read only as one of the files that an unknown path may name
 
 	blocks     map[string][]block   // by kind; see [config.listBlocks]
@@ -287,7 +287,7 @@ func (c *config) configValue() cty.Value {
 	return c.whole
 }
 
-// mergedLayers returns the config and the includes that are merged into it, strongest first.
+// mergedLayers returns the config and the includes that are merged into it, highest precedence first.
 func (c *config) mergedLayers() []*include {
 	all := []*include{{config: c}}
 	if c.auto != nil {
@@ -301,7 +301,7 @@ func (c *config) mergedLayers() []*include {
 	return all
 }
 
-// mergedMember returns a member of a section from the strongest layer that sets it, or null.
+// mergedMember returns a member of a section from the file of the highest precedence that sets it, or null.
 func (c *config) mergedMember(section string, names ...string) (cty.Value, hcl.Range) {
 	return strongestMember(c.mergedLayers(), section, names...)
 }

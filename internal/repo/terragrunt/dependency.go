@@ -90,7 +90,8 @@ func (c *config) describeOverridden() {
 				continue
 			}
 			at := layer.file.rangeOf("dependency", label, "config_path")
-			d := Dependency{Enabled: Maybe, SkipOutputs: Yes, At: at, Position: formatPosition(at)} // the directory need not exist
+			// Enabled is Maybe because the overridden dependency's directory need not exist.
+			d := Dependency{Enabled: Maybe, SkipOutputs: Yes, At: at, Position: formatPosition(at)}
 			c.locateUpstream(&d, target, at)
 			if !slices.ContainsFunc(c.unit.Dependencies, func(other Dependency) bool { return other.Dir == d.Dir }) {
 				c.unit.Dependencies = append(c.unit.Dependencies, d)
@@ -136,7 +137,8 @@ func (c *config) describeDependency(label string) Dependency {
 			d.MockCommands = append(d.MockCommands, listStrings(commands)...)
 		}
 	}
-	// The strongest layer may not be included at all, so another file's list of commands may apply. Allow all commands.
+	// The included file with the highest precedence may not be included at all, so another file's list of commands for
+	// mock outputs may apply. Allow mocks for all commands.
 	if len(layers) > 1 && layers[0].maybe {
 		d.MockCommands = nil
 	}
@@ -148,7 +150,8 @@ func (c *config) describeDependency(label string) Dependency {
 	return d
 }
 
-// mergeStrategies are ordered by how much of a mock they let through.
+// mergeStrategies lists Terragrunt's strategies for merging mock outputs with real ones, ordered from the one that uses
+// the least of the mocks to the one that uses the most.
 var mergeStrategies = []string{"no_merge", "shallow", "deep_map_only", ""}
 
 // addMergeStrategy keeps the most permissive mock merge strategy of the merged dependency blocks, because a deep merge

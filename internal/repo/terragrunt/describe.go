@@ -188,7 +188,7 @@ func (c *config) workingCopy() string {
 	return path.Join(c.dir(), CacheDir, "hash", "hash", below)
 }
 
-// startingDirs returns the directories of the repository from which a path of the tool may start.
+// startingDirs returns the directories of the repository against which the tool may resolve the relative path in text.
 func (c *config) startingDirs(text string) []string {
 	if name, inside := c.resolvePath(c.workingCopy(), text); inside && strings.HasPrefix(text, "../") && !strings.Contains(name, CacheDir) {
 		return append(c.dirsThatContain(text), c.workingCopy())
@@ -318,7 +318,8 @@ func (c *config) describeHooks() {
 				c.unit.Evaluated.Hooked = append(c.unit.Evaluated.Hooked, listStrings(attributeOf(block.value, "commands"))...)
 			}
 			dirs := c.workingDirs()
-			// With so many "..", a path in the command may lead out of Terragrunt's cache.
+			// A path with three or more ".." in a hook's command may lead out of Terragrunt's cache, so also resolve
+			// paths from the working directory in the cache.
 			if strings.Contains(strings.Join(listStrings(attributeOf(block.value, "execute")), " "), "../../../") {
 				dirs = append(dirs, c.workingCopy())
 			}

@@ -50,7 +50,8 @@ func (l *Loader) FindFilter(dir string) (string, *problem.Error) {
 	return "", nil
 }
 
-// findFilter follows Terragrunt: a unit must match a positive filter, if there is one, and no negated one.
+// findFilter returns the filter file that excludes the unit in dir, or "". As in Terragrunt, a unit must match a
+// positive filter, if there are any, and must match no negated filter.
 func (s selection) findFilter(dir string) (file string) {
 	selected := false
 	for _, f := range s.filters {
@@ -108,7 +109,8 @@ func (l *Loader) readSelection(dir string) (s selection) {
 	return s
 }
 
-// parseFilter reports false for the expressions that need Git, the graph or a unit's configuration.
+// parseFilter parses one Terragrunt filter expression. ok is false for expressions that need Git, the dependency graph
+// or a unit's configuration.
 func parseFilter(line string) (f filter, ok bool) {
 	for text := range strings.SplitSeq(line, "|") {
 		term, ok := parseFilterTerm(strings.TrimSpace(text))

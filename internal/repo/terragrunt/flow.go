@@ -41,7 +41,8 @@ func (f *flow) allRefs() []Ref {
 	return f.flat
 }
 
-// wholeRefs returns the outputs that are not confined to one attribute.
+// wholeRefs returns the dependency outputs that the value as a whole may depend on, rather than just one of its
+// attributes.
 func (f *flow) wholeRefs() []Ref {
 	if f == nil {
 		return nil
@@ -58,7 +59,8 @@ func sortRefs(refs []Ref) []Ref {
 	return slices.Compact(refs)
 }
 
-// blendFlows returns the flow of a value that is computed from the given ones in any way.
+// blendFlows returns the dependency outputs behind a value that is computed from the given values in an arbitrary way:
+// any part of the result may depend on any of their outputs.
 func blendFlows(flows ...*flow) *flow {
 	var refs []Ref
 	for _, f := range flows {
@@ -78,7 +80,7 @@ func withField(name string, f *flow) *flow {
 	return &flow{fields: map[string]*flow{name: f}}
 }
 
-// unionFlows returns the flow of a value that may be any of the given ones.
+// unionFlows returns the dependency outputs behind a value that may be any of the given values.
 func (e *evaluation) unionFlows(flows ...*flow) *flow {
 	flows = slices.Compact(slices.DeleteFunc(slices.Clone(flows), func(f *flow) bool { return f == nil }))
 	switch {
@@ -131,7 +133,8 @@ func (e *evaluation) traverseFlow(f *flow, steps hcl.Traversal) *flow {
 	return f
 }
 
-// traceExpression returns the flow of an expression. s decides the conditions and keys that are known.
+// traceExpression returns the dependency outputs that an expression may depend on. The scope s evaluates the conditions
+// and keys that are known.
 func (c *config) traceExpression(s partial.Scope, expr hclsyntax.Expression) *flow {
 	if c.traceDepth > traceDepthMax {
 		c.unit.Incomplete = cmp.Or(c.unit.Incomplete, formatPosition(startOf(c.file.name)))
@@ -319,7 +322,7 @@ func (c *config) traceLocals() *flow {
 	return c.unionFlows(flows...)
 }
 
-// traceDependency returns the flow of dependency.LABEL.
+// traceDependency returns the dependency outputs that the expression dependency.LABEL may depend on.
 func (c *config) traceDependency(label string) *flow {
 	outputsOf := func(name string) *flow { return withField("outputs", &flow{outputs: []string{c.dependencyName(name)}}) }
 	var copies []*flow
@@ -348,7 +351,7 @@ func (c *config) traceDependencies() *flow {
 	return c.unionFlows(flows...)
 }
 
-// traceConfig returns the flow of [config.configValue].
+// traceConfig returns the dependency outputs that the value of [config.configValue] may depend on.
 func (c *config) traceConfig() *flow {
 	return c.traceOnce("", func() *flow {
 		flows := []*flow{withField("locals", c.traceLocals()), withField("dependency", c.traceDependencies())}

@@ -78,7 +78,7 @@ func stringList(texts []string) cty.Value {
 	return cty.ListVal(items)
 }
 
-// withPath adapts a function whose first argument is a string, which may have holes.
+// withPath adapts a function whose first argument is a string that may be partly unknown.
 func withPath(f func(s partial.Scope, first string, rest []cty.Value, at hcl.Range) cty.Value) partial.Function {
 	return func(s partial.Scope, args []cty.Value, at hcl.Range) cty.Value {
 		if len(args) == 0 || partial.Strings(args[0])[0] == "" {
@@ -113,7 +113,7 @@ func (l *Loader) absPath(name string) string { return path.Join(l.root, name) }
 
 // relativePath returns the path from one absolute directory to another.
 func relativePath(from, to string) string {
-	rel, _ := filepath.Rel(from, to) // both are absolute
+	rel, _ := filepath.Rel(from, to) // Rel cannot fail, because both paths are absolute
 	return filepath.ToSlash(rel)
 }
 
@@ -174,7 +174,7 @@ func (c *config) findInParentFolders(s partial.Scope, args []cty.Value, _ hcl.Ra
 			}
 			kind := c.statPath(c.realPath(candidate))
 			if m := c.view.mountAt(candidate); m != nil || c.view.hasValues(candidate) {
-				kind = directory // generated, so there is no file to watch
+				kind = directory // the path is generated, so there is no file to watch
 			}
 			switch {
 			case kind == missing:
@@ -215,7 +215,7 @@ func (c *config) readConfig(s partial.Scope, text string, fallback []cty.Value, 
 		return c.view.mountAt(path.Dir(name)).values
 	case c.statPath(c.realPath(name)) == missing && len(fallback) > 0:
 		return fallback[0]
-	case c.statPath(c.realPath(name)) == missing && !s.Catching(): // a command may create it
+	case c.statPath(c.realPath(name)) == missing && !s.Catching(): // the file is missing, but a command may create it
 		c.candidateConfigs(text, at)
 		return unknown
 	case s.Catching() && (c.statPath(c.realPath(name)) == missing || len(c.parseFile(c.realPath(name)).problems) > 0):

@@ -20,7 +20,7 @@ type block struct {
 	expanded, unknownKeys bool
 }
 
-// name returns the label, with the key of a copy.
+// name returns the block's label. If the block is one copy of an expanded block, its key follows in brackets.
 func (b block) name() string {
 	if !b.expanded || b.unknownKeys {
 		return b.label
@@ -42,7 +42,7 @@ func (c *config) listBlocks(kind string) (all []block) {
 	if c.blocks == nil {
 		c.blocks = map[string][]block{}
 	}
-	c.blocks[kind] = nil // an expansion may refer to the blocks
+	c.blocks[kind] = nil // cache an empty list first, because an expansion may refer to the blocks being listed
 
 	for label, expr := range objectMembers(c.file.sections[kind]) {
 		b := block{label: label, expr: expr, scope: c.newScope()}

@@ -31,8 +31,8 @@ const (
 type Loader struct {
 	files    fs.FS
 	options  Options
-	root     string // absolute
-	checkout string // absolute
+	root     string // the absolute path of the file system's root
+	checkout string // the absolute path of the Git checkout
 
 	listings, contents, parsed, stackFiles, globs, selections sync.Map // by path
 }
@@ -99,7 +99,8 @@ func (l *Loader) locateUnit(dir string) (generated *mount, found bool) {
 			return m, true
 		}
 	}
-	// Terragrunt leaves the copies of removed unit blocks behind.
+	// A configuration in a generated directory is not a unit by itself, because Terragrunt leaves the copies of removed
+	// unit blocks behind.
 	hasConfig := l.statPath(path.Join(dir, ConfigName)) != missing || l.statPath(path.Join(dir, JSONConfigName)) != missing
 	return nil, hasConfig && !IsGenerated(dir)
 }
@@ -137,8 +138,8 @@ const (
 	irregular // a pipe, or a link that dangles or leaves the root
 )
 
-// statPath uses directory listings, because most lookups are for absent files in the same few
-// directories.
+// statPath returns the kind of file at a path. It uses cached directory listings, because most lookups are for absent
+// files in the same few directories.
 func (l *Loader) statPath(name string) fileKind {
 	if name == "." {
 		return directory

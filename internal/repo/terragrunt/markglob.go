@@ -107,8 +107,8 @@ func coveringGlob(pattern string) string {
 	return dir + "**/*" + after
 }
 
-// newGlobMatcher returns Terragrunt's test for a pattern without braces. isWhole says that the pattern is not
-// one of several alternatives.
+// newGlobMatcher returns a function that matches names against a glob without braces, as Terragrunt does. isWhole is
+// false if the glob is one of several alternatives from a brace expansion.
 func newGlobMatcher(pattern string, isWhole bool) func(name string) bool {
 	// Between two literals, the slashes around ** can be the same slash: a/**/b matches a/b, but a/**/*.tf needs a subdirectory.
 	if prefix, suffix, ok := strings.Cut(pattern, "**"); ok && isWhole && !strings.ContainsAny(prefix+suffix, "*?") {

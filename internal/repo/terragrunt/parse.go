@@ -200,7 +200,8 @@ func fromJSON(expr hcl.Expression, diags *hcl.Diagnostics) hclsyntax.Expression 
 	if pairs, problems := hcl.ExprMap(expr); !problems.HasErrors() {
 		object := &hclsyntax.ObjectConsExpr{SrcRange: expr.Range()}
 		for _, pair := range pairs {
-			if key, _ := pair.Key.Value(nil); !key.RawEquals(cty.StringVal("//")) { // a comment
+			// in HCL's JSON syntax, a "//" key is a comment
+			if key, _ := pair.Key.Value(nil); !key.RawEquals(cty.StringVal("//")) {
 				object.Items = append(object.Items, hclsyntax.ObjectConsItem{KeyExpr: fromJSON(pair.Key, diags), ValueExpr: fromJSON(pair.Value, diags)})
 			}
 		}

@@ -32,8 +32,8 @@ func (l *Loader) resolvePath(dir, text string) (name string, inside bool) {
 	return strings.CutPrefix(text, strings.TrimSuffix(l.root, "/")+"/")
 }
 
-// globPattern returns a glob for the paths that a name with holes may mean, or "" if none of
-// them is in the file system. A hole may stand for several directories.
+// globPattern returns a glob for the paths that a partly unknown name may mean, or "" if none of them is in the file
+// system. An unknown part may stand for several directories.
 func (l *Loader) globPattern(dir, text string) string {
 	known := text[:strings.Index(text, partial.Hole)]
 	tail := strings.Split(text[strings.LastIndex(text, partial.Hole)+1:], "/")
@@ -73,8 +73,8 @@ var globSpecials = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[
 
 func quoteGlob(name string) string { return globSpecials.Replace(name) }
 
-// recordRead notes a read of a path, which may have holes. ok is false unless it is one known
-// path in the file system.
+// recordRead records that the unit reads a path, which may be partly unknown. ok is false unless it is one known path
+// in the file system.
 func (e *evaluation) recordRead(dir, text string, at hcl.Range, subject string) (name string, ok bool) {
 	name, ok = e.resolvePath(dir, text)
 	switch {
@@ -109,7 +109,7 @@ func (e *evaluation) recordAbsent(name string) {
 	}
 }
 
-// recordGlob notes a read of the files that match a glob, which may have holes.
+// recordGlob records that the unit reads the files that match a glob, which may be partly unknown.
 func (e *evaluation) recordGlob(dir, glob string, at hcl.Range) {
 	base, rest := doublestar.SplitPattern(glob)
 	if hasHole(glob) || !doublestar.ValidatePattern(rest) {
@@ -154,7 +154,7 @@ func (e *evaluation) recordCommand(args cty.Value, command Command) {
 	e.unit.Evaluated.Commands = append(e.unit.Evaluated.Commands, command)
 }
 
-// listStrings returns the strings, with holes, that the items of a list may be.
+// listStrings returns the possible strings of a list's items, with [partial.Hole] for each unknown part.
 func listStrings(list cty.Value) (all []string) {
 	for _, item := range partial.Elements(list) {
 		all = append(all, partial.Strings(item.Value)...)
@@ -182,7 +182,7 @@ func (c configFiles) Abs(name string) string {
 	case !path.IsAbs(name) && !strings.HasPrefix(name, partial.Hole):
 		name = c.absPath(c.unit.Dir) + "/" + name
 	}
-	if hasHole(name) { // ".." must not cancel a hole
+	if hasHole(name) { // do not clean the path, because ".." must not cancel an unknown part
 		return name
 	}
 	return path.Clean(name)

@@ -64,7 +64,7 @@ type Unit struct {
 	BinaryUnknown     bool   `json:",omitempty"`
 	VersionConstraint string // terragrunt_version_constraint; "" if unset or unknown
 
-	Unknowns []Unknown // where a command, a secret or the environment decides what is read
+	Unknowns []Unknown // places where a command, a secret or the environment decides what the unit reads
 	// Incomplete is the position of an include, a read_terragrunt_config call or a unit block
 	// whose file the evaluation could not read. The unit may then have more dependencies and
 	// references than are listed. It is "" otherwise.
@@ -82,13 +82,13 @@ type Evaluated struct {
 	StateAt     hcl.Range            // the position of remote_state, or else the start of the configuration
 	Env         map[string]cty.Value // env_vars of extra_arguments, other than inputs
 	Generate    []GeneratedFile
-	VarFiles    []string            // of extra_arguments, in order
+	VarFiles    []string            // the var files that extra_arguments blocks name, in order
 	Overridden  map[string][]string // the texts that extra_arguments may give to variables, with -var or env_vars
 	Arguments   map[string][]string // by command, the extra_arguments that affect a plan's content: -NAME=VALUE or TF_VAR_NAME=VALUE
 	BackendArgs []string            // values of -backend-config: name=value, or a file of the repository
 	Commands    []Command
 	HasHooks    bool
-	Hooked      []string // the commands that may have a before or after hook, with holes
+	Hooked      []string // the commands that may have a before or after hook; their names may be partly unknown
 	Configs     []string // the files that read_terragrunt_config reads
 	NeedsValues bool     // the unit refers to the variable "values" but is given no values, so it is a template
 }
@@ -130,7 +130,7 @@ type Source struct {
 type Generated struct {
 	StackFile string // the outermost terragrunt.stack.hcl; generate in its directory
 	Template  string // the local directory that is copied; "" if the source is remote
-	Source    string // of the unit block, with * for unknown parts
+	Source    string // the source of the unit block, with * for unknown parts
 	Position  string // the position of the unit block
 
 	Autoinclude *hcl.Range `json:",omitempty"` // the position of the unit block's autoinclude block
@@ -139,7 +139,7 @@ type Generated struct {
 // A Truth is a condition that the scan may be unable to evaluate.
 type Truth int
 
-// The values of a condition.
+// The results of a condition. Maybe means that the scan cannot determine the result.
 const (
 	No Truth = iota
 	Yes
@@ -152,12 +152,12 @@ type Dependency struct {
 	// unit reaches without merging it (read_terragrunt_config, no_merge), and "" for a
 	// path of the dependencies block.
 	Name        string
-	Dir         string   // of the upstream; "" if it is not known
+	Dir         string   // the upstream unit's directory; "" if it is not known
 	Candidates  []string // directories that an unknown upstream may be in
 	Patterns    []string // globs for the directories that an unknown upstream may be in
 	Enabled     Truth
 	SkipOutputs Truth
-	Optional    bool // Enabled is Maybe only because the unit may not use the file with the block
+	Optional    bool // Enabled is Maybe only because the unit may not use the file that contains the dependency block.
 
 	HasMocks      bool
 	MockKeys      []string // sorted
@@ -178,7 +178,7 @@ type Ref struct {
 // An Unknown is a place where the scan cannot tell what a unit reads.
 type Unknown struct {
 	Position string // file:line
-	Subject  string // such as "terraform.source" or "the path of a file"
+	Subject  string // what cannot be determined, such as "terraform.source" or "the path of a file"
 	Glob     string // a glob for the paths that the subject may mean; "" if all possibilities are listed
 	Outside  bool   // the path is known, and outside the root
 

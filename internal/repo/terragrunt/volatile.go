@@ -42,8 +42,8 @@ func mentionsVolatile(text []byte) bool {
 	return false
 }
 
-// separateVolatile removes the references that stand for calls of volatileFunctions from the unit, and records the
-// affected inputs and files in [Unit.Volatile].
+// separateVolatile removes from the unit the placeholder references that mark calls of volatileFunctions, whose results
+// can differ on each evaluation. It records the affected inputs and files in [Unit.Volatile].
 func (c *config) separateVolatile() {
 	u := c.unit
 	onlyStamp := func(refs []Ref) bool { return slices.Equal(refs, []Ref{stampRef}) }

@@ -278,8 +278,8 @@ func (r *row) reasonText() string {
 	return ""
 }
 
-// displayLine makes untrusted text safe for one line. It is disarmed here, before layout, because that
-// makes it longer.
+// displayLine makes untrusted text safe to show on one line. It also neutralises CI workflow commands, which must
+// happen before layout because it makes the text longer.
 func displayLine(text string) string { return disarmText(page.Visible(text)) }
 
 func disarmText(text string) string { return string(page.Disarm([]byte(text))) }

@@ -100,8 +100,8 @@ func (r *row) writeReasons(p *page.Page, denial string, o Options) {
 	r.writeFailure(p, o.AfterOutput)
 }
 
-// writeResults writes the final table. It has no errors, because they are above it. It is not cut
-// to the terminal's width, because no other line has each stack's changes.
+// writeResults writes the final table. The table omits error messages, because they are printed above it. It is not cut
+// to the terminal's width, because no other output shows each stack's changes.
 func writeResults(p *page.Page, rows []*row) {
 	lines := []cells{{text: titles}}
 	for _, r := range rows {

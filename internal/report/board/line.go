@@ -36,7 +36,7 @@ func (b *Board) Line(w io.Writer, e api.RolloutEvent, o Options) error {
 	if lookOf(r.Status).urgency == bad && o.Annotate {
 		annotated = page.Annotation("error", r.Stack, r.failureText())
 	}
-	if o.Annotate { // the annotation above covers errors without a position
+	if o.Annotate { // errors without a position in the repository are covered by the stack's annotation above
 		annotated += report.DiagnosticAnnotations(slices.DeleteFunc(slices.Clone(r.Diagnostics), func(d api.Diagnostic) bool { return !report.InRepository(d) }))
 	}
 	if r.Behind != nil && o.Annotate {

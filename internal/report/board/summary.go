@@ -13,8 +13,8 @@ import (
 
 // Summary limits. GitHub accepts 1 MiB per step, but a readable summary is smaller.
 const (
-	summaryMax = 400 << 10 // bytes of a list
-	nameMax    = 200       // characters
+	summaryMax = 400 << 10 // the maximum size of one list, in bytes
+	nameMax    = 200       // the maximum length of a name, in characters
 	textMax    = 1000
 )
 

@@ -9,7 +9,7 @@ type List struct {
 	Overhead int   // bytes that showing any line costs in addition
 	Whole    bool  // show all lines or none
 	Heading  *List // a list that is shown whole as soon as any line of this list is shown
-	Needs    *List // must be shown before this list can be
+	Needs    *List // another list that must be shown before this list can be
 
 	Shown int // set by [Spend]
 	used  int // bytes of the shown lines
@@ -21,7 +21,7 @@ func (l *List) Visible() []string { return l.Lines[:l.Shown] }
 // Hidden returns the number of lines that are not shown.
 func (l *List) Hidden() int { return len(l.Lines) - l.Shown }
 
-// A Step gives bytes to lists of equal priority. A list can be in several steps.
+// A Step is one round of [Spend], which gives bytes to lists of equal priority. A list can be in several steps.
 type Step struct {
 	Lists   []*List
 	Percent int // the share of the total bytes that the step may spend; 0 means all that is left
@@ -70,7 +70,8 @@ func (s Step) spendRoom(room, each int) (spent int) {
 	return spent
 }
 
-// growWithin shows more lines, up to a size of allowance, and returns their cost, at most room.
+// growWithin shows more lines of the list, until the shown lines would exceed allowance bytes. It returns the bytes
+// that this adds to the output, which are at most room.
 func (l *List) growWithin(allowance, room int) (cost int) {
 	if l.Shown == 0 {
 		cost = l.Overhead

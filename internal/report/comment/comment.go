@@ -42,7 +42,7 @@ func PullRequestWithin(r v1.Rollout, limit int) string {
 	if brief {
 		grouped.OmitTotals()
 		listed = nil
-		if r.Stacks[0].Review != nil { // earlier releases stored the text instead of a diff
+		if r.Stacks[0].Review != nil { // without a Review, the stack is from an earlier release that stored only the plan's text
 			withText = nil
 		}
 	}
@@ -99,7 +99,7 @@ func (l *layout) addPlans(stacks []v1.RolloutStack) {
 		switch {
 		case s.Review != nil && s.Review.ToolText != "":
 			lines = markersFirst(page.Paragraphs(s.Review.ToolText))
-		case s.Review == nil && s.Plan != "": // stored by an earlier release
+		case s.Review == nil && s.Plan != "": // earlier releases stored only the plan's text
 			lines = markersFirst(page.Paragraphs(s.Plan))
 		}
 		l.plans = append(l.plans, &budget.List{Lines: lines, Whole: true, Overhead: 30 + len(s.Key)})
@@ -198,7 +198,7 @@ func waitingNotes(stacks []v1.RolloutStack) (items []string) {
 	return items
 }
 
-// keptNotes has one item for each earlier commit whose plans are in use.
+// keptNotes returns one list item for each earlier commit whose plans were kept after a push and are not applied yet.
 func keptNotes(stacks []v1.RolloutStack) (items []string) {
 	keys, oldest := map[string][]string{}, map[string]v1.KeptPlan{}
 	for _, s := range stacks {

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Up to these sizes, stacks and addresses are named in place instead of in a fold.
+// A list of stacks or addresses within these limits is shown inline, instead of in a collapsed section.
 const (
 	inlineCount = 8
 	inlineBytes = 1000
@@ -150,7 +150,7 @@ func (l *layout) spendingOrder() []budget.Step {
 	results, notes, table := l.collectTopic(nil, &l.Results), []*budget.List{l.risks, l.notes}, []*budget.List{l.table}
 	extras := l.collectTopic(nil, &l.Cost, &l.Hooks)
 	return []budget.Step{
-		// Each urgent topic gets a share before any takes the rest.
+		// Each urgent topic gets a share of the comment's bytes before any topic may take the remaining space.
 		{Lists: errors.allLists(), Percent: 35, Each: long},
 		{Lists: partial.allLists(), Percent: 10, Each: short},
 		{Lists: destroys.heads, Percent: 25},
@@ -167,7 +167,8 @@ func (l *layout) spendingOrder() []budget.Step {
 		{Lists: updates.heads, Percent: 40},
 		{Lists: updates.rows, Percent: 40, Each: long},
 		{Lists: warnings.allLists(), Percent: 4, Each: short},
-		// Every name comes before long diffs and the attributes of creations.
+		// The names of all changed resources and stacks get space before long diffs and the attributes of new resources
+		// do.
 		{Lists: slices.Concat(updates.heads, updates.names)},
 		{Lists: slices.Concat(creations.heads, creations.names)},
 		{Lists: destroys.rows, Each: long},

@@ -12,14 +12,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// foldedLines is the length from which a section's creations are folded.
+// foldedLines is the number of lines from which a section's created resources are collapsed.
 const foldedLines = 40
 
 // markdown writes a layout for GitHub and Gitea.
 type markdown struct {
 	strings.Builder
 	*layout
-	elsewhere string // Markdown that names the place that has everything
+	elsewhere string // Markdown that says where to find the complete report
 	brief     bool   // the heading names the only stack
 }
 
@@ -78,7 +78,8 @@ func (m *markdown) writeSections(p *group.Part) {
 	}
 }
 
-// needsTitle is false for the only stack's changes, unless they would read as part of an earlier section.
+// needsTitle reports whether a part of the comment needs a title. The changes of a rollout with one stack need none,
+// unless they would otherwise read as part of an earlier section.
 func (m *markdown) needsTitle(p *group.Part) bool {
 	return !m.brief || p != &m.Changes || strings.Contains(m.String(), "\n#### ")
 }
@@ -106,7 +107,7 @@ func (m *markdown) writeSection(p *group.Part, s *section) {
 	}
 }
 
-// writeFinding writes a list item. The findings of a rule follow it, in a fold if they are many.
+// writeFinding writes a list item. The findings of a rule follow it, in a collapsed section if there are many.
 func (m *markdown) writeFinding(e *entry) {
 	m.WriteString("- " + report.Prose(e.head.Lines[0]) + "\n")
 	if e.rows.Shown == 0 {
@@ -179,7 +180,7 @@ func (m *markdown) writeEntries(all []*entry) {
 	m.writeFold(page.Plural(len(creations), "new resource"), func() { m.writeBlocks(creations) })
 }
 
-// writeBlocks writes entries as one code block, interrupted by the folds of long address lists.
+// writeBlocks writes entries as one code block, interrupted by the collapsed sections that hold long address lists.
 func (m *markdown) writeBlocks(entries []*entry) {
 	var lines []string
 	for i, e := range entries {

@@ -30,7 +30,7 @@ func (a *analysis) evalNested(b ast.Body, s *scope) *scope {
 
 func (a *analysis) evalExpr(e *ast.Expr, s *scope) {
 	if len(e.With) > 0 {
-		a.lost = true // it may replace the input, and functions
+		a.lost = true // "with" may replace the input or functions, which the analysis cannot follow
 		return
 	}
 	if e.Negated {
@@ -134,7 +134,7 @@ func (a *analysis) bindPattern(pattern *ast.Term, v value, s *scope) {
 			a.bindPattern(p.Elem(i), v.atKey(ast.IntNumberTerm(i).Value), s)
 		}
 	case ast.Object:
-		v.anyMember() // it matches objects that have these members and no others
+		v.anyMember() // an object pattern matches only objects with exactly its members, so every member's name matters
 		for _, key := range p.Keys() {
 			k := a.evalTerm(key, s)
 			a.bindPattern(p.Get(key), lookupKey(v, k), s)

@@ -40,7 +40,7 @@ func Of(c *ast.Compiler, query ast.Body, unique ...string) *Tree {
 	a := &analysis{compiler: c, input: &node{unique: unique}, rules: map[*ast.TreeNode]*value{}, calls: map[string]*value{}}
 	s := scope{vars: map[ast.Var]value{}}
 	a.evalBody(body, &s)
-	for _, v := range s.vars { // the query's result
+	for _, v := range s.vars { // the query's variables are its result, so their values are wholly visible
 		v.markWhole()
 	}
 	if a.lost {
@@ -49,11 +49,12 @@ func Of(c *ast.Compiler, query ast.Body, unique ...string) *Tree {
 	return a.buildTree(a.input)
 }
 
-// An analysis holds the state for one policy. Its results are in the nodes.
+// An analysis holds the state of the search for the parts of the input that one policy can see. Its results are marked
+// on the nodes below the input field.
 type analysis struct {
 	compiler *ast.Compiler
 	input    *node
-	lost     bool                     // a construct was not understood
+	lost     bool                     // a Rego construct was not understood, so the policy is assumed to see the whole input
 	steps    int                      // number of expressions visited and trees built
 	rules    map[*ast.TreeNode]*value // possible values of rules; nil while being computed
 	calls    map[string]*value        // possible results of functions, by rule and arguments
@@ -63,7 +64,7 @@ type analysis struct {
 // unbound.
 type scope struct {
 	vars map[ast.Var]value
-	many bool // the body may hold in more than one way
+	many bool // the rule body may succeed with more than one binding of its variables
 }
 
 // evalRule returns the possible values of the rules at a rule tree node. Rules with variables in their
@@ -71,7 +72,7 @@ type scope struct {
 func (a *analysis) evalRule(n *ast.TreeNode) value {
 	if known, ok := a.rules[n]; ok {
 		if known == nil {
-			a.lost = true // a recursion, which the compiler refuses
+			a.lost = true // the rule is recursive, which OPA's compiler should have refused
 			return other
 		}
 		return *known

@@ -124,7 +124,7 @@ func (a *analysis) showRules(n *ast.TreeNode) {
 // followSteps takes the steps of a reference from v on.
 func (a *analysis) followSteps(v value, steps []*ast.Term, s *scope) value {
 	for _, t := range steps {
-		if s.hasUnbound(t) { // all of v is iterated
+		if s.hasUnbound(t) { // an unbound variable as the key iterates over all of v
 			s.many = true
 			a.bindPattern(t, v.anyKey(), s)
 			v = v.anyMember()

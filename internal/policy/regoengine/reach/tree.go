@@ -10,7 +10,7 @@ import (
 // are always visible, so a Tree only concerns object members. A nil Tree marks an unused value that
 // may be omitted from its object. Trees are immutable.
 type Tree struct {
-	// Whole means that everything is visible, at any depth.
+	// Whole means that the policy can see every part of the value, at any depth.
 	Whole bool
 	// Apart means that the value is compared only with others from the same list, so their equality
 	// and order must be preserved.

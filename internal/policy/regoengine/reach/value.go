@@ -16,18 +16,18 @@ type value struct {
 	inputNodes []*node              // the input's values at these paths
 	composites []*composite         // lists, objects and sets that the policy makes
 	scalars    map[string]ast.Value // constants, by source text
-	other      bool                 // any other value, independent of the input
+	other      bool                 // the term may also have some other value, which does not depend on the input
 }
 
-// A composite is a list, object or set that a policy builds from other values. Its keys are marked
-// as compared on creation.
+// A composite is a list, object or set that a policy builds from other values. When it is created, markCompared is
+// called on its keys.
 type composite struct {
 	set      bool
-	list     bool             // a literal, so members is complete
+	list     bool             // the value is a list literal, so members has all its elements
 	shown    bool             // already visited by markWhole
 	compared bool             // already visited by markCompared
-	members  map[string]value // by the index or name, as it is written
-	rest     value            // any other member or element
+	members  map[string]value // keyed by each member's index or name, as written in the policy
+	rest     value            // the possible values of any member or element that is not in members
 }
 
 var other = value{other: true}
@@ -66,7 +66,7 @@ func (v value) isScalar() bool {
 	return len(v.inputNodes) == 0 && len(v.composites) == 0 && !v.other
 }
 
-// cacheKey writes v so that equal texts are the same values.
+// cacheKey returns a string for v such that two values with the same string are the same value.
 func (v value) cacheKey() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%v %q", v.other, slices.Sorted(maps.Keys(v.scalars)))
@@ -97,7 +97,7 @@ func (v value) atKey(key ast.Value) value {
 		if name, ok := key.(ast.String); ok {
 			out = append(out, nodeValue(n.memberNode(string(name))))
 		} else {
-			out = append(out, nodeValue(n.elementNode())) // the names of JSON are strings, so it is an index
+			out = append(out, nodeValue(n.elementNode())) // JSON member names are strings, so any other key is a list index
 		}
 	}
 	for _, c := range v.composites {
@@ -160,10 +160,10 @@ func (v value) markWhole() {
 	}
 }
 
-// markCompared marks the data needed to distinguish and order any two of v's possible values. Values
-// from one list of unique elements are distinct by themselves, also inside otherwise identically
-// built values; everything else is marked visible. Scalars are always visible, which suffices for
-// any comparison with one.
+// markCompared marks the parts of the input that are needed to distinguish and order any two of v's possible values.
+// Elements of the input's list of unique elements need only stay distinct, even when they are wrapped in otherwise
+// identical values. Any other input value is marked as wholly visible. Scalars are always visible, so comparing with a
+// scalar needs no mark.
 func (v value) markCompared() {
 	switch {
 	case len(v.inputNodes)+len(v.composites) == 0:

@@ -60,7 +60,8 @@ func (s Scope) evalCall(e *hclsyntax.FunctionCallExpr) cty.Value {
 	return s.applyFunction(name, args)
 }
 
-// evalTry returns the first argument that is certainly valid, or any before it that may be.
+// evalTry returns the possible results of try: its first argument that is certainly valid, and any earlier argument
+// that may be valid.
 func (s Scope) evalTry(args []hclsyntax.Expression) cty.Value {
 	inner := s
 	inner.catching = true
@@ -133,7 +134,7 @@ func (s Scope) applyUnary(name string, v cty.Value) cty.Value {
 	switch name {
 	case "nonsensitive", "tomap":
 		return v
-	case "tostring", "pathexpand": // Files expands ~
+	case "tostring", "pathexpand": // pathexpand leaves a leading ~ for s.Files to expand
 		if isKnownOfType(v, cty.String) && !strings.HasPrefix(text, "~") {
 			return v
 		}
@@ -218,10 +219,10 @@ func (s Scope) applyPartly(name string, args []cty.Value) cty.Value {
 
 var formatVerb = lazy.Regexp(`%[^a-zA-Z%]*[a-zA-Z%]`)
 
-// evalFormat formats verb by verb, leaving a hole for each unknown argument.
+// evalFormat evaluates the format function verb by verb, leaving a [Hole] for each unknown argument.
 func (s Scope) evalFormat(layout cty.Value, args []cty.Value) cty.Value {
 	text := stringPattern(layout)
-	if strings.Contains(text, "[") { // explicit argument indexes
+	if strings.Contains(text, "[") { // explicit argument indexes, such as %[1]s, are not supported
 		return unknown
 	}
 	return cty.StringVal(formatVerb().ReplaceAllStringFunc(text, func(verb string) string {

@@ -9,8 +9,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// Each yields the elements while the budget lasts, then one unknown element in
-// place of the rest.
+// Each yields the elements until the evaluation budget runs out, then one unknown element in place of the rest.
 func (b *Budget) Each(elements []Element) iter.Seq[Element] {
 	return func(yield func(Element) bool) {
 		for _, e := range elements {
@@ -47,7 +46,8 @@ func indexCollection(collection, key cty.Value, fallback ...cty.Value) cty.Value
 		}
 		name, known := Text(key)
 		if isConcrete(collection) && (known || key.IsNull()) {
-			if collection.Type().IsSetType() { // a conditional may have made it a list
+			// a set cannot be indexed, but in the tool a conditional may have converted it to a list
+			if collection.Type().IsSetType() {
 				return unknown
 			}
 			if v, diags := hcl.Index(collection, key, nil); !diags.HasErrors() {

@@ -16,11 +16,12 @@ import (
 // run once with unknown elements and pure functions return unknown, so every
 // file function is still reached. The zero value is a full budget.
 type Budget struct {
-	Previews bool // values may be [Pending]
+	Previews bool // allows [Pending] values, which are known only after an apply
 
 	dropped      bool
 	steps, depth int
-	templates    map[string]bool // evaluated after exhaustion
+	// the templates that were evaluated after the budget ran out, so that each is evaluated only once more
+	templates map[string]bool
 }
 
 // Spend uses up part of the budget.
@@ -62,7 +63,7 @@ type Scope struct {
 }
 
 type binding struct {
-	name  any // a string, or the item of a splat
+	name  any // a variable's name as a string, or the node that stands for the current item of a splat expression
 	value cty.Value
 	outer *binding
 }
@@ -277,7 +278,7 @@ func (s Scope) evalOperator(op *hclsyntax.Operation, args []cty.Value) cty.Value
 	if or := op == hclsyntax.OpLogicalOr; or || op == hclsyntax.OpLogicalAnd {
 		for _, arg := range args {
 			if isFailed(arg) {
-				return unknown // only newer tools short-circuit
+				return unknown // only newer versions of the tools short-circuit, so an invalid operand may or may not be an error
 			}
 		}
 		for _, arg := range args {
@@ -296,8 +297,8 @@ func (s Scope) evalOperator(op *hclsyntax.Operation, args []cty.Value) cty.Value
 			return blendText(args)
 		}
 		if op == hclsyntax.OpEqual || op == hclsyntax.OpNotEqual {
-			// The tool converts both branches of a conditional to one type, which
-			// this evaluator does not, so a difference in type proves nothing.
+			// The tool converts both branches of a conditional to one type, and this evaluator does not. Operands of
+			// different types here may therefore be equal in the tool, so the result is unknown.
 			if isConcrete(args[0]) && isConcrete(args[1]) && !args[0].Type().Equals(args[1].Type()) {
 				return unknown
 			}

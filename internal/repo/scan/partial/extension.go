@@ -13,7 +13,7 @@ type Functions interface {
 	Function(name string) Function
 }
 
-// A Function is called once for each combination of its arguments' choices.
+// A Function is called once for each combination of its arguments' possible values.
 type Function func(s Scope, args []cty.Value, at hcl.Range) cty.Value
 
 // Failure returns the result of a call that fails.
@@ -46,7 +46,7 @@ func (s Scope) Apply(name string, args ...cty.Value) cty.Value { return s.applyF
 // it is too large.
 func (b *Budget) Bounded(v cty.Value) cty.Value { return b.chargeValue(v) }
 
-// DeepStrings returns the strings, with holes, that any part of v may be.
+// DeepStrings returns the possible strings at any depth of v, with [Hole] for each unknown part.
 func DeepStrings(v cty.Value) (all []string) {
 	for _, c := range possibleValues(v) {
 		if isKnownOfType(c, cty.String) {

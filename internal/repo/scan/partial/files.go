@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// Files gives file functions their results and records their arguments. Paths
-// are as the configuration writes them and may contain holes.
+// Files gives file functions their results and records their arguments. Paths are as the configuration writes them, and
+// may contain [Hole] for unknown parts.
 type Files interface {
 	// Use records a read of a file, or of the matches of a glob in a directory.
 	Use(name, glob string, at hcl.Range)
@@ -25,7 +25,7 @@ type Files interface {
 	Exists(name string) bool
 	// Glob returns the matching files relative to dir, if they can be listed.
 	Glob(dir, glob string) ([]string, bool)
-	// Candidates returns the files that a path with holes may name.
+	// Candidates returns the files that a partly unknown path may name.
 	Candidates(name string) []string
 }
 
@@ -105,7 +105,7 @@ func (s Scope) evalFileset(dir, glob string, at hcl.Range) cty.Value {
 		dir = "."
 	}
 	s.Files.Use(dir, glob, at)
-	// OpenTofu reads [!x] as a negation, and Terraform as "!" or "x".
+	// In a glob, OpenTofu reads [!x] as a negation and Terraform as "!" or "x", so record both readings.
 	literal := strings.ReplaceAll(glob, "[!", `[\!`)
 	if literal != glob {
 		s.Files.Use(dir, literal, at)

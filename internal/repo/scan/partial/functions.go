@@ -181,7 +181,8 @@ func tooCostly(name string, args []cty.Value) bool {
 	case "jsondecode":
 		return tfconfig.CheckNesting([]byte(first), ".json").HasErrors()
 	case "yamldecode":
-		// In YAML, a quotation mark need not start a string, so the brackets after it count too.
+		// In YAML, a quotation mark need not start a string. Remove the marks, so that the brackets after them count
+		// towards the nesting depth.
 		unquoted := strings.ReplaceAll(first, `"`, "")
 		deep := tfconfig.CheckNesting([]byte(unquoted), ".json").HasErrors() || yamlBlocks().MatchString(first)
 		return deep || strings.Contains(first, "&") && len(yamlAlias().FindAllString(first, aliasesMax+1)) > aliasesMax

@@ -8,8 +8,9 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// An ordinary unknown value is a value that this package cannot compute, although the real evaluator can. The values in
-// this file are unknown to the real evaluator too. Using them requires [Budget.Previews].
+// This file defines values that are known only after an apply, and so are unknown to the tool too. An ordinary unknown
+// value, by contrast, is a value that the tool can compute but this package cannot. Using this file's values requires
+// [Budget.Previews].
 
 var (
 	pendingType = cty.Capsule("pending", reflect.TypeFor[bool]())
@@ -162,5 +163,6 @@ func pendingLoop(elements []Element) cty.Value {
 	return Pending
 }
 
-// Dropped reports whether a limit has made a value unknown, which may have had pending parts.
+// Dropped reports whether an evaluation limit has replaced a value with an unknown one. The replaced value may have had
+// [Pending] parts.
 func (b *Budget) Dropped() bool { return b.dropped || b.Exhausted() }

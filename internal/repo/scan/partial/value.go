@@ -32,7 +32,7 @@ const (
 // An Element is one member of a collection.
 type Element struct {
 	Key, Value cty.Value
-	Maybe      bool // it may be absent, or stand for several
+	Maybe      bool // the element may be absent, or may stand for several elements
 }
 
 var (
@@ -91,8 +91,8 @@ func oneOf(values ...cty.Value) cty.Value {
 	return cty.CapsuleVal(choiceType, &all)
 }
 
-// distributeChoices calls f with every combination of the arguments' choices. An
-// argument that would make too many combinations is passed as unknown.
+// distributeChoices calls f with every combination of the arguments' possible values. An argument that would make too
+// many combinations is passed as unknown.
 func distributeChoices(args []cty.Value, f func([]cty.Value) cty.Value) cty.Value {
 	combinations := [][]cty.Value{args}
 	for i, arg := range args {
@@ -143,7 +143,7 @@ func allExact(values []cty.Value) bool {
 	return !slices.ContainsFunc(values, func(v cty.Value) bool { return !Exact(v) })
 }
 
-// stringPattern returns v as a string with holes.
+// stringPattern returns v as a string, with [Hole] for each unknown part.
 func stringPattern(v cty.Value) string {
 	if !isConcrete(v) || !v.Type().IsPrimitiveType() {
 		return Hole
@@ -160,7 +160,7 @@ func Text(v cty.Value) (string, bool) {
 	return "", false
 }
 
-// Strings returns the strings, with holes, that v may be. Null is "".
+// Strings returns the possible values of v as strings, with [Hole] for each unknown part. Null gives "".
 func Strings(v cty.Value) (all []string) {
 	for _, c := range possibleValues(v) {
 		if c.IsNull() {
@@ -231,7 +231,8 @@ func countElements(v cty.Value, limit int) int {
 	case isKnownOfType(v, cty.String):
 		return 1 + len(v.AsString())/unitBytes
 	case isKnownOfType(v, cty.Number):
-		if exp := v.AsBigFloat().MantExp(nil); exp > 512 || exp < -512 { // too long to print
+		// such a number has too many digits to print, so it counts as over the limit
+		if exp := v.AsBigFloat().MantExp(nil); exp > 512 || exp < -512 {
 			return limit + 1
 		}
 	case isKnownOfType(v, choiceType):

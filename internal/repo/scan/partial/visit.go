@@ -8,8 +8,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// Visit reports the files that an expression reads to s.Files, and evaluates only
-// what determines their paths. Rendering every template would dominate a scan.
+// Visit reports to s.Files the files that an expression reads, and evaluates only the parts that determine their paths.
+// Rendering every template would take most of a scan's time.
 func (s Scope) Visit(expr hcl.Expression) {
 	if node, native := expr.(hclsyntax.Expression); !native {
 		s.Eval(expr)

@@ -254,7 +254,7 @@ func (c *checker) readTemplate(closer byte) bool {
 			if !c.readExpression(true) || !c.accept("}", true) {
 				return false
 			}
-		case c.peek(0) == b && c.peek(1) == '{' && isLetter(c.peek(2)): // escaped
+		case c.peek(0) == b && c.peek(1) == '{' && isLetter(c.peek(2)): // an escaped $${ or %%{
 			c.at += 2
 		case strings.IndexByte("{$%\r", c.peek(0)) >= 0: // a directive, or a rare sequence
 			return false

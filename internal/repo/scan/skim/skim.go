@@ -15,10 +15,10 @@ import (
 // A Filter reports whether to keep an attribute or nested block, with all its contents.
 type Filter func(name []byte) bool
 
-// All keeps everything.
+// All is the [Filter] that keeps every attribute and block.
 func All([]byte) bool { return true }
 
-// Only keeps the given names.
+// Only returns a [Filter] that keeps the attributes and blocks with the given names.
 func Only(names ...string) Filter {
 	return func(name []byte) bool { return slices.Contains(names, string(name)) }
 }
@@ -47,8 +47,8 @@ func Parse(src []byte, name string, selector Selector) (*hclsyntax.Body, bool) {
 type parser struct {
 	checker
 	filename string
-	last     hcl.Pos  // lines are counted from here
-	names    [][]byte // the attributes of the open bodies
+	last     hcl.Pos  // the position computed last, from which the next one counts its lines
+	names    [][]byte // the attribute names seen so far in the bodies that are still being parsed
 }
 
 // readItems reads up to a closing brace or the end of the file.
@@ -73,7 +73,8 @@ func (p *parser) readItems(into *hclsyntax.Body, keep Filter, selector Selector)
 	return len(slices.CompactFunc(names, bytes.Equal)) == len(names)
 }
 
-// itemName reads a name. target is nil if the item is not kept.
+// itemName reads the name of an attribute or the type of a block. target is the body to add that item to, or nil if the
+// item is not kept.
 func (p *parser) itemName(into *hclsyntax.Body, keep Filter) (start int, name []byte, target *hclsyntax.Body) {
 	start = p.at
 	if name = p.readIdentifier(false); into != nil && keep(name) {
