@@ -58,7 +58,8 @@ func CheckSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 		return err
 	}
 	switch {
-	case last.Status != "" && last.Run == "" && saved.Binding.Rollout != r.ID: // left over from before the rollout
+	// The saved plan is left over from before this rollout, which has made no plan of the stack.
+	case last.Status != "" && last.Run == "" && saved.Binding.Rollout != r.ID:
 		return NoPlan(last)
 	case saved.Run != last.Run && saved.Binding.Mode == "apply":
 		return problem.New(api.Stale, "its replan was interrupted before it was compared with the reviewed plan").
@@ -86,8 +87,8 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 	return nil
 }
 
-// StandsApart reports whether a later plan of a finished stack is of a kind that an ordinary
-// rollout applies only if the stack is named.
+// StandsApart reports whether a finished stack has since been given a partial plan or a destroy plan. An ordinary
+// rollout applies such a plan only if the user names the stack.
 func StandsApart(r *api.Rollout, last api.StackResult, saved api.Warrant) bool {
 	plannedSince := !Unfinished(last) && saved.Run != last.Run
 	special := IsPartial(saved) || Destroys(saved)
@@ -154,8 +155,8 @@ func IsPartial(w api.Warrant) bool {
 	})
 }
 
-// checkDirection refuses a destroy plan in an ordinary rollout and the reverse, because
-// it would run in the wrong order (docs/reference/rollouts.md#resuming).
+// checkDirection refuses a destroy plan in an ordinary rollout, and an ordinary plan in a destroy rollout. The two
+// kinds of rollout apply stacks in opposite orders (docs/reference/rollouts.md#resuming).
 func checkDirection(r *api.Rollout, w api.Warrant) error {
 	switch destroy := r.Kind == api.RolloutDestroy; {
 	case Destroys(w) && !destroy:
@@ -221,17 +222,20 @@ func NoPlan(last api.StackResult) error {
 		WithAction(problem.Plan.Action())
 }
 
-// CorrectDenial precedes the plan command in the hint for a denied stack.
+// CorrectDenial is the start of the hint for a stack that a policy has denied. The command that plans the stack again
+// follows it.
 const CorrectDenial = "correct the configuration or the policy, then run "
 
 // WasDenied reports whether a policy kept a recorded stack's plan from being saved.
 func WasDenied(last api.StackResult) bool {
-	deniedEarlier := last.Cause != "" && last.Denied > 0 // a refused apply has since overwritten the denial's exit code
+	// A policy denied the plan earlier, and a refused apply has since overwritten the exit code of that denial.
+	deniedEarlier := last.Cause != "" && last.Denied > 0
 	denied := last.Exit == exitPolicy || deniedEarlier
 	return denied && last.Warrant == "" && last.Via == ""
 }
 
-// AdviseAfterDenial returns the error about a denied stack's missing plan, with its next step.
+// AdviseAfterDenial adds a refusal code and the next step to err, which says that a stack has no plan because a policy
+// denied it.
 func AdviseAfterDenial(err *problem.Error) *problem.Error {
 	return err.WithRefusal("policy").WithAction(problem.Plan.Action().Between(CorrectDenial, ""))
 }

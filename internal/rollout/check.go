@@ -21,13 +21,13 @@ type StackFacts struct {
 
 	StateSharers []string // the other stacks that use the same state
 	SharesWith   []string // the setting shares_with
-	LostState    string   // see [StateChange.LostState]
+	LostState    string   // the ID of a former state whose objects the stack would leave behind; see [StateChange.LostState]
 
 	// The following fields name each cloud object by a key that is the same in every stack.
 	Destroys  map[string]string // the objects that its plan destroys or replaces, with their addresses
-	Keeps     []string          // the objects that its plan imports or keeps; without a plan, those of its state
+	Keeps     []string          // the objects that the stack's plan imports or keeps; if it has no plan, the objects in its state
 	MayImport []Import          // the import blocks of a stack that belongs to the rollout and has no plan
-	Names     []inventory.Name  // the objects with only a plain name that its plan in the rollout imports or destroys
+	Names     []inventory.Name  // the objects, identified only by a plain name, that the stack's plan in this rollout imports or destroys
 
 	// FailedPreview lists the upstream stacks against whose planned outputs this stack has no acceptable preview.
 	FailedPreview []string
@@ -36,13 +36,15 @@ type StackFacts struct {
 	// request's review has already shown the suspected move.
 	MayMoveTo []string
 
-	AwaitedReaders []string // see [CutoverFacts.AwaitedReaders]
+	AwaitedReaders []string // the stacks that used to read this stack, and must be applied first; see [CutoverFacts.AwaitedReaders]
 	Included       bool     // the apply selects the stack, whether or not it has a plan
 
 	DestroysAll      bool
 	IgnoreDependents bool
-	Empty            bool // its state is known to hold nothing
-	Unready          bool // its plan is outdated; in a destroy, also set if its plan is missing or the gate would refuse the plan
+	Empty            bool // the stack's state is known to hold nothing
+	// The stack's plan is outdated. In a destroy, Unready is also set if the plan is missing or the gate would refuse
+	// it.
+	Unready bool
 
 	UnreadableSettings []string // the repository's invalid settings files
 
@@ -56,8 +58,8 @@ type Import struct {
 }
 
 // Check returns the reasons against starting or continuing an apply, by stack
-// (docs/reference/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before the first
-// change. If the facts mention a stack that has no entry in stacks, that stack counts as in use and unchanged.
+// (docs/reference/rollouts.md#the-rollout-check). It must be called after planning, and again before the first change.
+// If the facts mention a stack that has no entry in stacks, that stack counts as in use and unchanged.
 func Check(stacks []StackFacts) []Violation {
 	c := checker{stacks: stacks, byKey: make(map[string]int, len(stacks))}
 	for i := range stacks {
@@ -79,7 +81,7 @@ type checker struct {
 	byKey  map[string]int
 }
 
-// find returns no facts for an unknown stack.
+// find returns the facts about the stack with the given key, or the zero value if the stack is unknown.
 func (c checker) find(key string) StackFacts {
 	if i, known := c.byKey[key]; known {
 		return c.stacks[i]
@@ -121,8 +123,8 @@ func (c checker) checkStates() (violations []Violation) {
 	return violations
 }
 
-// findKeepers returns the stacks that keep each of the destroyed objects, and those that may import any
-// object of a type.
+// findKeepers returns, by destroyed object, the stacks that keep or import that object. It also returns, by resource
+// type, the stacks that may import any object of that type.
 func (c checker) findKeepers() (byObject, byType map[string][]string) {
 	byObject = map[string][]string{}
 	byType = map[string][]string{}
@@ -214,7 +216,8 @@ func (c checker) checkReaders() (violations []Violation) {
 	return violations
 }
 
-// checkSuspectedMoves keeps a script that plans and applies from running past the plan's warning.
+// checkSuspectedMoves refuses a plan that destroys resources which may be moving to another stack, unless the apply
+// names the plan's stack. A warning alone would not stop a script that plans and applies.
 func (c checker) checkSuspectedMoves() (violations []Violation) {
 	for _, s := range c.stacks {
 		destroysUnasked := s.Applies && !s.Named && s.Changes.Destroy > 0

@@ -14,13 +14,16 @@ import (
 type CutoverFacts struct {
 	FormerDependencies map[string][]string // the removed dependencies, by the key of the stack that used to read them
 
-	HasLeft      func(reader string) bool  // the reader's part of the change has been applied
-	HasLosses    func(key string) bool     // the stack's pending plan destroys an object or removes an output
-	Predecessors func(key string) []string // the stacks that go directly before the stack for other reasons
+	HasLeft   func(reader string) bool // the change that removes the dependency has been applied to the stack that used to read it
+	HasLosses func(key string) bool    // the stack's pending plan destroys an object or removes an output
+	// Predecessors returns the stacks that must be applied directly before a stack, for reasons other than a removed
+	// dependency.
+	Predecessors func(key string) []string
 }
 
-// AwaitedReaders maps each stack with losses to the former readers that must be applied before it, sorted.
-// A reader that itself waits for the stack is left out, so the result never closes a cycle.
+// AwaitedReaders maps each stack whose plan destroys objects or removes outputs to the sorted stacks that used to read
+// it and must be applied before it. A reader that itself waits for the stack is left out, so the result never closes a
+// cycle.
 func (f CutoverFacts) AwaitedReaders() map[string][]string {
 	awaited := map[string][]string{}
 	for _, reader := range slices.Sorted(maps.Keys(f.FormerDependencies)) {
@@ -47,7 +50,8 @@ func (f CutoverFacts) waitsFor(later, earlier string, awaited map[string][]strin
 	return seen[earlier]
 }
 
-// DescribeCutover explains an entry of [CutoverFacts.AwaitedReaders]. subject stands for the stack with losses.
+// DescribeCutover explains why a stack that destroys objects or removes outputs is applied only after the stacks that
+// used to read it. subject is the text that names the stack.
 func DescribeCutover(subject string, readers []string) string {
 	return fmt.Sprintf("%s destroys objects or removes outputs, so it is applied only after %s, which depended on it", subject, stack.Abbreviate(readers, NamesMax))
 }
@@ -62,7 +66,8 @@ func CountRemovedOutputs(p *plan.Plan) (n int) {
 	return n
 }
 
-// checkFormerReaders refuses a stack that waits for a reader which the apply leaves out.
+// checkFormerReaders refuses to apply a stack if a stack that used to read its outputs must be applied first, but is
+// not part of the apply.
 func (c checker) checkFormerReaders() (violations []Violation) {
 	for _, s := range c.stacks {
 		absent := slices.DeleteFunc(slices.Clone(s.AwaitedReaders), func(key string) bool { return c.find(key).Included })

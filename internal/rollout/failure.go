@@ -17,13 +17,14 @@ type Failure struct {
 	Altered   bool // an upstream plan changes or removes an existing output that the stack may use
 }
 
-// Deferrable reports whether the dependency's apply could correct the failure
-// (docs/concepts/preview.md#deferred-stacks). If outputs are altered, they may be the cause, and
-// deferring would let the apply break the reader. Then only failed lookups count.
+// Deferrable reports whether applying a stack's dependency could correct the stack's failed plan, so that the plan can
+// be put off until then (docs/concepts/preview.md#deferred-stacks). If the dependency's plan alters existing outputs,
+// the new values may be the cause, and applying them would break this stack. In that case only failed data source
+// lookups are deferrable.
 func (f Failure) Deferrable() bool {
 	return !slices.ContainsFunc(f.Errors, func(d api.Diagnostic) bool {
-		// An apply cannot correct these errors in a preview: a preview knows every output's name, and drivers have
-		// already deferred the stack if a count is unknown.
+		// Applying the dependency cannot correct these errors in a preview: a preview knows every output's name, and
+		// the stack would already have been deferred if a count were unknown.
 		certain := f.Previewed && slices.Contains([]string{"Unsupported attribute", "Invalid count argument", "Invalid for_each argument"}, d.Summary)
 		unrelated := isStaticError(d) || diagnostic.IsLockConflict(d) || diagnostic.MissingPlugin(d) != ""
 		brokenByOutput := f.Altered && !isLookupError(d)

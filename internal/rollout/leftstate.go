@@ -12,7 +12,7 @@ import (
 type StateChange struct {
 	Was        stack.State `json:"was,omitzero"`
 	Abandons   []string    `json:"abandons,omitempty"`    // the setting abandon_states
-	CreatesAll bool        `json:"creates_all,omitempty"` // see [CreatesAll]
+	CreatesAll bool        `json:"creates_all,omitempty"` // the stack's plan creates resources in an empty state; see [CreatesAll]
 	Emptied    bool        `json:"emptied,omitempty"`     // the former state has no objects, or the plan moves them
 }
 

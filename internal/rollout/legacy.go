@@ -6,7 +6,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// decodeLegacyResult completes a stack's result in a checkout's record.
+// decodeLegacyResult fills in the fields that an older release did not store in a stack's result, in the rollout record
+// of a local checkout.
 func decodeLegacyResult(r *api.StackResult) {
 	if cause, ok := strings.CutPrefix(r.Error, "it has no plan: "); ok && r.Cause == "" {
 		r.Cause = cause

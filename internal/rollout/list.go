@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// ShortDigest identifies values in stored records, so its result must never change.
+// ShortDigest returns a short hash of parts. Stored records hold such digests, so the way in which they are computed
+// must never change.
 func ShortDigest(parts ...any) string {
 	sum := sha256.Sum256(fmt.Appendln(make([]byte, 0, 2048), parts...))
 	return hex.EncodeToString(sum[:12])

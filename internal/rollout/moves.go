@@ -29,7 +29,8 @@ func MandatoryPolicies(verdicts []api.Verdict) []string {
 	return paths
 }
 
-// checkMoves keeps the two stacks of a move in one apply, which therefore needs the rights and approvals of both.
+// checkMoves requires that both stacks of a move between states are in the same apply, so that the apply needs the
+// permissions and approvals of both.
 func (c checker) checkMoves() (violations []Violation) {
 	for _, s := range c.stacks {
 		absent := Violation{Code: IncompleteMove, Stack: s.Key}

@@ -73,7 +73,7 @@ func Validated(r api.StackResult) api.StackResult {
 	}
 }
 
-// counterFor returns where stacks of a status are counted, nil for an unknown one.
+// counterFor returns the field of c that counts the stacks with the status s, or nil if the status is unknown.
 func counterFor(c *api.RolloutCounts, s api.StackStatus) *int {
 	switch s {
 	case api.StackUnchanged:

@@ -5,9 +5,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// MarkOutdated reopens the finished dependents of a stack whose changes were just applied
-// (docs/reference/rollouts.md#resuming). reopened means that the stack had already finished once. Only then are the
-// dependents without changes reopened too; otherwise their plans already took the stack's changes into account.
+// MarkOutdated marks the finished dependents of the stack k as needing a new plan, because k has just been applied
+// (docs/reference/rollouts.md#resuming). reopened means that k had already finished once. Only then are the dependents
+// without changes marked too; otherwise their plans already took the changes of k into account.
 func MarkOutdated(g stack.Graph, r *api.Rollout, k stack.Key, reopened bool) {
 	if r.Kind == api.RolloutDestroy {
 		return

@@ -31,7 +31,7 @@ type StackProgress struct {
 	Unsaved []string `json:"unsaved,omitempty"` // IDs of the states that an apply could not write
 
 	// The entry of a deleted stack stays until its state is empty (docs/reference/ci.md#deleted-stacks).
-	Existed   string `json:"existed,omitempty"`   // set once a started commit lacks the stack: the last started commit before that deletion
+	Existed   string `json:"existed,omitempty"`   // once an apply starts for a commit without the stack: the commit of the apply before it
 	Destroyed bool   `json:"destroyed,omitempty"` // a manual run has emptied the deleted stack's state
 }
 
@@ -49,7 +49,8 @@ func (r PipelineRecord) Of(key string) StackProgress {
 	if progress, listed := r.Stacks[key]; listed {
 		return progress
 	}
-	return StackProgress{Applied: r.Started, Started: r.Started, Pending: true} // the commit r.Started did not have the stack
+	// The commit r.Started did not have the stack, so the stack is new and needs a plan.
+	return StackProgress{Applied: r.Started, Started: r.Started, Pending: true}
 }
 
 // Keys returns the stacks that the record lists, sorted.
@@ -79,17 +80,18 @@ func (r PipelineRecord) Edit(keys []string, change func(*StackProgress)) Pipelin
 	return next
 }
 
-// A CommitPosition relates a commit to that of a job.
+// A CommitPosition says where a commit lies in the Git history, relative to the commit that a CI job runs on.
 type CommitPosition int
 
 // The positions.
 const (
-	OffBranch CommitPosition = iota // there is no such commit, or the branch was rewritten
-	Contained                       // the job's commit, or an ancestor
+	OffBranch CommitPosition = iota // the commit does not exist, or is no longer on the branch because its history was rewritten
+	Contained                       // the commit is the CI job's own commit, or an ancestor of it
 	Newer
 )
 
-// PipelineFacts relate a job's commit to its branch and record.
+// PipelineFacts say where a CI job's commit lies relative to its branch, and to the commits in the stored record of
+// earlier applies.
 type PipelineFacts struct {
 	Record    PipelineRecord
 	Commit    string
@@ -103,13 +105,13 @@ type PipelineWork struct {
 	Branch   []string `json:"branch"`   // all stacks of the branch
 	Selected []string `json:"selected"` // the stacks that the job is responsible for
 	Planned  []string `json:"planned"`
-	Ready    []string `json:"ready"` // neither failed nor held
+	Ready    []string `json:"ready"` // the planned stacks that have not failed and are not held back
 	Changing []string `json:"changing"`
 
 	Outdated   []string `json:"outdated"`   // the dependents of Changing, which need a plan after the apply
-	Incomplete bool     `json:"incomplete"` // Branch may lack stacks that could not be read
+	Incomplete bool     `json:"incomplete"` // some stacks could not be read, so the list in Branch may be incomplete
 
-	Released  []string `json:"released,omitempty"`   // stacks that Branch lacks, and that need no entry any more
+	Released  []string `json:"released,omitempty"`   // deleted stacks whose entries can now be removed from the pipeline's record
 	DestroyAt string   `json:"destroy_at,omitempty"` // for a destroy of deleted stacks: the last commit that had them
 }
 
@@ -164,7 +166,9 @@ func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []str
 	for _, key := range selected {
 		was := seen.Of(key)
 		now := f.Record.Of(key)
-		settledHere := now.Applied == f.Commit && !now.Pending // for example, by an earlier attempt that had nothing to change
+		// The stack is already finished at this job's commit, for example by an earlier attempt of the job that had
+		// nothing to change.
+		settledHere := now.Applied == f.Commit && !now.Pending
 		pendingChanged := was.Pending != now.Pending && !settledHere
 		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || pendingChanged {
 			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).
@@ -197,16 +201,18 @@ func (f PipelineFacts) Start(id string, seen PipelineRecord, w PipelineWork) Pip
 	r = r.startWork(id, f.Commit, w)
 	maps.DeleteFunc(r.Stacks, func(key string, p StackProgress) bool {
 		if _, listed := f.Record.Stacks[key]; !listed && !isNewest && f.Record.Stacks != nil {
-			return true // a newer job has released the stack
+			return true // a newer job has removed the stack from the record, so do not add it again
 		}
-		// Another apply may have filled the state since the plan job read it.
+		// Drop a deleted stack's entry only if no apply has touched the stack since the plan job found its state empty.
+		// Such an apply may have filled the state again.
 		isUntouched := p.Rollout == seen.Of(key).Rollout && len(p.Unsaved) == 0
 		return slices.Contains(w.Released, key) && p.Existed != "" && isUntouched
 	})
 	return r.noteRetired(w.Released)
 }
 
-// noteRetired remembers the released stacks that have no entry any more.
+// noteRetired returns the record with the deleted stacks in released added to Retired, if their entries have been
+// removed.
 func (r PipelineRecord) noteRetired(released []string) PipelineRecord {
 	var retired []string
 	for _, key := range slices.Concat(r.Retired, released) {
@@ -238,10 +244,11 @@ func (r PipelineRecord) startWork(id, commit string, w PipelineWork) PipelineRec
 	return r.Edit(w.Changing, func(p *StackProgress) { p.Rollout = id })
 }
 
-// Finish returns the record to store once a commit has left some stacks nothing to do.
+// Finish returns the record with the stacks in keys marked as fully applied at commit. It skips a stack that a newer
+// job has started.
 func (r PipelineRecord) Finish(commit string, keys []string) PipelineRecord {
 	return r.Edit(keys, func(p *StackProgress) {
-		if p.Started == commit { // otherwise a newer job has taken the stack over
+		if p.Started == commit { // a different commit in Started means that a newer job has taken the stack over
 			p.Applied = commit
 			p.Pending = false
 		}
@@ -254,7 +261,8 @@ func (r PipelineRecord) FinishWork(commit string, w PipelineWork, finished []str
 	if w.DestroyAt == "" {
 		return r
 	}
-	// A destroy without changes may have been skipped, as Terragrunt does with an excluded unit.
+	// Mark as destroyed only the stacks whose destroy had changes. A destroy without changes may have been skipped, as
+	// Terragrunt does with an excluded unit.
 	destroyed := slices.DeleteFunc(slices.Clone(finished), func(key string) bool { return !slices.Contains(w.Changing, key) })
 	return r.Edit(destroyed, func(p *StackProgress) { p.Destroyed = p.Existed != "" })
 }

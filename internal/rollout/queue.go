@@ -7,11 +7,11 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// An Action tells a driver to run a stack, or to record it as blocked or skipped.
+// An Action tells the caller to run a stack, or to record it as blocked or skipped.
 type Action struct {
 	Stack     stack.Key
-	BlockedBy string // the first unsuccessful stack that it waits for, if any
-	Skip      bool   // a stack that it waits for was skipped, or the queue has stopped
+	BlockedBy string // the key of the first unsuccessful stack that Stack waits for, or ""
+	Skip      bool   // Stack must be skipped, because a stack that it waits for was skipped or the queue has stopped
 }
 
 // A Queue releases each stack of a schedule once all the stacks that it waits for have
@@ -19,9 +19,9 @@ type Action struct {
 // in which those finish.
 type Queue struct {
 	blocks  func(stack.Key) []stack.Key
-	entries []queueEntry // by wave and key
+	entries []queueEntry // one entry for each stack, sorted by wave and key
 	index   map[stack.Key]int
-	ready   []int // sorted
+	ready   []int // the sorted indices of the entries that no longer wait for any stack
 
 	onFailure FailureMode
 	stopped   bool

@@ -25,14 +25,15 @@ func Decode(data []byte) (api.Rollout, error) {
 		return r, problem.New(api.Stale, "the record of the last rollout cannot be read: it was damaged, or another version wrote it").
 			WithAction(problem.Plan.Action().Between("", " makes a new one"))
 	}
-	for i := range r.Stacks { // older records have no versions
+	for i := range r.Stacks { // records from older releases lack the version numbers of applies, so assign them now
 		assignVersion(&r, &r.Stacks[i])
 		decodeLegacyResult(&r.Stacks[i])
 	}
 	return r, nil
 }
 
-// assignVersion numbers a newly completed apply.
+// assignVersion gives a stack's newly completed apply the rollout's next version number, which records the order of the
+// applies.
 func assignVersion(r *api.Rollout, result *api.StackResult) {
 	if result.Status == api.StackApplied && result.Version == 0 {
 		r.Version++

@@ -1,5 +1,5 @@
-// Package rollout schedules the runs of several stacks. It is pure: every decision
-// follows from the graph and stored results, so a driver can resume at any point.
+// Package rollout schedules the runs of several stacks. It is pure: every decision follows from the graph and stored
+// results, so the caller can resume at any point.
 package rollout
 
 import (
@@ -17,8 +17,10 @@ type FailureMode int
 
 // The failure modes.
 const (
-	ContinueIndependent FailureMode = iota // used in a checkout, where an operator watches
-	StopAll                                // used for a pull request
+	// Stacks that do not depend on the failed stack still start. This mode is used in a local checkout, where an
+	// operator watches.
+	ContinueIndependent FailureMode = iota
+	StopAll                         // no further stack starts after a failure; used for a pull request
 )
 
 // A Schedule is the order of a rollout's stacks.
@@ -37,7 +39,7 @@ type Schedule struct {
 func NewSchedule(g stack.Graph, kind api.RolloutKind, keys []stack.Key) Schedule {
 	if kind == api.RolloutDrift {
 		g = g.IgnoringCycles()
-	} else if kind != api.RolloutPlan { // a plan waits only for its dependencies
+	} else if kind != api.RolloutPlan { // "after" settings order an apply, but a plan waits only for its dependencies
 		g = g.Ordered()
 	}
 	s := Schedule{Waves: stack.Waves(g, keys), Blocks: func(k stack.Key) []stack.Key { return g.Dependents(k) }, Cyclic: g.Blocked(keys...)}

@@ -9,7 +9,7 @@ const (
 	ApplySaved         // apply the saved plan
 	ReplanSaved        // plan again and compare with the saved plan
 	ReplanPreview      // plan again and compare with the preview
-	PlanDeferred       // make the first plan, and stop for confirmation
+	PlanDeferred       // make a deferred stack's first plan, and stop for the user's confirmation
 )
 
 // A PlanKind classifies the plan that is available for a stack's apply.

@@ -40,7 +40,7 @@ type Violation struct {
 // NamesMax is the number of stacks or addresses that a violation's text lists.
 const NamesMax = 5
 
-// Message describes the harm.
+// Message describes the harm that applying the stack's plan would do.
 func (v Violation) Message() string {
 	others := stack.Abbreviate(v.Others, NamesMax)
 	switch v.Code {
@@ -70,14 +70,14 @@ func (v Violation) Message() string {
 	return fmt.Sprintf("the destroy cannot finish, because %s has no plan that may be applied", v.Stack)
 }
 
-// SharingHint returns the fix for a shared or lost state or a shared or moved object, and the setting that allows it. The
-// other violations are resolved with commands, which differ between drivers.
+// SharingHint returns the fix for a shared or lost state or a shared or moved object, and the setting that allows it.
+// The other violations are resolved with commands, which differ between a local checkout and a server.
 func (v Violation) SharingHint() string {
 	dir, _, _ := strings.Cut(v.Stack, ":")
 	file := path.Join(dir, ".assize.yaml")
 	if v.Code == LostState {
 		keep := "keep the former address, declare a move, or copy the state and plan again"
-		if len(v.Others) > 0 { // the state's former key
+		if len(v.Others) > 0 { // Others[0] is the key of the stack that used to have the lost state
 			keep = "if the new address is a mistake, keep the former one; to move the state, " + statemove.SuggestRename(v.Others[0], v.Stack)
 		}
 		return keep + "; to leave its resources behind, list the former address under abandon_states in " + file

@@ -53,13 +53,14 @@ func (r *Remote) endStopped(by Actor, reason problem.Notice) {
 	r.Events[len(r.Events)-1].Comment = r.Abandoned
 }
 
-// backendLockAdvice follows the reason why a tool ended without cleaning up.
+// backendLockAdvice returns advice on releasing a leftover state lock. It is appended to the error of a tool that ended
+// without cleaning up.
 func (r *Remote) backendLockAdvice() string {
 	return ". If the stack has its own backend, its state may still be locked; release a lock that the next run reports with: " +
 		cmp.Or(r.Tool.Name, "tofu") + " force-unlock LOCK_ID"
 }
 
-// ForceCancel gives up on a plan or apply that ignores [Remote.Cancel]. The driver kills it.
+// ForceCancel gives up on a plan or apply that ignores [Remote.Cancel]. The caller must kill the process.
 func (r *Remote) ForceCancel(by Actor, comment string) error {
 	if !r.CancelRequested() {
 		return problem.New(api.Conflict, "cannot force-cancel run %s before it is canceled", r.ID).WithAction(problem.CancelRun.For(r.ID))
@@ -72,7 +73,8 @@ func (r *Remote) ForceCancel(by Actor, comment string) error {
 	return nil
 }
 
-// Recover ends an uncertain run as failed. It never counts as applied.
+// Recover marks a run whose apply has an uncertain result as failed, once a user has checked the infrastructure. Such a
+// run never counts as applied.
 func (r *Remote) Recover(by Actor, reason string) error {
 	if err := cmp.Or(r.requireStage("recover", StageUncertain), ValidateText("reason", reason)); err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 // for each check, before its plan phase or after its policy phase.
 const PhaseCheck Phase = "check"
 
-// FileCheck is the result that a check's attempt uploads. [Remote.RecordStep] renames it.
+// FileCheck is the name under which a runner uploads the result of any check. [Remote.RecordStep] then stores the
+// result under a name that is specific to that check.
 const FileCheck File = "check"
 
 // The stages of a [Policy] that is a check.
@@ -23,7 +24,8 @@ const (
 
 const checkFilePrefix = string(FileCheck) + ":"
 
-// CheckName returns the name of the check whose result f is, if it is one.
+// CheckName returns the name of the check whose result the file f holds, and reports whether f is a check's result at
+// all.
 func (f File) CheckName() (string, bool) { return strings.CutPrefix(string(f), checkFilePrefix) }
 
 // IsCheck reports whether p is a command that a runner executes.

@@ -11,7 +11,9 @@ import (
 // Permission returns the permission that a principal needs to start the run.
 func (q Request) Permission() identity.Permission {
 	if !q.PlanOnly && (q.Commit != "" || q.AutoApply != nil && *q.AutoApply) {
-		return identity.RunApply // policies may trust the commit of a tracked run
+		// Naming a commit or asking for auto-apply needs the permission to apply, because policies may trust a run's
+		// commit.
+		return identity.RunApply
 	}
 	return identity.RunPlan
 }
@@ -19,7 +21,7 @@ func (q Request) Permission() identity.Permission {
 // ForRollout returns the settings with the directory and the tool that a repository gives a stack.
 func (s Settings) ForRollout(directory string, tool api.Tool) Settings {
 	if s.Tool != "" && tool.Name != "" && s.Tool != tool.Name {
-		s.TerraformVersion = "latest" // the stored version is the other tool's
+		s.TerraformVersion = "latest" // the stack's stored version number belongs to the tool that it used before
 	}
 	s.WorkingDirectory = directory
 	s.VersionFromInit = s.VersionFromInit && tool.Version == ""
@@ -62,7 +64,8 @@ func Create(c Creation) (Remote, error) {
 			r.Authors = append(r.Authors, starter.ID)
 		}
 	}
-	// The server does not vouch for an unreviewed upload.
+	// A run that the server itself starts counts as started by a user who may apply, unless its configuration is an
+	// upload that nobody has reviewed.
 	r.CreatorMayApply = c.MayApply || c.By.Kind == identity.Server && c.Uploader == ""
 	r.AutoApply = r.CreatorMayApply && s.AutoApplies(q) && !q.AfterRestore
 	r.Authors = append(r.Authors, c.Uploader)

@@ -2,7 +2,7 @@ package run
 
 // A DriftCheck is a plan's drift result (docs/reference/rollouts.md#drift).
 type DriftCheck struct {
-	Outside     int  // objects that changed outside the configuration
+	Outside     int  // the number of objects that changed outside the configuration
 	HasChanges  bool // the tool's exit code reports changes, and the plan does more than read
 	RefreshOnly bool // the plan is refresh-only, so HasChanges includes the differences that any refresh produces
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-const driftFindingsMax = 500 // per check
+const driftFindingsMax = 500 // the most findings that one drift check lists
 
 // A DriftKind groups the same drift across resources and stacks. If Type is empty, it stands for the drift that the
 // check does not list.
 type DriftKind struct {
 	Cause     api.DriftCause `json:"cause"`
-	Type      string         `json:"type"`      // of the resource, or "output"
-	Attribute string         `json:"attribute"` // "" for the whole resource
+	Type      string         `json:"type"`      // the type of the drifted resource, or "output"
+	Attribute string         `json:"attribute"` // the attribute that has drifted; "" for the whole resource
 	Action    string         `json:"action"`    // the action that was taken outside the configuration, or that is planned
 }
 

@@ -12,8 +12,8 @@ import (
 
 // A PolicyError reports that policies block a plan or cannot be used.
 type PolicyError struct {
-	Err      error            // nil if the verdicts explain the error
-	Refusals []problem.Notice // the gate's reasons, at an apply
+	Err      error            // the underlying error; nil if the policies' verdicts explain the failure
+	Refusals []problem.Notice // the gate's reasons for refusing, if the error occurred at an apply
 }
 
 func (e *PolicyError) Error() string {
@@ -83,7 +83,7 @@ func RefuseWithAdvice(refusal problem.Notice, advice string) error {
 	return err
 }
 
-// WithAdvice returns the refusal with a step that must precede the next plan.
+// WithAdvice returns the error with a hint that tells the user to follow advice, and then to plan again.
 func (e *RefusedError) WithAdvice(advice string) error {
 	refusals := slices.Clone(e.Refusals)
 	refusals[0] = refusals[0].WithAction(problem.Plan.Action().Between(advice+"; then run ", ""))
@@ -120,7 +120,8 @@ func RefusalCodes(err error) (codes []string) {
 	return codes
 }
 
-// findRefusal returns the first refusal code in err's tree, so that a new hint does not hide it.
+// findRefusal returns the first refusal code in err or its causes, so that wrapping an error to add a hint does not
+// hide its code.
 func findRefusal(err error) problem.NoticeCode {
 	if e, ok := errors.AsType[*problem.Error](err); ok {
 		return cmp.Or(e.Refusal, findRefusal(e.Cause))

@@ -17,13 +17,13 @@ import (
 // An Outcome is how an attempt ended.
 type Outcome string
 
-// The outcomes. After an apply has started, Failed and Canceled promise that the tool
-// exited by itself and saved its state.
+// The outcomes of a runner's attempt. After an apply has started, OutcomeFailed and OutcomeCanceled promise that the
+// tool exited by itself and saved its state.
 const (
 	OutcomeSucceeded Outcome = "succeeded"
 	OutcomeFailed    Outcome = "failed"
 	OutcomeCanceled  Outcome = "canceled"
-	OutcomeUncertain Outcome = "uncertain" // also a runner that disappeared
+	OutcomeUncertain Outcome = "uncertain" // the result is unknown, for example because the runner disappeared
 )
 
 const retriesMax = 3
@@ -58,13 +58,13 @@ func (r *Remote) RecordFlags(f plan.Flags, stack Settings) error {
 	return nil
 }
 
-// EndPlan binds the stored plan to the server's own record of its inputs. Nothing that
-// the plan's sandbox says about them is used.
+// EndPlan completes the plan phase, and binds the stored plan to the server's own record of the plan's inputs. It does
+// not trust what the sandbox that made the plan says about those inputs.
 func (r *Remote) EndPlan(by Actor) error {
 	if err := r.requireStage("record the plan of", StagePlanning); err != nil {
 		return err
 	}
-	if r.CancelRequested() { // the interrupt came too late
+	if r.CancelRequested() { // the plan finished before the cancel could interrupt it, so end the run now
 		r.endStopped(by, problem.Notice{})
 		return nil
 	}
@@ -93,7 +93,7 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 		return problem.New(api.Invalid, "%d policies apply to the run, but %d were evaluated", len(r.Policies), len(verdicts))
 	}
 	r.recordPlanSummary(p)
-	r.Report = r.Report.Redact(p.Redact) // the tool quotes unmarked copies of secrets
+	r.Report = r.Report.Redact(p.Redact) // mask the plan's secrets, because the tool's messages can quote copies that are not marked sensitive
 	standing := api.StandsPassed
 	if len(verdicts) > 0 {
 		c, err := gate.Compose(verdicts)
@@ -103,7 +103,9 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 		r.Composition, standing = &c, c.Outcome
 	}
 	if r.OfRepositoryStack() && !r.Request.PlanOnly && !r.HasChanges && r.ChecksNeedOverride() {
-		r.UpdatesState = true // a check denies the code, and only a run that goes on to an apply can be overridden
+		// A check denies the code although the plan has no changes. Send the run on to an apply anyway, because only
+		// such a run can be overridden.
+		r.UpdatesState = true
 	}
 	if r.Request.PlanOnly || !r.HasChanges && !r.UpdatesState && !r.Request.AllowEmptyApply {
 		r.Status, r.Warrant.Verdicts = Conditional, verdicts
@@ -131,7 +133,8 @@ func (r *Remote) recordPlanSummary(p *plan.Plan) {
 		r.UpdatesState = true
 	}
 	r.UpdatesState = r.UpdatesState || !r.HasChanges && r.MovesObjects()
-	// Updates, replacements and the repair of drift can leave the state as it was.
+	// Only a create or a delete guarantees that the apply writes a new state. Updates, replacements and the repair of
+	// drift can leave the state as it was.
 	r.MustWriteState = len(p.Drifted) == 0 && !r.OwnBackend() && slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
 		return c.Mode == "managed" && (c.Action == plan.Create || c.Action == plan.Delete)
 	})
@@ -166,7 +169,7 @@ func (r *Remote) endAttempt(by Actor, outcome Outcome, reason problem.Notice) {
 		r.endApply(by, outcome, reason)
 	case r.CancelRequested() && (outcome == OutcomeCanceled || r.Rollout == nil):
 		r.endStopped(by, problem.Notice{})
-	case r.CancelRequested(): // the reason may warn of a lock in the stack's own backend
+	case r.CancelRequested(): // keep the reason, because it may warn that the state in the stack's own backend is still locked
 		r.endStopped(by, reason)
 	case outcome == OutcomeUncertain && r.Retries < retriesMax:
 		r.Retries++

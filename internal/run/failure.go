@@ -41,7 +41,9 @@ func (r *Remote) RedactOutput(mask func(string) string) {
 	r.Report = r.Report.Redact(mask)
 	r.Error = mask(r.Error)
 	r.Failure = problem.Notice{Message: mask(parts.Message), Hint: mask(parts.Hint), Summary: mask(parts.Summary)}
-	if r.Failure.Line() != r.Error { // a secret spans the message and the hint
+	// A secret spans the message and the hint, so masking them separately has missed it. Use the masked whole text
+	// instead.
+	if r.Failure.Line() != r.Error {
 		r.Failure = problem.Notice{Message: r.Error, Summary: r.Error}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A Membership ties a run to a rollout, which alone can release its apply.
+// A Membership ties a run to the rollout that it belongs to. Only that rollout can let the run's apply start.
 type Membership struct {
 	ID          string `json:"id"`
 	Key         string `json:"key"`  // the stack's key in its repository
@@ -23,7 +23,8 @@ type Membership struct {
 	MergedWith  string `json:"merged_with,omitempty"` // the base branch's commit, if the run plans its own commit merged with that commit
 	StateFile   string `json:"state_file,omitempty"`  // the path of the state file, if the stack uses the local backend
 
-	// Linked means that the stack runs with its own settings, as if the commit had been uploaded.
+	// Linked means that the stack is defined on the server and only takes its files from the repository. It runs with
+	// its settings on the server, as if the commit had been uploaded.
 	Linked bool `json:"linked,omitempty"`
 
 	// Starters are the users who asked for the plan on the server. [Create] makes them the run's authors, and makes the
@@ -34,10 +35,11 @@ type Membership struct {
 
 	// Moved are the entries of the moved settings that name the stack. PastMoves are the moved entries that unmerged
 	// pull requests have applied.
-	Moved         []statemove.Entry   `json:"moved,omitempty"`
-	PastMoves     []statemove.Entry   `json:"past_moves,omitempty"`
-	Locations     statemove.Locations `json:"locations,omitzero"`
-	LeavesNothing bool                `json:"leaves_nothing,omitempty"` // the run's plan found the state Locations.Left empty
+	Moved     []statemove.Entry   `json:"moved,omitempty"`
+	PastMoves []statemove.Entry   `json:"past_moves,omitempty"`
+	Locations statemove.Locations `json:"locations,omitzero"`
+	// The run's plan found no objects in the state that the change leaves behind (Locations.Left).
+	LeavesNothing bool `json:"leaves_nothing,omitempty"`
 	// CheckSecrets names the secrets of all the repository's checks, including the checks that this run does not have.
 	CheckSecrets []string `json:"check_secrets,omitempty"`
 	// SensitiveReads names the outputs that the Upstream stacks declare sensitive.
@@ -50,20 +52,22 @@ type Membership struct {
 	FirstApply bool `json:"first_apply,omitempty"` // the holder of the stack's lock had not applied the stack before
 	WasDrifted bool `json:"was_drifted,omitempty"`
 
-	RecordsDrift bool `json:"records_drift,omitempty"` // outside changes are reason enough for an apply
-	ShowValues   bool `json:"show_values,omitempty"`   // false with plan_output: summary
+	// Changes made outside the configuration are reason enough to apply a plan without changes.
+	RecordsDrift bool `json:"records_drift,omitempty"`
+	ShowValues   bool `json:"show_values,omitempty"` // reports may show the plan's values; false with the setting plan_output: summary
 	Released     bool `json:"released,omitempty"`
 	Deferred     bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown
 	OwnBackend   bool `json:"own_backend,omitempty"` // the server does not hold the state
 
-	// The following fields are set when the apply is released.
+	// The following fields are set when the rollout lets the run's apply start.
 	Reviewers []string `json:"reviewers,omitempty"` // who had approved the pull request or the rollout
 	Merged    int      `json:"merged,omitempty"`    // the pull request whose merge the default branch applies
 
-	ApprovalRule *RuleApproval `json:"approval_rule,omitempty"` // set when the apply is released, if a rule has approved it
+	// The approval rule that approved the apply, if any; set when the rollout lets the apply start.
+	ApprovalRule *RuleApproval `json:"approval_rule,omitempty"`
 
-	// These fields are set only for an open pull request. Unmerged is the record of its applies that the stack gets
-	// when this apply is granted, and UnmergedBefore is the record that the stack has until then.
+	// These fields are set only for an open pull request. They record what the pull request has applied to the stack
+	// without being merged: UnmergedBefore until this run's apply is allowed to start, and Unmerged from then on.
 	Unmerged       *UnmergedApply `json:"unmerged,omitempty"`
 	UnmergedBefore *UnmergedApply `json:"unmerged_before,omitempty"`
 
@@ -104,16 +108,18 @@ func (r *Remote) MovesObjects() bool {
 	return r.Rollout != nil && statemove.NeedsApply(r.Request.Moves, r.Rollout.Key)
 }
 
-// Release confirms the run for its rollout. The run's own gate still applies.
+// Release lets the run apply, on behalf of its rollout. The run's own checks, such as policies and required approvals,
+// must still pass.
 func (r *Remote) Release(by Actor, now Conditions) {
 	if r.Stage.Reviewable() {
 		r.Rollout.Released, r.Approvals = true, append(r.Approvals, r.newApproval(by))
-		r.recordEvent("apply_requested", by, "") // the reviews are on the pull request
+		r.recordEvent("apply_requested", by, "") // record a request and not an approval, because the reviews are on the pull request
 		r.decideStage(by, now)
 	}
 }
 
-// Hold undoes [Remote.Release], unless the apply has been granted.
+// Hold withdraws the rollout's permission to apply the run, which [Remote.Release] gave. It does nothing once the apply
+// has started.
 func (r *Remote) Hold(by Actor, now Conditions) {
 	if r.Stage.Reviewable() || r.Stage == StageApplyQueued {
 		r.Rollout.Released = false
@@ -135,7 +141,8 @@ func (r *Remote) Abandon(by Actor, reason string) {
 	}
 }
 
-// ReleaseBlockers returns the blockers that would remain after [Remote.Release].
+// ReleaseBlockers returns the reasons that would still block the run's apply after its rollout has confirmed the run
+// with [Remote.Release].
 func (r *Remote) ReleaseBlockers(now Conditions, at time.Time) []problem.Notice {
 	return slices.DeleteFunc(r.Blockers(now, at), func(b problem.Notice) bool { return b.Code == gate.HeldByRollout })
 }

@@ -55,14 +55,16 @@ func IsAddress(text string) bool { return addressKind(text) != "" }
 // WithoutIndexes removes the instance keys from an address, so that it names the resource instead of an instance.
 func WithoutIndexes(address string) string { return addressIndex().ReplaceAllString(address, "") }
 
-// unusedAddress suggests where to move an instance so that a removed block can name it.
+// unusedAddress returns a new address to suggest for moving a resource instance to. A removed block cannot name an
+// instance, but it can name that address.
 func unusedAddress(address string) string {
 	parts := strings.Split(WithoutIndexes(address), ".")
 	return strings.Join(parts[max(len(parts)-2, 0):], ".") + "_removed"
 }
 
-// ValidateOperation rejects parts that conflict, exceed a limit or are not literal. The
-// addresses of imports and removals become configuration, so nothing else may pass.
+// ValidateOperation rejects an operation whose options conflict or exceed a limit, or whose addresses are not literal.
+// The addresses of imports and state removals are written into generated configuration, so they must contain nothing
+// but an address.
 func ValidateOperation(o api.Operation) error {
 	switch {
 	case len(o.Parts()) > operationPartsMax:

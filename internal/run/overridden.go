@@ -25,7 +25,7 @@ func (r *Remote) InheritOverrides(by Actor, now Conditions, earlier *Remote, ver
 		return
 	}
 	carried, err := gate.CarryOverrides(earlier.Overrides, earlier.Warrant, r.Warrant, verdicts, by.At)
-	if err != nil || len(carried.Overrides) == 0 { // the run still needs an override
+	if err != nil || len(carried.Overrides) == 0 { // none of the earlier overrides can be carried over, so the run still needs its own
 		return
 	}
 

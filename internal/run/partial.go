@@ -16,7 +16,8 @@ type PartialOperation struct {
 	Unknown  []string `json:"unknown,omitempty"` // replacements that may be complete
 }
 
-// Deduct returns o without the completed parts.
+// Deduct returns the operation o without the replacements, imports and state removals that the failed apply has
+// completed.
 func (p PartialOperation) Deduct(o api.Operation) api.Operation {
 	o.Replace = slices.DeleteFunc(slices.Clone(o.Replace), func(address string) bool { return slices.Contains(p.Replaced, address) })
 	o.Imports = slices.DeleteFunc(slices.Clone(o.Imports), func(i api.Import) bool { return slices.Contains(p.Imported, i.Address) })
@@ -33,13 +34,16 @@ func (r *Remote) ChangedNothing() bool {
 	return r.Report.Untouched && r.Stage.In(StageFailed, StageCanceled) && !r.wasUncertain() && r.After.ID == r.Before.ID
 }
 
-// PartialOperation returns nil unless an apply has failed after it may have made changes.
+// PartialOperation returns how far a failed apply got with the run's replacements, imports and state removals. It
+// returns nil unless the apply failed after it may have made changes.
 func (r *Remote) PartialOperation() *PartialOperation {
 	if r.Granted == nil || !r.Stage.In(StageFailed, StageCanceled, StageUncertain) || r.ChangedNothing() {
 		return nil
 	}
 	a := r.Report.Apply
-	if a == nil || r.wasUncertain() { // the state may lack what the tool reported as done
+	// Count nothing as completed if the apply left no report or its result was uncertain, because the state may lack
+	// changes that the tool reported as done.
+	if a == nil || r.wasUncertain() {
 		return &PartialOperation{Unknown: r.Request.Replace}
 	}
 	p := &PartialOperation{}
@@ -61,7 +65,8 @@ func (r *Remote) PartialOperation() *PartialOperation {
 			p.Imported = append(p.Imported, i.Address)
 		}
 	}
-	// Dropping a removal too early would destroy its objects, whereas repeating it does nothing.
+	// Count a state removal as completed only if that is certain. Without an unfinished removal, the next plan would
+	// destroy its objects, whereas repeating a completed removal does nothing.
 	left := slices.Concat(a.Failed.Addresses, a.NotStarted.Addresses)
 	if len(left) < a.Failed.Count+a.NotStarted.Count || len(r.Request.Targets)+len(r.Request.Exclude) > 0 {
 		return p

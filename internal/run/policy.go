@@ -9,7 +9,7 @@ import (
 // A PolicyKind determines how the artifact of a [Policy] is read.
 type PolicyKind string
 
-// The kinds. OPA and Sentinel policies are created through /api/v2.
+// The kinds of policy. OPA and Sentinel policies are created through the Terraform Cloud API (/api/v2).
 const (
 	PolicyPublished PolicyKind = "published"
 	PolicyOPA       PolicyKind = "opa"
@@ -18,23 +18,23 @@ const (
 
 // A Policy is one entry of a run's policy snapshot. It yields exactly one verdict.
 type Policy struct {
-	Name        string          `json:"name"`  // the verdict's path; unique in the snapshot
-	Scope       string          `json:"scope"` // organisation, project or stack
+	Name        string          `json:"name"`  // the policy's path, as its verdict reports it; unique among the run's policies
+	Scope       string          `json:"scope"` // where the policy is attached: organisation, project or stack
 	Enforcement api.Enforcement `json:"enforcement"`
 	// ForbidAutoOverride refuses the override that -auto-approve makes without asking.
 	ForbidAutoOverride bool `json:"forbid_auto_override,omitempty"`
 
 	Kind       PolicyKind `json:"kind"`
-	Set        string     `json:"set"` // ID
+	Set        string     `json:"set"` // the ID of the policy set
 	SetName    string     `json:"set_name"`
 	Attachment string     `json:"attachment,omitempty"`
 	Version    string     `json:"version"` // ID of the set's version, or of a single /api/v2 policy
 	Number     int        `json:"number,omitempty"`
 	Digest     string     `json:"digest"`          // the digest of the policy's artifact; "" if nothing was uploaded
-	Path       string     `json:"path,omitempty"`  // within the set; "" for a whole /api/v2 version
-	Query      string     `json:"query,omitempty"` // of a single OPA policy
+	Path       string     `json:"path,omitempty"`  // the policy's path within its policy set; "" for a whole version uploaded through /api/v2
+	Query      string     `json:"query,omitempty"` // the Rego query to evaluate; set only for a single OPA policy
 
-	CheckStage string `json:"check_stage,omitempty"` // set if it is a check
+	CheckStage string `json:"check_stage,omitempty"` // the stage of the run at which a check runs; "" if this is a policy and not a check
 }
 
 // The results that [Remote.PolicyStatus] can return in addition to the outcomes of an [api.Composition].

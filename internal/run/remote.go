@@ -17,7 +17,7 @@ import (
 // A Stage is the position of a remote run in its life cycle (docs/reference/runs.md#statuses).
 type Stage string
 
-// The stages.
+// The stages of a remote run.
 const (
 	StageQueued        Stage = "queued"      // waiting for the stack's lock
 	StagePlanQueued    Stage = "plan_queued" // waiting for a sandbox
@@ -59,26 +59,28 @@ type File string
 
 // The files of a run, in the order of the steps that store them.
 const (
-	FileConfiguration File = "configuration" // stored when the run is created, like the next three files
-	FileBase          File = "base"          // optional: the files of a pull request's base branch, for checks
-	FileFormerCode    File = "former-code"   // optional: the [codeedit.Former] of a pull request, as JSON
+	// The configuration is stored when the run is created, as are FileBase, FileFormerCode and FileInputs.
+	FileConfiguration File = "configuration"
+	FileBase          File = "base"        // optional: the files of a pull request's base branch, for checks
+	FileFormerCode    File = "former-code" // optional: the [codeedit.Former] of a pull request, as JSON
 	FileInputs        File = "inputs"
 	FileDependencies  File = "dependencies" // stored by the plan phase, like the next three files
 	FilePlan          File = "plan"
-	FileObserved      File = "observed"   // optional: what the plan's runner passes on to the apply's
+	FileObserved      File = "observed"   // optional: an archive of files that the plan phase passes on to the apply phase
 	FilePrepared      File = "prepared"   // optional: the pre-plan hook's changes to files, for checks
 	FilePlanJSON      File = "plan-json"  // stored by the policy phase, like the next three files
-	FileSchemas       File = "schemas"    // only with Request.SavePlan, GenerateConfig or Renderer
+	FileSchemas       File = "schemas"    // provider schemas; stored only with Request.SavePlan, GenerateConfig or Renderer
 	FileSupplement    File = "supplement" // optional: a [plan.Supplement] as JSON
 	FileResults       File = "results"
 	FileEmergency     File = "emergency-state" // stored by the apply phase; goes to the stack's quarantine
 	FileBackup        File = "state-backup"    // another backend's state before a move; also goes to the quarantine
 )
 
-// A HostUse is the provider host's outcome in a plan. It is "" if the host was off.
+// A HostUse says whether a plan used the provider host, a caching proxy between the tool and its providers, so that the
+// run's later phases can do the same. It is "" if the host was off.
 type HostUse string
 
-// The outcomes of using the provider host.
+// The outcomes of a plan's use of the provider host, the caching proxy between the tool and its providers.
 const (
 	HostEnabled  HostUse = "enabled"
 	HostBypassed HostUse = "bypassed" // the plan succeeded only without the provider host
@@ -107,9 +109,8 @@ type Actor struct {
 	At time.Time
 }
 
-// A Remote is a [Run] on a server, where it also queues, waits for review and can lose
-// its runner. After each transition the driver provides what [Remote.NeedsLock] and
-// [Remote.NeedsAttempt] ask for.
+// A Remote is a [Run] on a server, where it also queues, waits for review and can lose its runner. After each
+// transition the caller provides what [Remote.NeedsLock] and [Remote.NeedsAttempt] ask for.
 type Remote struct {
 	Run
 	ID      string  `json:"id"`
@@ -126,16 +127,17 @@ type Remote struct {
 	Policies        []Policy           `json:"policies"`
 	Rollout         *Membership        `json:"rollout,omitempty"`
 	CodeDiffs       []codeedit.Diff    `json:"code_diffs,omitempty"` // the source code edits behind documents that are unknown in the plan
-	AgentPool       string             `json:"agent_pool,omitempty"` // ID
+	AgentPool       string             `json:"agent_pool,omitempty"` // the ID of the run's agent pool
 
 	Tool api.Tool `json:"tool"` // the requested tool and version, until Tool.Digest pins the exact binary
 	// ToolVersionIsDefault lets a version file override Tool.Version.
-	ToolVersionIsDefault bool              `json:"tool_version_is_default,omitempty"`
-	ToolChoice           *selection.Choice `json:"tool_choice,omitempty"` // made when the first attempt starts
-	ToolArchive          string            `json:"tool_archive,omitempty"`
-	Files                map[File]string   `json:"files"` // digests
-	Lock                 string            `json:"lock"`  // ID of the stack lock while the run holds it
-	Retries              int               `json:"retries"`
+	ToolVersionIsDefault bool `json:"tool_version_is_default,omitempty"`
+	// How the tool and its version were chosen; set when the run's first attempt starts.
+	ToolChoice  *selection.Choice `json:"tool_choice,omitempty"`
+	ToolArchive string            `json:"tool_archive,omitempty"`
+	Files       map[File]string   `json:"files"` // the digest of each of the run's stored files
+	Lock        string            `json:"lock"`  // ID of the stack lock while the run holds it
+	Retries     int               `json:"retries"`
 
 	HostUse HostUse `json:"host_use,omitempty"`
 
@@ -143,15 +145,17 @@ type Remote struct {
 	PlanRunning bool   `json:"plan_running,omitempty"` // a runner has begun the plan and not ended it
 	Abandoned   string `json:"abandoned,omitempty"`    // why its rollout no longer needs the run
 
-	Before         Snapshot         `json:"before"`
-	After          Snapshot         `json:"after"`
-	HasChanges     bool             `json:"has_changes"`
-	UpdatesState   bool             `json:"updates_state,omitempty"` // applied even without HasChanges, to update state metadata or after a check's override
-	Drifted        int              `json:"drifted"`                 // objects changed outside the configuration
+	Before     Snapshot `json:"before"`
+	After      Snapshot `json:"after"`
+	HasChanges bool     `json:"has_changes"`
+	// The plan is applied even if it has no changes, to update the state's metadata or so that a failed check can be
+	// overridden.
+	UpdatesState   bool             `json:"updates_state,omitempty"`
+	Drifted        int              `json:"drifted"` // objects changed outside the configuration
 	MustWriteState bool             `json:"must_write_state"`
 	Composition    *api.Composition `json:"composition"` // nil until evaluated, and without policies
 
-	DriftFindings []DriftFinding `json:"drift_findings,omitempty"` // only of a drift check
+	DriftFindings []DriftFinding `json:"drift_findings,omitempty"` // what has drifted; set only if the run is a drift check
 
 	Overrides []api.Override  `json:"overrides"`
 	Approvals []gate.Approval `json:"approvals"`
@@ -160,11 +164,13 @@ type Remote struct {
 	Report diagnostic.Report `json:"report,omitzero"`
 	Shared SharedObjects     `json:"shared,omitzero"`
 
-	Error       string           `json:"error,omitempty"`       // see [Remote.QuotedError]
-	Failure     problem.Notice   `json:"failure,omitzero"`      // read it with [Remote.ErrorParts]; earlier releases stored only Error
-	Quarantined string           `json:"quarantined,omitempty"` // ID of the emergency state
-	LogEnds     map[Phase]string `json:"log_ends"`              // the server's closing text of each complete log
-	Expired     bool             `json:"expired,omitempty"`     // retention has removed the plan and logs
+	Error string `json:"error,omitempty"` // the run's error; [Remote.QuotedError] adds the tool's first error to it
+	// The run's error in structured form. Read it with [Remote.ErrorParts], because earlier releases stored only Error.
+	Failure problem.Notice `json:"failure,omitzero"`
+	// The ID of the quarantined state file that the apply could not save.
+	Quarantined string           `json:"quarantined,omitempty"`
+	LogEnds     map[Phase]string `json:"log_ends"`          // the server's closing text of each complete log
+	Expired     bool             `json:"expired,omitempty"` // retention has removed the plan and logs
 }
 
 // NewRemote returns a queued run.
@@ -210,7 +216,7 @@ func (r *Remote) TakeLock(id string, by Actor) {
 // Accepted reports whether unattended runs may reuse this run's configuration.
 func (r *Remote) Accepted() bool {
 	if q := r.Request; q.Destroy || q.IsPartial() {
-		return false // the plan did not show all that the configuration does
+		return false // a destroy or partial plan does not show everything that the configuration would do
 	}
 	return r.Stage == StageApplied && r.Rollout == nil || r.Stage == StageFinished && !r.Request.PlanOnly && !r.Request.SavePlan && r.CreatorMayApply
 }
@@ -235,7 +241,8 @@ func (r *Remote) Comment(by Actor, text string) error {
 	return r.recordRepeatable("commented", by, text)
 }
 
-// recordRepeatable records an event that a user can repeat.
+// recordRepeatable records a run event that a user can cause any number of times, such as a comment. It returns an
+// error once the run has eventsMax events.
 func (r *Remote) recordRepeatable(action string, by Actor, comment string) error {
 	if len(r.Events) >= eventsMax {
 		return problem.New(api.Conflict, "run %s has reached its limit of %d events", r.ID, eventsMax).WithHint("start a new run")

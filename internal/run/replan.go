@@ -61,7 +61,8 @@ func CompareKnownOutputs(reviewed, replanned api.Binding) error {
 	return Refuse(refusals)
 }
 
-// OutputID identifies an output of a state-reading data source without naming it.
+// OutputID returns a hash that identifies one output of a data source which reads another state, without revealing the
+// output's name.
 func OutputID(address, output string) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(address+".outputs."+output)))
 }

@@ -49,7 +49,8 @@ func isUndeclaredWarning(d api.Diagnostic) bool {
 // set, and a reviewer cannot change that.
 func onlyStoredAreUndeclared(all []api.Diagnostic) (only bool) {
 	for _, d := range all {
-		// The warning whose summary is in the plural names no file; it only counts further variables.
+		// Skip the warning "Values for undeclared variables" too: it names no file, and only counts further undeclared
+		// variables.
 		if !isUndeclaredWarning(d) || strings.HasPrefix(d.Summary, "Values") {
 			continue
 		}

@@ -15,10 +15,10 @@ import (
 // A Source identifies the trigger of a remote run.
 type Source string
 
-// The sources.
+// The sources from which a run can be started.
 const (
 	FromAPI     Source = "api"
-	FromCLI     Source = "cli" // tofu or terraform
+	FromCLI     Source = "cli" // the run was started by the tofu or terraform command
 	FromUI      Source = "ui"
 	FromUpload  Source = "upload"
 	FromTrigger Source = "trigger"
@@ -29,11 +29,12 @@ const (
 
 // A Request holds the options of a remote run.
 type Request struct {
-	Configuration string `json:"configuration"` // ID; "" selects the current one
+	Configuration string `json:"configuration"` // the ID of the uploaded configuration to run; "" selects the stack's current configuration
 	Source        Source `json:"source"`
 	Message       string `json:"message,omitempty"`
 
-	// Commit and Repository make the run tracked, or speculative if it is PlanOnly.
+	// Commit and Repository name the source of the run's configuration. A run that has them is a tracked run of that
+	// commit or, with PlanOnly, a speculative run.
 	Commit     string `json:"commit,omitempty"`
 	Repository string `json:"repository,omitempty"`
 
@@ -48,17 +49,18 @@ type Request struct {
 	Targets         []string `json:"targets,omitempty"`
 	Replace         []string `json:"replace,omitempty"`
 
-	// AfterRestore means that a lost server may have applied this request, so it needs a new confirmation.
+	// AfterRestore means that the server was restored from a backup, and may have applied this request since that
+	// backup. The run therefore needs a new confirmation.
 	AfterRestore bool `json:"after_restore,omitempty"`
 
-	// Only rollouts set these; see [Request.WithOperation].
+	// Only the runs of a rollout set Imports, Remove and ForceUnlock; see [Request.WithOperation].
 	Imports     []api.Import `json:"imports,omitempty"`
 	Remove      []string     `json:"remove,omitempty"`
 	ForceUnlock string       `json:"force_unlock,omitempty"`
 	// MinimalRefresh is copied from the settings on the repository's default branch.
 	MinimalRefresh bool `json:"minimal_refresh,omitempty"`
 
-	// These are set by [Remote.RecordFlags].
+	// The following fields are set by [Remote.RecordFlags], from the options that the plan was really made with.
 	Exclude     []string        `json:"exclude,omitempty"`
 	Options     []string        `json:"options,omitempty"`
 	Unrefreshed int             `json:"unrefreshed,omitempty"`

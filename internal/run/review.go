@@ -16,7 +16,7 @@ import (
 type Conditions struct {
 	State     Snapshot
 	Rule      gate.ApprovalRule
-	Approvers map[string][]string // as in [gate.Review]
+	Approvers map[string][]string // the current teams of each approver who may still apply, by the approver's ID
 
 	DestroyForbidden bool // the stack's settings forbid a destroy
 }
@@ -38,7 +38,8 @@ func (r *Remote) Facts(now Conditions, at time.Time) gate.Facts {
 		StackDir: r.Warrant.Place, Overrides: r.Overrides, At: at, Review: new(r.Review(now))}
 }
 
-// ForbiddenDestroy is the blocker of a destroy that the stack's settings have disallowed since its plan.
+// ForbiddenDestroy returns the notice that blocks the apply of a destroy plan, if the stack's settings have disallowed
+// destroys since the plan was made.
 func ForbiddenDestroy() problem.Notice {
 	return problem.Notice{What: "destroy", Message: "the stack no longer allows destroy plans"}.
 		WithAction(problem.SetStack.For("STACK", "--allow-destroy"))
@@ -69,8 +70,8 @@ func (r *Remote) Blockers(now Conditions, at time.Time) []problem.Notice {
 
 const heldForSharedObjects = "auto-apply does not cover a plan that destroys an object of another stack"
 
-// explainHold returns a clause that says why a run needs confirmation
-// whatever the stack's setting, or "".
+// explainHold returns a clause that says why a run needs manual confirmation despite the stack's auto-apply setting, or
+// "".
 func (r *Remote) explainHold() string {
 	const held = "; auto-apply does not cover this triggered run, because "
 	switch q := r.Request; {
@@ -152,14 +153,14 @@ func (r *Remote) Approve(by Actor, now Conditions, planDigest, comment string) e
 	return r.Confirm(by, now, comment)
 }
 
-// Confirm records a "yes", and queues the apply if the gate then allows it.
+// Confirm records a user's approval of the run, and queues the apply if the gate then allows it.
 func (r *Remote) Confirm(by Actor, now Conditions, comment string) error {
 	if r.Rollout != nil && now.Rule.Required == 0 {
 		return problem.New(api.Refused, "cannot approve run %s: %s", r.ID, gate.Held().Message).WithHint("%s", gate.Held().Hint)
 	}
 	if slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == by.ID && !a.Automatic }) && !r.Stage.Final() {
 		r.Reconsider(by, now)
-		return nil // clients repeat the request after a lost response
+		return nil // this user has already approved; succeed, because clients repeat the request after a lost response
 	}
 	if err := r.requireStage("approve", StageNeedsOverride, StageNeedsApproval); err != nil {
 		return err
@@ -177,9 +178,9 @@ func (r *Remote) Override(by Actor, now Conditions, result, justification string
 	return r.overridePolicies("overridden", by, now, gate.Grant{Results: []string{result}, Justification: justification, Expires: expires})
 }
 
-// OverrideFromCLI waives all soft failures for tofu or terraform, which send no
-// justification. Only a cloud block says whether it prompts, so any other client is
-// assumed to be running with -auto-approve.
+// OverrideFromCLI waives all soft policy failures at the request of tofu or terraform, which send no justification.
+// Only a client that uses a cloud block reports whether it prompts the user, so any other client is assumed to be
+// running with -auto-approve.
 func (r *Remote) OverrideFromCLI(by Actor, now Conditions) error {
 	action := "overridden"
 	if auto := r.Request.AutoApply; auto == nil || *auto {
@@ -202,7 +203,7 @@ func (r *Remote) overridePolicies(action string, by Actor, now Conditions, g gat
 		return problem.New(api.Refused, "run %s needs no override", r.ID).WithAction(problem.ApproveRun.For(r.ID))
 	}
 	g.Actor = fmt.Sprintf("%.150s", cmp.Or(by.Name, by.ID))
-	if by.ID != "" { // a policy owner on the forge has no user on the server
+	if by.ID != "" { // append the user's ID, unless the actor is a policy owner on the forge, who has no user on the server
 		g.Actor += " (" + by.ID + ")"
 	}
 	overridden, err := gate.Override(r.Warrant, g, by.At)
@@ -217,8 +218,8 @@ func (r *Remote) overridePolicies(action string, by Actor, now Conditions, g gat
 	return nil
 }
 
-// GrantApply asks the gate for the last time. If it refuses, the run returns to review
-// or is discarded, and Granted stays nil.
+// GrantApply checks the gate one last time, and starts the run's apply if the gate allows it. If the gate refuses, the
+// run returns to review or is discarded, and Granted stays nil.
 func (r *Remote) GrantApply(by Actor, now Conditions) error {
 	if err := r.requireStage("apply", StageApplyQueued); err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Package run is the state machine of one stack's plan, policy evaluation and apply.
-// It is pure: a driver executes the phase that [Run.Next] names and reports the result.
+// Package run is the state machine of one stack's plan, policy evaluation and apply. It is pure: the caller executes
+// the phase that [Run.Next] names and reports the result.
 package run
 
 import (
@@ -22,13 +22,13 @@ const (
 	Planned     Status = "planned"
 	Denied      Status = "denied"      // a policy blocks the plan, and no override can help
 	Conditional Status = "conditional" // a preview, which is never applied
-	Ready       Status = "ready"       // sealed and waiting for the gate
+	Ready       Status = "ready"       // the plan and its policy results are checksummed, and the run waits for permission to apply
 	Applying    Status = "applying"
 	Applied     Status = "applied"
 	Failed      Status = "failed"
 )
 
-// A Phase is a unit of work for a driver.
+// A Phase is one step of a run, such as its plan or its apply, which the caller executes.
 type Phase string
 
 // The phases of a run.
@@ -41,7 +41,8 @@ const (
 // A Run holds everything needed to continue after a restart. It can be stored as JSON.
 type Run struct {
 	Status Status `json:"status"`
-	// Warrant is filled in phase by phase, and sealed by [Run.RecordVerdicts].
+	// Warrant is the record of the plan and its policy results. Each phase fills in a part, and [Run.RecordVerdicts]
+	// adds the checksum.
 	Warrant api.Warrant `json:"warrant"`
 }
 
@@ -89,8 +90,8 @@ func (r *Run) RecordPlan(inputs api.Binding, summary api.Summary) error {
 	return nil
 }
 
-// RecordVerdicts completes the policy phase. It seals the warrant unless the plan is
-// denied; a soft failure is sealed so that it can be overridden (docs/concepts/warrant.md#overrides).
+// RecordVerdicts completes the policy phase. It checksums the warrant unless a policy denies the plan outright. A plan
+// with only soft failures gets the checksum too, so that they can be overridden (docs/concepts/warrant.md#overrides).
 func (r *Run) RecordVerdicts(stackPath string, verdicts []api.Verdict) error {
 	if err := r.expectPhase(PhasePolicy); err != nil {
 		return err

@@ -88,8 +88,8 @@ func ValidateVersion(version string) error {
 	return nil
 }
 
-// Validate checks the settings that differ from was. A value that an earlier release
-// accepted therefore never blocks the change of another.
+// Validate checks only the settings that differ from their previous values in was. A value that an earlier release
+// accepted therefore never blocks a change to another setting.
 func (s Settings) Validate(was Settings) error {
 	if s.Tool != was.Tool && s.Tool != "" && s.Tool != "tofu" && s.Tool != "terraform" {
 		return problem.New(api.Invalid, "invalid tool %.40q: must be tofu or terraform", s.Tool)
@@ -110,8 +110,8 @@ func (s Settings) Validate(was Settings) error {
 	return cmp.Or(ValidateText("working directory", s.WorkingDirectory), s.Admit(Request{}))
 }
 
-// ValidateExecution checks an execution mode, where "" inherits one, and its agent pool.
-// Clients of the Terraform Cloud API match the messages about the pool.
+// ValidateExecution checks an execution mode and its agent pool. An empty mode means that the mode is inherited.
+// Clients of the Terraform Cloud API match the text of the errors about the pool.
 func ValidateExecution(mode, pool string) error {
 	switch {
 	case mode != "" && mode != ModeLocal && mode != ModeRemote && mode != ModeAgent:
@@ -143,7 +143,8 @@ func EditSettings(stored []byte, edit func(*Settings)) ([]byte, error) {
 	}
 	s.TerraformRelease = s.TerraformRelease && s.TerraformVersion == was.TerraformVersion
 	s.VersionFromInit = s.VersionFromInit && s.TerraformVersion == was.TerraformVersion
-	// Some settings are omitted when empty, so their old values must be removed first.
+	// Remove the keys of the old settings from the JSON first. Some settings are omitted when empty, so their old
+	// values would otherwise remain.
 	old := map[string]json.RawMessage{}
 	if err := was.mergeInto(old); err != nil {
 		return nil, err

@@ -26,10 +26,10 @@ type SharedObjects struct {
 type SharedObject struct {
 	Address string   `json:"address"`
 	Action  string   `json:"action"` // import, destroy or replace
-	Stacks  []string `json:"stacks"` // IDs
+	Stacks  []string `json:"stacks"` // the IDs of the other stacks that manage the object
 }
 
-// Add records an object.
+// Add records a cloud object that the plan imports or destroys although another stack manages it.
 func (s *SharedObjects) Add(o SharedObject) {
 	s.Count++
 	s.Destroys = s.Destroys || o.Action != "import"
@@ -39,7 +39,7 @@ func (s *SharedObjects) Add(o SharedObject) {
 	}
 }
 
-// Stacks returns the IDs of the other stacks.
+// Stacks returns the IDs of the other stacks that manage the listed objects.
 func (s SharedObjects) Stacks() []string {
 	var ids []string
 	for _, o := range s.Listed {
@@ -49,12 +49,12 @@ func (s SharedObjects) Stacks() []string {
 	return slices.Compact(ids)
 }
 
-// Summary returns the warning's first line.
+// Summary returns the first line of the warning about objects that several stacks manage.
 func (s SharedObjects) Summary() string {
 	return "The plan imports or destroys " + problem.Count(s.Count, "object", "objects") + " that another stack manages"
 }
 
-// Advice returns the warning's last line.
+// Advice returns the last line of the warning about objects that several stacks manage, which says how to fix that.
 func (SharedObjects) Advice() string {
 	return "Keep each object in one stack. A removed block releases an object without destroying it."
 }
@@ -85,7 +85,8 @@ func (s SharedObjects) Warnings(names map[string]string) []api.Diagnostic {
 	return []api.Diagnostic{{Severity: api.SeverityWarning, Step: diagnostic.StepPlan, Summary: s.Summary(), Detail: detail}}
 }
 
-// publicWarnings names no stack, because anyone who can read the repository sees them.
+// publicWarnings returns the warning about shared objects without the other stacks' names, because anyone who can read
+// the repository sees it.
 func (s SharedObjects) publicWarnings(summaryOnly bool) []api.Diagnostic {
 	warnings := s.Warnings(nil)
 	if summaryOnly && len(warnings) > 0 { // omit the addresses, because their instance keys are values

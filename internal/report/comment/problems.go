@@ -18,7 +18,9 @@ func Problems(r v1.Rollout) string {
 	for _, s := range r.Stacks {
 		kept := v1.RolloutStack{Key: s.Key, Status: s.Status, RunURL: s.RunURL, Error: s.Error, Apply: s.Apply}
 		kept.Diagnostics = slices.DeleteFunc(slices.Clone(s.Diagnostics), func(d api.Diagnostic) bool { return d.Severity != api.SeverityError })
-		if len(kept.Diagnostics) == len(s.Diagnostics) { // errors are stored first, so the omitted diagnostics may be errors too
+		// Errors are stored before warnings. So if every stored diagnostic is an error, the omitted diagnostics may be
+		// errors too.
+		if len(kept.Diagnostics) == len(s.Diagnostics) {
 			kept.DiagnosticsOmitted = s.DiagnosticsOmitted
 		}
 		report.StoreFindings(&kept, slices.DeleteFunc(report.StoredFindings(&s), func(f report.FindingLine) bool { return !f.Blocks() }))

@@ -18,9 +18,9 @@ const MatrixMax = 256
 // The limits of a step summary, of which GitHub shows 1 MiB; other commands of
 // the step may add to it.
 const (
-	summaryMax = 300_000 // bytes of the rows, of the errors and of the warnings
-	nameMax    = 200     // runes of a stack, a path
-	warningMax = 1_000   // runes
+	summaryMax = 300_000 // the most bytes for each of the summary's table rows, errors and warnings sections
+	nameMax    = 200     // the most runes shown of a stack's name or a path
+	warningMax = 1_000   // the most runes shown of one warning
 )
 
 // Matrix combines the affected stacks with the details that their jobs need.

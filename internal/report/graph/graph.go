@@ -13,8 +13,8 @@ import (
 // A Picture is a graph with each stack's position and the affected stacks.
 type Picture struct {
 	Graph    api.Graph
-	Waves    [][]string    // of every stack, by key; if nil, HTML derives them from the edges
-	Affected *api.Affected // nil without a comparison
+	Waves    [][]string    // the keys of all stacks, grouped by apply wave; if nil, the HTML format derives the waves from the edges
+	Affected *api.Affected // the stacks that a change affects; nil if the graph is not compared with an earlier commit
 }
 
 // A Format is an output format for a graph.
@@ -39,11 +39,11 @@ func JSON(w io.Writer, p Picture, _ page.Options) error { return page.JSON(w, p.
 
 // A node is a stack or a module of a picture.
 type node struct {
-	id     string // s0, m0: independent of the name
-	name   string // visible
+	id     string // a generated identifier, such as s0 or m0, that does not depend on the node's name
+	name   string // the name to display, with invisible characters escaped
 	stack  *api.Stack
 	module *api.StackModule
-	why    *api.AffectedStack // nil if not affected
+	why    *api.AffectedStack // why the change affects the stack; nil if the stack is not affected
 }
 
 // An arrow is an edge between two node indexes.
@@ -52,7 +52,7 @@ type arrow struct {
 	kind     api.EdgeKind
 }
 
-// probable is the kind of the arrow for a probable edge.
+// probable is the kind of arrow for a stack that probably, but not certainly, reads another stack's state.
 const probable = api.ReadsState + " probable"
 
 // buildNodes returns the stacks followed by the modules, and the edges between them.
@@ -91,7 +91,8 @@ func (p Picture) buildNodes() ([]node, []arrow) {
 		if isStack {
 			arrows = append(arrows, arrow{from, to, e.Kind})
 		}
-		// A stack that is also used as a module has call edges from both nodes.
+		// A directory that is both a stack and a module has two nodes. Draw its module calls from the module's node
+		// too.
 		if m, ok := modules[e.From]; ok && e.Kind == api.UsesModule {
 			arrows = append(arrows, arrow{m, to, e.Kind})
 		}

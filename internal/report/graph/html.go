@@ -49,7 +49,7 @@ func Style() string { return pageCSS }
 
 func (p Picture) executeTemplate(name string) ([]byte, error) {
 	data := p.pageData()
-	text, err := json.Marshal(data) // escapes < and >, so no name can close the enclosing element
+	text, err := json.Marshal(data) // Marshal escapes < and >, so no stack name can close the HTML element that holds the JSON
 	if err != nil {
 		return nil, fmt.Errorf("encoding the graph: %w", err)
 	}
@@ -88,21 +88,21 @@ type (
 		Compared bool         `json:"compared"` // the affected stacks are known
 		Columns  []pageColumn `json:"columns"`
 		Nodes    []pageNode   `json:"nodes"`
-		Edges    [][3]int     `json:"edges"` // from, to, index in Kinds
+		Edges    [][3]int     `json:"edges"` // each edge as the indices of its two nodes and of its kind in Kinds
 		Tracks   [][]int      `json:"tracks"`
 		Kinds    []string     `json:"kinds"`
 		Warnings []string     `json:"warnings"`
 	}
 	pageColumn struct {
 		Title string `json:"title"`
-		Nodes []int  `json:"nodes"` // from top to bottom
+		Nodes []int  `json:"nodes"` // the indices of the column's nodes, from top to bottom
 	}
 	pageNode struct {
 		Name    string      `json:"name"`
-		Kind    string      `json:"kind"` // stack, absent or module
+		Kind    string      `json:"kind"` // the kind of node: "stack", "absent" or "module"
 		Note    string      `json:"note,omitempty"`
 		Reasons string      `json:"reasons,omitempty"` // why the node is affected, if it is
-		Why     [][2]string `json:"why,omitempty"`     // reason, from
+		Why     [][2]string `json:"why,omitempty"`     // why the node is affected, as pairs of a reason and its source
 		Facts   [][2]string `json:"facts,omitempty"`
 	}
 )

@@ -15,8 +15,8 @@ const sweeps = 4
 
 // A slot is a node, or a lane: a gap in a column through which longer edges pass.
 type slot struct {
-	y, height float64    // y is the centre
-	links     [2][]*slot // in the previous and the next column
+	y, height float64    // y is the slot's vertical centre
+	links     [2][]*slot // the slots that edges connect this slot to, in the previous and the next column
 }
 
 // layOut is a layered (Sugiyama) layout. It returns each node's track: its own y, then
@@ -61,8 +61,8 @@ func layOut(columns []pageColumn, count int, arrows []arrow) [][]int {
 	return ys
 }
 
-// positionSlots sets the vertical position of every slot. Its last sweep goes backwards from the fullest layer, which
-// spreads the earlier layers to that layer's height.
+// positionSlots sets the vertical position of every node and edge lane in the drawing. Its last sweep goes backwards
+// from the column with the most slots, which spreads the earlier columns to that column's height.
 func positionSlots(layers [][]*slot) {
 	sweep := func(from, side int) {
 		for c := from; c >= 0 && c < len(layers); c += 1 - 2*side {
@@ -94,7 +94,9 @@ func alignSlots(layer []*slot, side int) {
 		if len(s.links[side]) > 0 {
 			sum, weight := 0.0, 0.0
 			for _, other := range s.links[side] {
-				degree := float64(len(other.links[1-side])) // a hub must not pull everything to itself
+				// Weigh each neighbour by the inverse of its degree, so that a node with many edges does not pull
+				// everything to itself.
+				degree := float64(len(other.links[1-side]))
 				sum, weight = sum+other.y/degree, weight+1/degree
 			}
 			s.y = sum / weight
@@ -106,7 +108,7 @@ func alignSlots(layer []*slot, side int) {
 // separateSlots removes overlaps with the least movement, by merging colliding slots into
 // blocks that move together (pool adjacent violators).
 func separateSlots(layer []*slot) {
-	type block struct{ sum, n float64 } // sum/n is its shift from a tightly packed layer
+	type block struct{ sum, n float64 } // sum/n is how far the block of slots is shifted from its place in a tightly packed column
 	var blocks []block
 	top := 0.0
 	for _, s := range layer {

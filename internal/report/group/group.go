@@ -45,15 +45,15 @@ type Section struct {
 	Stacks   []*v1.RolloutStack
 	Entries  []Entry
 	Unlisted int  // in a section of one stack, the number of entries that the rollout does not store
-	Further  bool // every stack of this section is also in an earlier section of the part
+	Further  bool // every stack of this section also appears in an earlier section of the same report part
 }
 
 // An Entry is a change or a message that every stack of its section has.
 type Entry struct {
-	v1.Diff              // a message has rows but no kinds
+	v1.Diff              // the entry's diff; for a message, the diff has rows but no Kinds
 	ID        string     // unique within the entry's [Part]
 	Resources []Resource // empty for a message
-	Count     int        // occurrences in all stacks
+	Count     int        // how often the change or message occurs in all stacks together
 
 	finding report.FindingLine // set if the entry is a finding or a note of a policy
 }
@@ -72,15 +72,15 @@ func (r Resource) String() string {
 	return r.Address + " (in " + page.Visible(strings.Join(r.Stacks, ", ")) + ")"
 }
 
-// comparisons holds the displayed words for the kinds that describe a difference between two plans. A reader must not
-// mistake such a kind for a planned action.
+// comparisons holds the words to display for a change that one plan has added, dropped or changed relative to another.
+// They are worded so that a reader does not mistake them for planned actions.
 var comparisons = map[string]string{"added": "newly planned", "dropped": "no longer planned", "changed": "now planned"}
 
 // Op returns the character that starts the entry's heading in a diff.
 func (e Entry) Op() string {
 	kind := mainKind(e.Kinds)
 	if comparisons[kind] != "" && len(e.Kinds) > 1 && kind != "dropped" {
-		kind = e.Kinds[1] // the current plan's action
+		kind = e.Kinds[1] // the entry compares two plans, so use its second kind, which is the current plan's action
 	}
 	switch kind {
 	case "dropped":
@@ -96,7 +96,7 @@ func (e Entry) Op() string {
 // Heading returns the first row of the entry's diff, which names the kind of change and its subject, such as a resource
 // address.
 func (e Entry) Heading(subject string) string {
-	if mainKind(e.Kinds) == "output" { // the subject already starts with "output."
+	if mainKind(e.Kinds) == "output" { // an output's name in subject already starts with "output.", so do not repeat the kind
 		return "! " + subject
 	}
 	if slices.Contains(e.Kinds, review.Applied) {

@@ -234,7 +234,7 @@ func (d Diffs) trimAddresses(lists []*v1.ChangeList) {
 // A Rank orders changes by importance. When space is limited, changes of a lower Rank get it first.
 type Rank int
 
-// The ranks, the most important first.
+// The ranks of changes, from the most important to the least important.
 const (
 	Destructive Rank = iota
 	FailedCheck

@@ -37,13 +37,14 @@ func Visible(text string) string {
 	return b.String()
 }
 
-// isPrintable is stricter than [strconv.IsPrint], which lets letters through that
-// have no glyph. Variation selectors of the basic plane stay: emoji need them.
+// isPrintable reports whether a rune may be shown unescaped. It is stricter than [strconv.IsPrint], which accepts
+// letters that have no glyph. The variation selectors of Unicode's Basic Multilingual Plane count as printable, because
+// emoji need them.
 func isPrintable(r rune) bool {
 	switch {
-	case ' ' <= r && r < 0x7f: // nearly every rune of a plan
+	case ' ' <= r && r < 0x7f: // fast path for printable ASCII, which is nearly all of a plan's text
 		return true
-	case r == '\u2800': // braille without dots
+	case r == '\u2800': // the Braille pattern without dots looks like a space
 		return false
 	case r > 0xFFFF && unicode.Is(unicode.Variation_Selector, r):
 		return false
@@ -65,9 +66,8 @@ func escapeRune(r rune) string {
 	return fmt.Sprintf(`\u%04x`, r)
 }
 
-// Paragraphs is [Visible] for texts that may have lines of their own, such as a
-// compiler's message. A caller indents them, so that none looks like a line of
-// the report (docs/reference/report.md#every-format).
+// Paragraphs splits a text, such as a compiler's message, into lines, and escapes each line with [Visible]. The caller
+// must indent the lines, so that none can pass for a line of the report itself (docs/reference/report.md#every-format).
 func Paragraphs(text string) []string {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	var out []string
@@ -93,9 +93,8 @@ var lineCommand = lazy.Regexp(`(?m)^((?:[ \t]|\x1b\[[0-9;]*m)*)::`)
 // They act anywhere in a line.
 var bracketCommand = lazy.Regexp(`##(\w*)\[`)
 
-// Disarm makes text safe for the log of a CI job: no line of it is a workflow
-// command. It is the last step, so that it sees lines as the runner does
-// (docs/reference/report.md#every-format).
+// Disarm escapes text so that no line of it acts as a workflow command in a CI job's log. Call it last, so that it sees
+// the same lines as the CI runner (docs/reference/report.md#every-format).
 func Disarm(text []byte) []byte {
 	if !bytes.Contains(text, []byte("::")) && !bytes.Contains(text, []byte("##")) {
 		return text
@@ -110,11 +109,11 @@ func DisarmXML(text []byte) []byte {
 	return bracketCommand().ReplaceAll(text, []byte(`##$1&#91;`))
 }
 
-// Inert does to JSON what [Visible] and [Disarm] do to text, without changing its meaning: only
-// strings hold such characters, and there they can be escaped.
+// Inert escapes invisible characters and CI log commands in JSON, as [Visible] and [Disarm] do in plain text. The JSON
+// keeps its meaning, because such characters occur only in strings, where \u escapes are allowed.
 func Inert(text []byte) []byte {
 	if !bytes.Contains(text, []byte("##")) && !slices.ContainsFunc(text, func(c byte) bool { return c > '~' || c < ' ' && c != '\n' }) {
-		return text // spares a large report two copies
+		return text // nothing needs escaping, so avoid copying a large report twice
 	}
 	text = bracketCommand().ReplaceAll(text, []byte(`##$1\u005b`))
 	var b bytes.Buffer

@@ -11,7 +11,8 @@ func Code(text string, limit int) string {
 	return "<code>" + html.EscapeString(Clip(Visible(text), limit)) + "</code>"
 }
 
-// Fit writes parts up to room bytes and returns the number left over.
+// Fit writes parts to b, in order, until the next part would exceed a total of room bytes. It returns the number of
+// parts that it did not write.
 func Fit(b *strings.Builder, parts []string, room int) (left int) {
 	for i, part := range parts {
 		room -= len(part)

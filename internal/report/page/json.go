@@ -17,7 +17,7 @@ func JSONLine(w io.Writer, v any) error { return writeJSON(w, v, "") }
 func writeJSON(w io.Writer, v any, indent string) error {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // addresses are full of > and &, and this is no HTML
+	enc.SetEscapeHTML(false) // resource addresses often contain > and &, which need no escaping outside HTML
 	enc.SetIndent("", indent)
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("encoding the report: %w", err)

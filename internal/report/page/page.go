@@ -15,7 +15,7 @@ import (
 // says the same thing in black and white.
 type Color string
 
-// The palette.
+// The colours and text styles that terminal output uses.
 const (
 	Plain  Color = ""
 	Red    Color = "1;31"

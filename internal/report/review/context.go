@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	contextMax = 8  // members of a collection that counts as small, and so is shown whole to readers of the state
+	contextMax = 8  // the most members of an unchanged list or object that is shown whole to a user who may read the state
 	leavesMax  = 12 // scalars in an unchanged field that is shown to identify its list element
 )
 
@@ -21,7 +21,7 @@ type visibility int
 const (
 	folded      visibility = iota
 	incidental             // shown for a single resource, but left out when resources with the same change are grouped
-	identifying            // always shown, because a reader needs the member to understand the change
+	identifying            // always shown, because a reader needs this unchanged field or element to understand the change
 )
 
 // objectMembers writes an object's changed fields and the unchanged fields that give them context. It only counts the other
@@ -51,8 +51,8 @@ func (d *differ) objectMembers(at position, members []member) {
 	d.skipMembers(at, skipped, "attribute")
 }
 
-// leastShown returns the smallest degree of difference at which a member is shown as changed. A change between "" and null
-// is only counted, unless nothing else changes.
+// leastShown returns the smallest degree of difference at which a field or element is shown as changed. A change
+// between "" and null is only counted and not shown, unless nothing else changes.
 func leastShown(members []member) difference {
 	if slices.ContainsFunc(members, func(m member) bool { return m.difference == different || m.moved && m.difference == equal }) {
 		return different
@@ -60,8 +60,8 @@ func leastShown(members []member) difference {
 	return normalised
 }
 
-// onlyRecomputes reports whether an update changes only attributes that the provider computes again. The reason for the
-// update is then an argument that changes between "" and null.
+// onlyRecomputes reports whether the only real differences in an update are attributes that the provider computes
+// again. Such an update is caused by an argument that changes between "" and null.
 func (d *differ) onlyRecomputes(members []member) bool {
 	if d.change == nil || d.change.Action != plan.Update {
 		return false
@@ -90,7 +90,7 @@ func (d *differ) fieldVisibility(parent position, m member, siblings []member) v
 	case isEmpty(m.after.value) || role != roleNone && isComposite(m.after.value) && len(leavesOf(m.after.value)) > leavesMax:
 		return folded
 	case secret.LooksLikeCredential(m.name, m.after.value):
-		// The tool's own plan does not print an unchanged credential either.
+		// Do not show an unchanged value that looks like a credential. The tool's own plan does not print it either.
 		return folded
 	case role == roleScope && secret.HoldsSharedSecret(m.after.value), mayBeToken(m, siblings):
 		return folded
@@ -99,9 +99,9 @@ func (d *differ) fieldVisibility(parent position, m member, siblings []member) v
 	case parent.depth < 0 && role == roleScope, isElement && role != roleNone:
 		return identifying
 	case parent.inDocument && role == roleScope:
-		return identifying // for example, a field of the only statement in a policy document
+		return identifying // show a field that gives a document's scope, such as a field of a policy's only statement
 	case role == roleScope && !isLabels && isHarmless(m.after.value):
-		return identifying // for example, the port of a single firewall rule
+		return identifying // show a harmless field that says what its object applies to, such as a firewall rule's port
 	case role == roleName && parent.depth >= 0 && !isLabels && hasValueField(siblings):
 		return identifying
 	case d.State && parent.depth >= 0 && isHarmless(m.after.value) && (isElement || len(siblings) <= contextMax):
@@ -110,8 +110,8 @@ func (d *differ) fieldVisibility(parent position, m member, siblings []member) v
 	return folded
 }
 
-// mayBeToken reports whether a field that usually identifies its object could be a credential
-// here: a key that belongs to no value, or a path with a random part.
+// mayBeToken reports whether a field that usually identifies its object could hold a credential instead. That is so for
+// a field named key that has no value field beside it, and for a path, prefix or host that looks random.
 func mayBeToken(m member, siblings []member) bool {
 	text, _ := m.after.value.(string)
 	switch strings.ToLower(m.name) {
@@ -166,7 +166,8 @@ func (d *differ) listMembers(at position, members []member) {
 			shown = incidental
 		case isComposite(m.after.value):
 		case changed(i-1) || changed(i+1):
-			// The neighbours of a changed element show its position, so they stay when resources are grouped.
+			// The unchanged neighbours of a changed list element show its position, so they are shown even when
+			// resources with the same change are grouped.
 			shown = identifying
 		case d.State && len(members) <= contextMax && isHarmless(m.after.value):
 			shown = incidental
@@ -189,7 +190,9 @@ func (d *differ) writeMember(m member, shown visibility) {
 	switch {
 	case m.difference == normalised && !isComposite(m.after.value) && !d.isSensitive(m.before, m.after):
 		l := Line{New: noteValue(describeBlank(m.before) + " → " + describeBlank(m.after))}
-		if !d.inFold && !inContext { // the change between "" and null is the only change, or forces a replacement
+		// Mark a change between "" and null as a real change only here, where it is the resource's only change or
+		// forces a replacement.
+		if !d.inFold && !inContext {
 			l.Op = OpChange
 		}
 		d.addLine(m.at, l)

@@ -104,7 +104,7 @@ func (d *differ) writeValue(at position, op string, before, after side) {
 	if at.depth < depthMax && d.writeCollection(at, op, "", before, after) {
 		return
 	}
-	// If the type or format changes, the two sides have no members in common.
+	// If a value's type or format changes, the old and new values have no members to compare, so write them separately.
 	split := op == OpChange && at.depth < depthMax && after.unknown != true && (isStructured(before) || isStructured(after))
 	switch {
 	case (!split || !before.isCollection() || !after.isCollection()) && d.isSensitive(before, after):
@@ -232,7 +232,9 @@ func (d *differ) fieldMembers(at position, before, after side) (members []member
 			if m.difference == equal || d.hidesNulls(at, before, after) {
 				continue
 			}
-			if at.depth < 0 { // the schema of a resource gains or loses an attribute
+			// A top-level attribute that changes between absent and null is no real change: the resource's schema has
+			// gained or lost the attribute.
+			if at.depth < 0 {
 				m.difference = normalised
 			}
 		default:

@@ -174,7 +174,8 @@ func (b builder) replacedKeys(before, after side) []string {
 		return nil
 	}
 	plain := slices.DeleteFunc(slices.Clone(removed), b.isSecretKey)
-	gained := len(plain) - len(removed) // each removed key that is a known secret explains one added secret key
+	// Gained counts the added secret keys, less one for each removed key that is already known to be a secret.
+	gained := len(plain) - len(removed)
 	for _, name := range fieldNames(after) {
 		if _, kept := old[name]; !kept && b.isSecretKey(name) {
 			gained++
@@ -208,7 +209,9 @@ func (b builder) replacedElements(old, next []side, matches []match) map[int]any
 	}
 	for _, m := range matches {
 		if gained > 0 && isRemoved(m) && !old[m.old].isCollection() && b.isSensitive(old[m.old], side{}) {
-			gained-- // each removed element that is a known secret explains one added secret
+			// A removed list element that is a known secret accounts for one added secret, so one fewer added secret
+			// can have replaced an unmarked value.
+			gained--
 		}
 	}
 	replaced := map[int]any{}

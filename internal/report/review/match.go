@@ -31,7 +31,8 @@ func (b builder) matchElements(old, next []side) []match {
 	switch {
 	case len(old) == 0 || len(next) == 0:
 	case len(old) == 1 && len(next) == 1 && isComposite(old[0].value) && reflect.TypeOf(old[0].value) == reflect.TypeOf(next[0].value) && isComposite(next[0].value):
-		m.pairElements(0, 0) // a list of one object is usually a nested block
+		// Pair the two elements however much they differ, because a list of one object is usually a nested block.
+		m.pairElements(0, 0)
 	default:
 		oldKeys, nextKeys := elementFingerprints(old, false), elementFingerprints(next, false)
 		anchors := map[int]bool{}

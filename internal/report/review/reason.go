@@ -15,7 +15,7 @@ func Reason(word string) (words string, known bool) {
 	case "replace_by_triggers":
 		return "something in its replace_triggered_by changes", true
 
-	// Reasons for a destroy that was not requested.
+	// The reasons why a plan destroys a resource although the user did not ask for a destroy.
 	case "delete_because_no_resource_config":
 		return "its block is gone from the configuration", true
 	case "delete_because_no_module":

@@ -61,7 +61,7 @@ func (it Item) Contains(word string) bool {
 type Options struct {
 	State     bool                // the reader may see the state, so also show values that the plan does not change
 	Scrub     func(string) string // removes secrets that the plan does not know of; may be nil
-	Folds     bool                // fill in [Line.Folded]
+	Folds     bool                // keep the lines that a diff collapses in [Line.Folded], so that a view can expand them
 	Unlimited bool                // do not limit the lines of an item or the length of a value
 
 	CodeDiffs []codeedit.Diff // edits of source code, to show below the attributes whose values are unknown
@@ -248,8 +248,8 @@ func (b builder) driftItems() (items []Item) {
 		} else if b.State && (b.plan.Flags.RefreshOnly || len(b.plan.Changes) == 0) {
 			d.writeResource(c)
 		} else if b.State {
-			// Fold the values, as the tool hides them too: ignore_changes often covers a secret that is set outside
-			// Terraform.
+			// Collapse the values that changed outside the configuration. The tool hides them too, because
+			// ignore_changes often covers a secret that is set outside Terraform.
 			d.writeOmitted(position{}, Line{New: noteValue("values of " + page.Plural(len(found.Attributes), "attribute"))}, true, func(fold *differ) {
 				fold.inFold = false
 				fold.writeResource(c)

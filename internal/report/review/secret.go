@@ -119,7 +119,7 @@ func (d *differ) writeMasked(at position, op string, before, after side) {
 	}
 	switch {
 	case op != OpChange || after.value == nil && after.unknown != true:
-	case at.decoded: // inside decoded base64, the sensitive marks are only guesses
+	case at.decoded: // add no note about a change of sensitivity, because marks inside decoded base64 are only guesses
 	case after.unknown == true && len(at.path) > 0: // providers mark a computed value as sensitive only once it is known
 	case was && !is:
 		l.addNote("it is no longer sensitive, so it will be shown in clear")

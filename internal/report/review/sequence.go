@@ -11,7 +11,7 @@ import (
 // removed.
 type match struct {
 	old, next int
-	moved     bool // out of order with the other matches
+	moved     bool // the element has changed its position relative to the other matched elements
 }
 
 // commonSubsequence returns equal elements that are in the same order in both lists.

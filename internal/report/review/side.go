@@ -114,7 +114,8 @@ const (
 // YAML document, where null differs from "".
 func compareSides(before, after side, inDocument bool) difference {
 	if before.unknown == true || after.unknown == true {
-		return differentUnless(before.unknown == true && after.unknown == true) // both are unknown only if two plans are compared
+		// The old value can be unknown too only when two plans are compared with each other.
+		return differentUnless(before.unknown == true && after.unknown == true)
 	}
 	if before.exists != after.exists {
 		return different
@@ -126,7 +127,7 @@ func compareSides(before, after side, inDocument bool) difference {
 		return different
 	}
 	if !before.hasMarks() && !after.hasMarks() && sameValue(before.value, after.value) {
-		return equal // the usual case, without allocations
+		return equal // fast path for the usual case, equal values without marks, which needs no allocations
 	}
 	_, oldObject := before.value.(map[string]any)
 	_, nextObject := after.value.(map[string]any)

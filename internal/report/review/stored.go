@@ -93,7 +93,7 @@ func (r Row) toLine() Line {
 	l.New = storedValue(text, layout.NewMark)
 
 	if strings.HasPrefix(l.Old.Text, `"`) && strings.HasPrefix(text, `"`) {
-		whole := differ{inFold: true} // shortens nothing
+		whole := differ{inFold: true} // with inFold set, the word diff does not shorten long texts
 		l.Old, l.New, _ = whole.diffWords(l.Old.Text, text)
 	}
 	return l

@@ -37,7 +37,7 @@ type TextOptions struct {
 	// Shared leaves out the context that is specific to one object, such as its ID, so
 	// that the same change to different objects has the same rows.
 	Shared bool
-	// Unfold writes the content of folds, where the item has it, instead of their counts.
+	// Unfold writes the collapsed lines of a diff, if the item has kept them, instead of a count of those lines.
 	Unfold bool
 }
 
@@ -160,7 +160,8 @@ func ChangesOnlyMasked(rows []Row) (masked bool) {
 		isBracket := r.Text != "" && strings.ContainsAny(r.Text[len(r.Text)-1:], "{}[]")
 		switch {
 		case r.Op == ' ' || r.Op == '#':
-		case strings.Contains(r.Text, mask): // the mask is the only trace of a secret within a string or a key
+		// A secret inside a string or a key can be detected only by the mask in the row's text.
+		case strings.Contains(r.Text, mask):
 			masked = true
 		case !r.unknown && !isBracket:
 			return false

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Limits in bytes, except for contextLines.
+// Limits for the diff of a text. contextLines counts lines, and the others count bytes.
 const (
 	longText     = 160     // a changed value that is longer is shortened to the parts that differ
 	contextText  = 40      // unchanged text that is kept on each side of a part that differs
@@ -19,7 +19,7 @@ const (
 	contextLines = 3
 )
 
-// The nouns that count the omitted parts of a value.
+// The nouns for the line that counts the characters omitted from a long value, as in "12 more characters".
 const (
 	unchangedText = "unchanged character"
 	cutText       = "more character"
@@ -83,8 +83,8 @@ func (d *differ) unchangedLines(at position, lines []string, secrets map[string]
 		}
 	}
 	head, tail := contextLines, contextLines
-	// The tool never prints decoded base64, and not every password in a script can be recognised. So a suspect line of a
-	// decoded text is not shown as context.
+	// In text decoded from base64, do not show an unchanged line that may hold a credential. The tool itself never
+	// prints decoded base64, and not every password in a script can be recognised and masked.
 	withheld := func(line string) bool { return at.decoded && !secrets[line] && mayHoldCredential(line) }
 	if first || slices.ContainsFunc(lines[:min(head, len(lines))], withheld) {
 		head = 0
@@ -186,7 +186,8 @@ func (d *differ) writeLine(at position, l Line) {
 // HasClippedValue reports whether a stored row has the length at which a value is cut.
 func HasClippedValue(row string) bool { return len(row) >= valueMax }
 
-// omitText writes a line that counts the n characters which the previous lines leave out. Its fold holds the full lines.
+// omitText writes a line that counts the n characters which the previous diff lines leave out. The unshortened lines,
+// given as full, become that line's collapsed content.
 func (d *differ) omitText(at position, n int, noun string, full ...Line) {
 	if n == 0 {
 		return
@@ -234,7 +235,7 @@ func (d *differ) diffWords(oldText, newText string) (old, next Value, cut int) {
 		common += len(text)
 		head, tail := contextText, contextText
 		if i == 0 {
-			head = 1 // the opening quote
+			head = 1 // at the start of the text, keep only the opening quote
 		}
 		if p.removed == "" && p.added == "" {
 			tail = 1

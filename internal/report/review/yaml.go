@@ -166,7 +166,9 @@ func (r *yamlReader) convertNode(n *yaml.Node, path string) any {
 		}
 		return object
 	}
-	if !needsQuotes(n.Value) { // for scalars that need quotes, the decoded value already shows the quoting
+	// Record the quoting style only if the quotes are optional. For a scalar that needs quotes, the decoded value
+	// already shows whether it has them.
+	if !needsQuotes(n.Value) {
 		r.quotes[path+"\x00"+n.Value] |= n.Style
 	}
 	return yamlScalar(n)

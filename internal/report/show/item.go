@@ -14,7 +14,7 @@ import (
 type sheet struct {
 	*page.Page
 	Options
-	folded bool // something was left out
+	folded bool // some content was left out of the printed diffs
 }
 
 // Options say how much of a diff is printed.
@@ -22,7 +22,7 @@ type Options struct {
 	page.Options
 	Full bool // also print unchanged values
 
-	FullCommand string // prints the omitted parts; may be ""
+	FullCommand string // a command that the user can run to print the omitted parts; may be ""
 	ToolCommand string // prints the tool's own text of the plan; "" if there is none
 
 	CodeDiffs []codeedit.Diff // see [review.Options]

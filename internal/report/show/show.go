@@ -71,8 +71,9 @@ func (s planSheet) safeAddresses(texts []string) string {
 	return strings.Join(out, ", ")
 }
 
-// writeOrigin prints the plan's tool, time and flags. The flags come first, so that a narrowed plan is
-// not mistaken for the whole change. Only the caller knows them (see [plan.Flags]).
+// writeOrigin prints the tool that made the plan, the time, and flags such as -target. The flags precede the changes,
+// so that a partial plan is not mistaken for the whole change. They come from the caller and not from the plan's JSON
+// (see [plan.Flags]).
 func (s planSheet) writeOrigin() {
 	line := "Plan by " + s.toolName() + s.safeText(s.plan.ToolVersion)
 	if s.plan.Created != "" {

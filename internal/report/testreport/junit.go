@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// The JUnit dialect that CI systems have in common, as package report writes it.
+// These types are the subset of JUnit XML that CI systems have in common. Package report writes the same subset.
 type (
 	suites struct {
 		XMLName  xml.Name `xml:"testsuites"`
@@ -41,8 +41,8 @@ type (
 	}
 )
 
-// JUnit writes policy test results for CI systems: a suite for each policy, a case for each plan,
-// test, missing proof and survivor. Any result that did not pass contains a failure or an error.
+// JUnit writes policy test results for CI systems: a suite for each policy, and a case for each plan, test, missing
+// proof and surviving mutant. Any result that did not pass contains a failure or an error.
 func JUnit(w io.Writer, t api.PolicyTest) error {
 	doc := suites{Name: "assize policy test"}
 	for _, policy := range t.Policies {

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Replay writes a candidate's effect: the differences for each plan, then a summary line.
+// Replay writes how a candidate policy would change the results of earlier plans: the differences for each plan, then a
+// summary line.
 func Replay(w io.Writer, r api.Replay, o page.Options) error {
 	p := writer{page.New(o)}
 	for _, plan := range r.Plans {

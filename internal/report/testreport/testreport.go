@@ -174,7 +174,7 @@ func describeShortfall(t api.TestedPolicy) string {
 	return ""
 }
 
-// formatRanges writes sorted numbers, neighbours as 3-5.
+// formatRanges formats sorted line numbers as a list, and joins consecutive numbers into ranges such as 3-5.
 func formatRanges(lines []int) string {
 	var parts []string
 	for i := 0; i < len(lines); {

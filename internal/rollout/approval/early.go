@@ -9,7 +9,8 @@ import (
 // Such an approval covers the first plan of each stack that the pull request's comment had announced, provided that the
 // stack's inputs have not changed since the announcement.
 
-// An Announcement names the plans that a view is still waiting for.
+// An Announcement names the stacks whose plans the pull request's comment has announced but not shown yet, and the code
+// that they are planned from.
 type Announcement struct {
 	Stacks []string `json:"stacks,omitempty"`
 	Code
@@ -17,8 +18,9 @@ type Announcement struct {
 
 // Code identifies the files that a rollout plans.
 type Code struct {
-	Commit     string `json:"commit,omitempty"`
-	MergedWith string `json:"merged_with,omitempty"` // the base's commit; "" if Commit is planned as it is
+	Commit string `json:"commit,omitempty"`
+	// The base branch's commit that Commit is merged with for planning; "" if Commit is planned as it is.
+	MergedWith string `json:"merged_with,omitempty"`
 }
 
 func (a *Announcement) equal(other *Announcement) bool {
@@ -28,9 +30,10 @@ func (a *Announcement) equal(other *Announcement) bool {
 	return a.Code == other.Code && slices.Equal(a.Stacks, other.Stacks)
 }
 
-// AddFirstPlans extends the approvals that came before any plan to the plans of v, and reports whether there are such
-// approvals. An approval gets no further plans once v is finished or is of another head. An approval that preceded even
-// the announcement uses affected instead, which holds the stacks that the head's changes select and the code of v.
+// AddFirstPlans extends the approvals that were given before any plan was ready to the plans that v shows, and reports
+// whether there are such approvals. An approval gets no further plans once v has all its plans, or shows another head
+// commit. If an approval came even before the comment announced which stacks it would plan, affected stands in for that
+// announcement. It holds the stacks that the head's changes select, and the code of v.
 func (l *Ledger) AddFirstPlans(v View, affected Announcement) (added bool) {
 	for i := range l.Entries {
 		e := &l.Entries[i]
@@ -44,7 +47,9 @@ func (l *Ledger) AddFirstPlans(v View, affected Announcement) (added bool) {
 		if e.Announced == nil {
 			e.Announced = &affected
 		}
-		if e.Announced.Code != affected.Code { // the approval gets no plans until [Ledger.FollowCode] moves it to this code
+		// The approval was given for other code than is now planned. It covers no plans until [Ledger.FollowCode] moves
+		// it to the current code.
+		if e.Announced.Code != affected.Code {
 			continue
 		}
 
@@ -63,7 +68,8 @@ func (l *Ledger) AddFirstPlans(v View, affected Announcement) (added bool) {
 	return added
 }
 
-// ListAnnouncedCode returns the code, other than current, for which approvals of a head still await plans.
+// ListAnnouncedCode returns the versions of the code, other than current, whose plans the approvals of the commit head
+// are still waiting for.
 func (l *Ledger) ListAnnouncedCode(head string, current Code) (earlier []Code) {
 	for _, e := range l.Entries {
 		awaits := e.Unfinished && e.Head == head && e.Announced != nil
@@ -74,8 +80,8 @@ func (l *Ledger) ListAnnouncedCode(head string, current Code) (earlier []Code) {
 	return earlier
 }
 
-// FollowCode makes the approvals that await plans of the earlier code await plans of the current code instead. They
-// keep only the stacks that are the same in both versions of the code.
+// FollowCode makes the approvals that await plans of the earlier code await plans of the current code instead. Each
+// approval then covers only the stacks that are the same in both versions of the code.
 func (l *Ledger) FollowCode(earlier, current Code, isSame func(key string) bool) {
 	for i, e := range l.Entries {
 		if e.Announced != nil && e.Announced.Code == earlier {
@@ -85,10 +91,11 @@ func (l *Ledger) FollowCode(earlier, current Code, isSame func(key string) bool)
 	}
 }
 
-// plannedHeadsMax limits the heads that a ledger remembers.
+// plannedHeadsMax limits how many of a pull request's earlier head commits a [Ledger] remembers.
 const plannedHeadsMax = 200
 
-// notePlannedHead remembers the head of a view that had plans, when the comment moves on to another.
+// notePlannedHead remembers the head commit that v shows, if v has plans. It is called when the pull request's comment
+// moves on to another commit.
 func (l *Ledger) notePlannedHead(v View) {
 	if len(v.Runs) == 0 || slices.Contains(l.PlannedHeads, v.Head) {
 		return
@@ -97,9 +104,9 @@ func (l *Ledger) notePlannedHead(v View) {
 	l.PlannedHeads = l.PlannedHeads[max(0, len(l.PlannedHeads)-plannedHeadsMax):]
 }
 
-// viewBeforeAnnouncement returns the view for an approval of head that came while the comment showed another commit. If
-// a force push has brought back a head that was already planned, the approval can only refer to those earlier plans,
-// and does not wait for new plans.
+// viewBeforeAnnouncement returns what an approval of the commit head refers to, if the approval came while Assize's
+// comment still showed another commit. If a force push has brought back a head that was already planned, the approval
+// can only refer to those earlier plans, and does not wait for new plans.
 func (l *Ledger) viewBeforeAnnouncement(head string, shown View) View {
 	for _, e := range slices.Backward(l.Entries) {
 		if e.Head == head && !e.Unfinished {

@@ -1,5 +1,6 @@
-// Package approval records what each approval of a pull request was shown, and decides which plans it
-// covers (docs/reference/pull-requests.md#approvals). It compares no plans itself: the caller supplies those results.
+// Package approval records which plans each approver of a pull request was shown, and decides which later plans the
+// approval covers (docs/reference/pull-requests.md#approvals). It compares no plans itself: the caller supplies the
+// results of those comparisons.
 package approval
 
 import (
@@ -20,16 +21,17 @@ type Ledger struct {
 	Entries []Entry `json:"entries,omitempty"` // oldest first
 
 	Shown View `json:"shown,omitzero"`
-	Read  View `json:"read,omitzero"`  // what was shown when the reviews were last read
-	Merge View `json:"merge,omitzero"` // what was shown at the merge
+	Read  View `json:"read,omitzero"`  // what the pull request's comment showed when the reviews were last read
+	Merge View `json:"merge,omitzero"` // what the pull request's comment showed at the merge
 
-	PlannedHeads []string `json:"planned_heads,omitempty"` // the heads of the views before Shown that had plans
+	PlannedHeads []string `json:"planned_heads,omitempty"` // the earlier head commits for which the pull request's comment has shown plans
 
 	// VoidFirst is the number of leading reviews that an older release has voided. [Ledger.Record] resets it.
 	VoidFirst int `json:"void_first,omitempty"`
 }
 
-// An Entry is one approval. It is void if its commit is not the head of its view.
+// An Entry is one approval of a pull request. It is void if the approved commit is not the head commit whose plans the
+// reviewer was shown.
 type Entry struct {
 	View
 	Review   string `json:"review,omitempty"`   // identifies the review on the forge; "" for an approval by comment
@@ -58,7 +60,9 @@ func (l *Ledger) Record(reviews []forge.Review, head string) (added []Entry) {
 	for i, r := range reviews {
 		known := l.find(r)
 		switch {
-		case known >= 0: // the forge may have needed a moment to name the commit
+		// The review is already recorded, but the forge may not have named the approved commit when the review was
+		// first read.
+		case known >= 0:
 			l.Entries[known].Commit = cmp.Or(l.Entries[known].Commit, r.Commit)
 		case r.State != forge.ChangesRequested && len(l.Entries) < EntriesMax: // record dismissed approvals too, because a dismissal can be taken back
 			e := Entry{Review: identify(r), Position: i + 1, Reviewer: r.Author, Commit: r.Commit}
@@ -83,7 +87,8 @@ func (l *Ledger) RecordComment(reviewer string, v View) bool {
 	return true
 }
 
-// add appends an entry. It voids the reviewer's earlier entries of the same kind, so that their views are not stored.
+// add appends an approval. It voids the same reviewer's earlier approvals of the same kind (by review or by comment),
+// so that the plans that those approvals refer to need not be stored.
 func (l *Ledger) add(e Entry) {
 	for i, earlier := range l.Entries {
 		if strings.EqualFold(earlier.Reviewer, e.Reviewer) && (earlier.Review == "") == (e.Review == "") {
@@ -106,7 +111,8 @@ func (l *Ledger) VoidComments() {
 	}
 }
 
-// VoidAll voids every approval after a restore. The lost server may have spent them, and shown other plans.
+// VoidAll voids every approval after the server is restored from a backup. Since that backup, applies may have used up
+// the approvals, and reviewers may have been shown other plans.
 func (l *Ledger) VoidAll() {
 	for i := range l.Entries {
 		l.Entries[i].View = View{}
@@ -132,7 +138,7 @@ func (l *Ledger) Standing(reviews []forge.Review) (standing []Entry) {
 	for _, r := range slices.Backward(reviews) {
 		if i := l.find(r); isLatest(r.Author) && r.State == forge.Approved && i >= 0 {
 			e := l.Entries[i]
-			e.Reviewer = r.Author // the account may have been renamed
+			e.Reviewer = r.Author // use the reviewer's current login, because the account may have been renamed
 			standing = append(standing, e)
 		}
 	}

@@ -6,17 +6,19 @@ import (
 	"time"
 )
 
-// A View is what a pull request's comment has shown.
+// A View records which commit and plans Assize's comment on a pull request showed to reviewers at one time.
 type View struct {
 	Since   time.Time `json:"since,omitzero"`
 	Head    string    `json:"head,omitempty"`
 	Rollout string    `json:"rollout,omitempty"`
 
-	Runs       map[string]string   `json:"runs,omitempty"`       // the run that made each plan, by stack key; "" for a stack that ended without changes to apply
-	Operations map[string][]string `json:"operations,omitempty"` // digests of the parts of each operation, by stack key
-	Spent      map[string]Spent    `json:"spent,omitempty"`      // the applied changes of the plans in Runs, by stack key
+	Runs map[string]string `json:"runs,omitempty"` // the run that made each plan, by stack key; "" for a stack that ended without changes to apply
+	// By stack key, digests of the parts of the operation (such as imports) that users have requested.
+	Operations map[string][]string `json:"operations,omitempty"`
+	Spent      map[string]Spent    `json:"spent,omitempty"` // the applied changes of the plans in Runs, by stack key
 
-	// Unfinished means that the head's first plans, or those that wait for an approval, are still to come.
+	// Unfinished means that some plans are still to come: the first plans of the head commit, or plans that cannot
+	// start without an approval.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Announced names the plans that are still to come. It is nil if the comment did not show the head commit yet.
 	Announced *Announcement `json:"announced,omitempty"`
@@ -24,7 +26,7 @@ type View struct {
 	Lost bool `json:"lost,omitempty"`
 }
 
-// Progress lists the stacks of a view that have no plan yet.
+// Progress lists the stacks that the pull request's comment shows without a plan yet.
 type Progress struct {
 	Planning []string
 	Code     Code
@@ -78,7 +80,7 @@ func (l *Ledger) viewAt(t time.Time) View {
 	return l.Shown
 }
 
-// SeenBy returns what the author of a new comment can have seen. It must precede [Ledger.Record].
+// SeenBy returns the plans that the author of a new comment can have seen. Call it before [Ledger.Record].
 func (l *Ledger) SeenBy(predates func(time.Time) bool) View {
 	if predates(l.Shown.Since) {
 		return l.Read
@@ -86,7 +88,7 @@ func (l *Ledger) SeenBy(predates func(time.Time) bool) View {
 	return l.Shown
 }
 
-// viewOf returns what the author of a new review can have seen of its commit.
+// viewOf returns the plans of the reviewed commit that the author of a new review can have seen.
 func (l *Ledger) viewOf(commit, head string, submitted time.Time) View {
 	switch v := l.viewAt(submitted); {
 	case v.Lost:

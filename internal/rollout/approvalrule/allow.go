@@ -53,12 +53,15 @@ func findExcess(rule settings.ApprovalRule, c ResourceChange, hidesValues bool) 
 		return c.Address + " is " + pastTense[c.Action]
 	}
 	allowsAll := slices.ContainsFunc(entries, func(a settings.Allowance) bool { return len(a.Paths) == 0 })
-	if len(c.Values) == 0 && !allowsAll { // as for a tainted object
+	// The resource changes although no attribute does, as when a tainted object is replaced. Only an entry without
+	// paths allows that.
+	if len(c.Values) == 0 && !allowsAll {
 		return c.Address + " is " + pastTense[c.Action] + ", although no allowed attribute changes"
 	}
 
 	for _, v := range c.Values {
-		path, _ := plan.ParsePath(v.Path) // only an entry without paths covers the whole resource
+		// An empty path stands for the whole resource, which only a rule's entry without paths covers.
+		path, _ := plan.ParsePath(v.Path)
 		covering := slices.DeleteFunc(slices.Clone(entries), func(a settings.Allowance) bool { return !coversPath(a, path) })
 		if hidesValues {
 			path = path[:min(len(path), 1)]
@@ -89,8 +92,9 @@ func matchesStep(allowed, edited plan.Step) bool {
 	return allowed.Kind == plan.Each || allowed == edited || isBareIndex
 }
 
-// allowsCode reports whether an entry of a rule could allow what an edit of a resource's block does. The
-// plans cannot tell, because the block may have no instances yet, or may ignore the changes of the argument.
+// allowsCode reports whether one of a rule's allow entries could permit the effect of an edit to a resource block. The
+// plans alone cannot show that effect, because the block may have no instances yet, or may ignore changes to the edited
+// argument.
 func allowsCode(rule settings.ApprovalRule, e Edit) bool {
 	startsAtArgument := func(text string) bool {
 		allowed, err := plan.ParsePath(text)

@@ -36,7 +36,7 @@ type Edit struct {
 	File     string `json:"file"`
 	Block    string `json:"block"`
 	Argument string `json:"argument,omitempty"`
-	Type     string `json:"type,omitempty"` // set for a resource
+	Type     string `json:"type,omitempty"` // the resource's type, if the edited block is a resource
 }
 
 func (e Edit) String() string {

@@ -15,7 +15,8 @@ type Change struct {
 	Author         string
 	AuthorIsWriter bool
 	Pushers        Pushers
-	// Hypothetical means that there is no pull request yet, so that the authors of every rule are assumed.
+	// Hypothetical means that there is no pull request yet, so the change is assumed to come from an author that each
+	// rule accepts.
 	Hypothetical bool
 
 	Fork             bool
@@ -39,7 +40,7 @@ type Pushers struct {
 type Stack struct {
 	Key, Environment string
 	Edited           bool // the change edits the stack's own inputs, and not only a stack that it depends on
-	HidesValues      bool // plan_output is summary
+	HidesValues      bool // the setting plan_output is "summary", so messages must not show the plan's values
 
 	Obstacle Obstacle
 	Outline  *Outline // nil until the stack is planned
@@ -51,7 +52,8 @@ type Stack struct {
 // An Obstacle is a fact about a stack that rules out every approval by rule. It completes a sentence that begins with the stack's key.
 type Obstacle string
 
-// The obstacles. Only [Pending] can go away by itself; the other obstacles need a person's action or a push.
+// The reasons why no rule can approve a stack. Only [Pending] can go away by itself; the others need a person's action
+// or a push.
 const (
 	Failed    Obstacle = "has failed"
 	Denied    Obstacle = "is denied by a policy or a check, or needs an override"
@@ -67,10 +69,10 @@ const (
 
 // A Decision is the result of [Decide].
 type Decision struct {
-	Outcome string                // as in [v1.RuleDecision]
+	Outcome string                // whether a rule approves the change; one of the outcomes of [v1.RuleDecision]
 	Rule    settings.ApprovalRule // the rule that approves, or that comes closest
 	Stack   string                // the key of the stack that Reason is about, or ""
-	Reason  string                // the first thing that needs a person
+	Reason  string                // the first reason why a person, and not a rule, must approve the change
 
 	Waits bool // a rule may still approve later, and no event will announce that
 }
@@ -83,7 +85,8 @@ func (d Decision) Document(commit string) v1.RuleDecision {
 	return v1.RuleDecision{Outcome: d.Outcome, Rule: d.Rule.ID, Commit: commit, Stack: d.Stack, Reason: d.Reason}
 }
 
-// Concerns reports whether a rule is for the author of a change, and for one of its stacks.
+// Concerns reports whether an approval rule matches both the author of a change and at least one of the change's
+// stacks.
 func Concerns(rule settings.ApprovalRule, c Change) bool {
 	hasAuthor := c.Hypothetical || namesAuthor(rule, c.Author) || (AllowsAnyAuthor(rule) && c.AuthorIsWriter)
 	return hasAuthor && slices.ContainsFunc(c.Stacks, func(s Stack) bool { return SelectsStack(rule, s.Key, s.Environment) })
@@ -126,7 +129,7 @@ func rankDecision(d Decision, c Change) (rank int) {
 			}
 		}
 	}
-	if namesAuthor(d.Rule, c.Author) { // among equals, the rule that was written for this author
+	if namesAuthor(d.Rule, c.Author) { // among rules that rank equally, prefer a rule that names the pull request's author
 		rank++
 	}
 	return rank
@@ -178,7 +181,8 @@ func decideRule(rule settings.ApprovalRule, c Change) Decision {
 	return Decision{Outcome: v1.RuleApproved}
 }
 
-// needsPushers is false for a rule that is for every writer, because only writers can push.
+// needsPushers reports whether a rule must check who has pushed to the pull request. A rule that accepts every user
+// with write access need not, because only such users can push.
 func needsPushers(rule settings.ApprovalRule, c Change) bool {
 	return !c.Hypothetical && !AllowsAnyAuthor(rule)
 }
@@ -224,7 +228,8 @@ func checkPlan(rule settings.ApprovalRule, s Stack) (_ Decision, refused bool) {
 	return Decision{}, false
 }
 
-// checkCode looks for the effects that the plans do not show. Every stack must have its outline.
+// checkCode refuses an approval by rule if the change's edits may have effects that its plans do not show. Every stack
+// in c must have a non-nil Outline.
 func checkCode(rule settings.ApprovalRule, c Change) (_ Decision, refused bool) {
 	if c.Code.Obstacle != "" {
 		return needsReview("%s", c.Code.Obstacle), true

@@ -58,17 +58,18 @@ type ResourceChange struct {
 	Values  []Value     `json:"values,omitempty"`
 }
 
-// A Value is a [compare.AttributeEdit].
+// A Value is an attribute that a plan edits. It is the stored form of a [compare.AttributeEdit].
 type Value struct {
 	Path      string `json:"path"`
 	Unknown   bool   `json:"unknown,omitempty"`
 	Sensitive bool   `json:"sensitive,omitempty"`
 }
 
-// NoPlan is the obstacle of an [Outline] whose plan has expired.
+// NoPlan is the reason why no rule can approve a stack whose stored plan has expired. It is used in an [Outline].
 const NoPlan = "the plan is no longer stored"
 
-// Untraced is the HiddenRead of an [Outline] whose plan has no [plan.HiddenCode].
+// Untraced is the value of Outline.HiddenRead when the plan has no [plan.HiddenCode], so that it is unknown whether
+// code that the plan does not show reads other stacks' outputs.
 const Untraced = "code that could not be traced"
 
 // Size counts the outline's changes and values.
@@ -168,8 +169,8 @@ func listValues(p *plan.Plan, c *plan.Change) (values []Value) {
 
 // listOwnFiles returns the files that are part of the stack's local modules, or that give values to its variables.
 func listOwnFiles(p *plan.Plan, dir string, in Inputs, files []string) []string {
-	dirs := map[string]string{"": path.Clean(dir)} // by module address
-	for _, call := range p.Modules {               // a parent comes before its children
+	dirs := map[string]string{"": path.Clean(dir)} // the directory of each local module, by module address
+	for _, call := range p.Modules {               // p.Modules lists a parent module before the modules that it calls
 		parent := call.Address[:max(strings.LastIndex(call.Address, ".module."), 0)]
 		if from, isLocal := dirs[parent]; isLocal && tfconfig.IsLocalSource(call.Source) {
 			dirs[call.Address] = path.Join(from, call.Source)
@@ -185,7 +186,8 @@ func listOwnFiles(p *plan.Plan, dir string, in Inputs, files []string) []string 
 	})
 }
 
-// findHidden returns the HiddenEdit and HiddenRead of an [Outline].
+// findHidden names code whose effects the plan does not show: edit is such code that the change may affect, and read is
+// such code that reads the outputs of other stacks.
 func findHidden(hidden *plan.HiddenCode, in Inputs, code Code) (edit, read string) {
 	if in.Generated {
 		const generated = "the configuration that Terragrunt generates"

@@ -38,8 +38,8 @@ func (index aliasIndex) listKeys(m *hosted.Member) []string {
 	return append(slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == m.Key }), m.Key)
 }
 
-// findHolder returns the number of the subject that has locked a member's stack under any of
-// its keys. It ignores the holder own, and returns 0 if no other subject has the lock.
+// findHolder returns the number of the pull request or branch that has locked a member's stack under any of the stack's
+// keys, or 0. It ignores a lock whose holder's number is own.
 func (index aliasIndex) findHolder(m *hosted.Member, own int) int {
 	for _, key := range index.listKeys(m) {
 		if holder := index.stacks[key].LockedBy; holder != 0 && holder != own {
@@ -49,8 +49,8 @@ func (index aliasIndex) findHolder(m *hosted.Member, own int) int {
 	return 0
 }
 
-// countUnlocks returns how often the aliases of a member's stack have been unlocked in
-// total. [hosted.Member.AliasUnlocks] is the same count from when the rollout began.
+// countUnlocks returns how often the other server stacks that share m's state (its aliases) have been unlocked in
+// total. [hosted.Member.AliasUnlocks] is that total from when the rollout began.
 func (index aliasIndex) countUnlocks(m *hosted.Member) (n int) {
 	for _, key := range index.keys[m.State] {
 		if s := index.stacks[key]; s.Stack != m.Stack {
@@ -60,7 +60,8 @@ func (index aliasIndex) countUnlocks(m *hosted.Member) (n int) {
 	return n
 }
 
-// wasLastHolder reports whether a member's stack has been locked by no subject except the holder own since the member's rollout began.
+// wasLastHolder reports whether a member's stack has been locked only by the pull request or branch with the number
+// own, if at all, since the member's rollout began.
 func (index aliasIndex) wasLastHolder(m *hosted.Member, own int) bool {
 	sameUnlocks := index.stacks[m.Key].Unlocks == m.Unlocks && index.countUnlocks(m) == m.AliasUnlocks
 	return sameUnlocks && index.findHolder(m, own) == 0

@@ -183,7 +183,8 @@ func (st *State) matchesMergedCommit(m *hosted.Member) bool {
 	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
 		return false
 	}
-	// A stack that the commit deletes has a BaseCommit; destroying such a stack does match the commit.
+	// An operation such as a destroy leaves the stack different from the commit. The exception is the destroy of a
+	// stack that the commit deletes, which is recognised by its BaseCommit.
 	if departsFromCommit(m) && m.Operation.BaseCommit == "" {
 		return false
 	}

@@ -26,13 +26,15 @@ type ruleApproval struct {
 	View           approval.View        `json:"view,omitzero"`
 }
 
-// A ruleWait says since when a rollout's rule has waited for a fact that no event announces.
+// A ruleWait records since when an approval rule has been waiting, in one rollout, for a fact that no webhook
+// announces.
 type ruleWait struct {
 	Rollout string    `json:"rollout"`
 	Since   time.Time `json:"since"`
 }
 
-// MayConcernRule reports whether a rule may concern an open pull request. It asks nothing of the forge.
+// MayConcernRule reports whether any approval rule could apply to an open pull request. It makes no request to the
+// forge.
 func (st *State) MayConcernRule() bool { return len(st.listRules(true)) > 0 }
 
 // ListConcernedRules returns the rules for an open pull request's author and stacks.
@@ -40,7 +42,8 @@ func (st *State) ListConcernedRules(users People) []settings.ApprovalRule {
 	return st.listRules(st.isAuthorWriter(users))
 }
 
-// isAuthorWriter asks the forge only if a rule is for every writer.
+// isAuthorWriter reports whether the pull request's author has write access. To save a request to the forge, it returns
+// false unless an approval rule accepts any author with write access.
 func (st *State) isAuthorWriter(users People) bool {
 	return slices.ContainsFunc(st.listRules(true), approvalrule.AllowsAnyAuthor) && users.CanPush(st.PullRequest.Author)
 }
@@ -83,7 +86,8 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	r.ApprovalRule = nil
 	if d.Approves() || d.Outcome == v1.RuleNeedsReview {
 		r.ApprovalRule = new(d.Document(commit))
-		// A cancel still holds the rule back after a push, because bots rebase their branches without being asked.
+		// After a user's cancel, an approval rule may not start an apply even for a later push, because bots rebase
+		// their branches without being asked.
 		isHeld := st.RuleHeld == r.Head || st.KeptOpen
 		mayStart := st.PullRequest.Open && r.Appliable() && !r.Rules.OnMerge && !isHeld
 		r.ApprovalRule.AutoApply = d.Approves() && d.Rule.AutoApply && mayStart && r.AuthorMayApply(users)
@@ -97,7 +101,9 @@ func (st *State) decideOpen(users People) approvalrule.Decision {
 		st.Reviews.recordRule(nil)
 		return approvalrule.Decision{Outcome: v1.RuleNotCovered}
 	}
-	if !st.CanJudgeHead() { // a rule that has only just reached the default branch needs another pass
+	// The head commit cannot be evaluated yet. An approval rule that has only just reached the default branch needs
+	// another pass.
+	if !st.CanJudgeHead() {
 		return approvalrule.Decision{Outcome: v1.RuleUndecided, Waits: !st.ReadsForRule && !r.Busy()}
 	}
 
@@ -106,7 +112,8 @@ func (st *State) decideOpen(users People) approvalrule.Decision {
 	c.Fork = st.PullRequest.Fork
 	c.WithholdsSecrets = st.Repository.WithholdsSecrets
 	for i, m := range r.Members {
-		// The plan would also apply commits that others have merged or pushed.
+		// No rule may approve a stack that has unapplied changes on the base branch, because its plan would also apply
+		// commits that others have merged or pushed.
 		if c.Stacks[i].Obstacle == "" && st.base.mayBeUnapplied(m.Key) && needsCover(m) {
 			c.Stacks[i].Obstacle = approvalrule.Pending
 		}
@@ -136,7 +143,8 @@ func (st *State) decideMerged(tipRules []settings.ApprovalRule) approvalrule.Dec
 	return st.ByRule.decideAgain(tipRules, c)
 }
 
-// decideAgain checks the plans of merged code with the present version of the rule, which may have been narrowed or removed.
+// decideAgain checks the plans of a merged pull request against the current version of the rule that approved it,
+// because that rule may have been narrowed or removed since.
 func (a *ruleApproval) decideAgain(rules []settings.ApprovalRule, c approvalrule.Change) approvalrule.Decision {
 	c.AuthorIsWriter = a.AuthorIsWriter
 	c.Pushers = a.Pushers
@@ -152,7 +160,8 @@ func (rv *Reviews) observeRule(d approvalrule.Decision, commit string) {
 	}
 }
 
-// requesterRefusals is the gate's requester layer for the apply in progress.
+// requesterRefusals returns the reasons why the user or approval rule that started the apply in progress may no longer
+// continue it.
 func (st *State) requesterRefusals(users People) []problem.Notice {
 	r := st.Rollout
 	if r.AppliedByRule == "" {
@@ -185,12 +194,12 @@ func (st *State) DecideRuleApply(users People) (*Apply, error) {
 	if waits || blocked || users.Err() != nil {
 		return nil, users.Err()
 	}
-	waits = true // schedule another pass, in case another subject takes the locks first
+	waits = true // schedule another pass, in case another pull request or branch locks the stacks first
 	return &Apply{Selected: selected, rule: r.ApprovalRule.Rule, keepOpen: st.KeptOpen}, nil
 }
 
-// resumeRuleMerge asks for the merge of a head that has nothing left to apply, because a rule has applied an earlier
-// head. Bots rebase their branches.
+// resumeRuleMerge requests the automatic merge of the pull request's new head commit, if an approval rule has applied
+// an earlier head. Bots rebase their branches, which leaves the new head with nothing to apply.
 func (g *Gate) resumeRuleMerge(r *hosted.Rollout) {
 	if g.RuleApplied && r.Rules.AutoMerge != "" && !g.KeptOpen && g.Merge.Head != r.Head {
 		g.Merge = pendingMerge{Head: r.Head}
@@ -208,7 +217,8 @@ func (g *Gate) noteRuleWait(rollout string, now time.Time, waits bool) {
 	}
 }
 
-// ruleInterval returns when a waiting rule reads the pull request again. The delay doubles up to the poll interval.
+// ruleInterval returns how long to wait before reading the pull request again for an undecided approval rule, and
+// whether to wait at all. The delay doubles up to the poll interval.
 func (st *State) ruleInterval() (_ time.Duration, waits bool) {
 	waited := st.Read.Sub(st.RuleWait.Since)
 	return min(max(waited, time.Second), st.Poll), st.RuleWait.Rollout != "" && waited < checksPollTime && st.PullRequest.Open
@@ -222,7 +232,8 @@ func (st *State) ListRuleSources() hosted.Members {
 	})
 }
 
-// describeRule returns the rule's approval of a merged pull request, if it was given to the stack's last plan there.
+// describeRule returns the approval that a rule gave to a merged pull request, or nil unless that approval covers the
+// pull request's last plan of the stack m.
 func (c Contributor) describeRule(m *hosted.Member) *ruleApproval {
 	if c.ByRule == nil || c.ByRule.View.Head != c.PullRequest.Head || !c.ByRule.View.Shows(approval.Plan{Key: m.Key, Run: m.Run}) {
 		return nil

@@ -19,7 +19,8 @@ const approversMax = 100
 
 // Reviews is the part of a [Record] that ties a pull request's approvals to the plans that the reviewers could see.
 type Reviews struct {
-	Ledger   *approval.Ledger    `json:"ledger,omitempty"`   // nil until [Reviews.OpenLedger], and for subjects other than pull requests
+	// The record of approvals; nil until [Reviews.OpenLedger], and for anything but a pull request.
+	Ledger   *approval.Ledger    `json:"ledger,omitempty"`
 	Standing []forge.Review      `json:"standing,omitempty"` // every approval read so far; kept only for a forge that forgets revoked approvals
 	Consent  hosted.MergeConsent `json:"consent,omitzero"`
 	SameCode sameCode            `json:"same_code,omitzero"`
@@ -34,7 +35,8 @@ type Reviews struct {
 	counted *reviewFacts // the approvals as counted in this pass; nil if the pass has not read the forge
 }
 
-// noteDivergence makes the gate refuse the requests that it answers next, because a plan has changed after it was reviewed.
+// noteDivergence records that a plan has changed after it was reviewed. The gate then refuses the requests to approve
+// or apply that it answers next.
 func (rv *Reviews) noteDivergence() { rv.Diverged = true }
 
 // voidAll voids every approval of the pull request.
@@ -48,8 +50,9 @@ func (rv *Reviews) voidAll() {
 // requireAtMerge adds the requirements of a rollout's stacks to the requirements that the apply of the merge must meet.
 func (rv *Reviews) requireAtMerge(r *hosted.Rollout) { rv.Consent.Require(r) }
 
-// SettleApprovals ends the effect of a plan that exceeded its preview, so that later requests to approve or apply count
-// again. Call it after the gate has refused this pass's requests, whose authors may not have seen the changed plan.
+// SettleApprovals lets requests to approve or apply count again after a plan has had more changes than its reviewed
+// preview. Call it after the gate has refused the requests already received, whose authors may not have seen the
+// changed plan.
 func (rv *Reviews) SettleApprovals() { rv.Diverged = false }
 
 // TrackReviews returns the approvals, dismissals and requests for changes among the forge's reviews, oldest first.
@@ -99,13 +102,16 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 	}
 	st.Reviews.recordApprovals(st.Rollout, st.PullRequest.Head, reviews, users)
 	st.addFirstPlans()
-	if st.Ledger.Shown.Lost { // the lost server may have applied this head, or seen it cancelled
+	// After a restore from a backup, keep approval rules from applying this head commit. Since the backup, the server
+	// may have applied it, or a user may have cancelled its apply.
+	if st.Ledger.Shown.Lost {
 		st.Gate.holdRule(st.PullRequest.Head)
 	}
 }
 
 // forgetRestore lets new approvals count after a restore from a backup, provided that the ledger has no approvals yet.
-// Call it only if the pull request has no sticky comment, which proves that the lost server showed no plans.
+// Call it only if the pull request has no comment with Assize's plans, which proves that no plans were shown since the
+// backup.
 func (rv *Reviews) forgetRestore() {
 	if rv.Ledger.Shown.Lost && len(rv.Ledger.Entries) == 0 {
 		rv.Ledger = &approval.Ledger{VoidFirst: rv.Ledger.VoidFirst}
@@ -238,7 +244,7 @@ func (st *State) recordReview(m *run.Membership) {
 		}
 	}
 	if m.ApprovalRule != nil {
-		reviewers = append(reviewers, "rule "+m.ApprovalRule.ID) // no login has a space
+		reviewers = append(reviewers, "rule "+m.ApprovalRule.ID) // no login contains a space, so the rule's entry cannot be mistaken for a user
 	}
 	for _, user := range st.Rollout.Approvers {
 		reviewers = append(reviewers, user.Name)

@@ -19,7 +19,8 @@ type pendingMerge struct {
 	Refused  string    `json:"refused,omitempty"`  // the digest of the reasons for which the last attempt to merge was refused
 	Reported string    `json:"reported,omitempty"` // the digest of the reasons that were last reported in a reply
 
-	WithoutApply bool `json:"without_apply,omitempty"` // an approval has asked for the merge, and no apply has
+	// The merge was triggered by an approval of the pull request, and not by an apply.
+	WithoutApply bool `json:"without_apply,omitempty"`
 }
 
 // mayMergeWithoutApply reports whether an approval is enough to merge the pull request, because none of its stacks has changes.

@@ -167,8 +167,9 @@ func (g *Gate) cancelAll() {
 	g.MergeCancelled = g.MergeApply
 }
 
-// dropCancelledMergeApply ends a cancelled apply of the merge. Call it only after the pass has scanned the merge,
-// because the pass records the requirements that held at the merge only while that apply is waiting.
+// dropCancelledMergeApply clears the apply that follows a pull request's merge, if a user has cancelled that apply.
+// Call it only after the merge commit has been scanned, because the requirements that held at the merge are recorded
+// only while the apply is still waiting.
 func (g *Gate) dropCancelledMergeApply() {
 	if g.MergeCancelled {
 		g.MergeApply = false

@@ -46,11 +46,12 @@ func (st *State) adoptApply() {
 		return
 	}
 	st.openApply()
-	r.OpenApply.AppliesBefore = 0 // the older release has not stored which of the applied stacks belong to this apply
+	r.OpenApply.AppliesBefore = 0 // an older release started this apply, and did not store which of the applied stacks belong to it
 }
 
-// listAwaitingApply returns the merged pull requests that wait for a branch's apply: requestedOn, on which the apply
-// was requested, unless it is 0; and the newest pull requests whose notices say that a selected stack is not applied.
+// listAwaitingApply returns the numbers of the merged pull requests that wait for the result of a branch's apply. They
+// are requestedOn, the pull request on which the apply was requested (unless it is 0), and the newest pull requests
+// with a comment from Assize that says a selected stack is not applied.
 func (b *Branch) listAwaitingApply(selected []string, requestedOn int) (numbers []int) {
 	if requestedOn != 0 {
 		numbers = append(numbers, requestedOn)
@@ -76,7 +77,9 @@ func (st *State) closeApply() {
 	r.OpenApply = nil
 	r.Recorded = true
 	n := st.describeClosing(a)
-	if !r.Busy() || len(n.failed) > 0 { // the closing comment already reports the verdict's cause
+	// The comment that reports the end of the apply already gives the result, so no separate notification of the plans
+	// is needed.
+	if !r.Busy() || len(n.failed) > 0 {
 		r.AwaitsFirstPlans = false
 	}
 
@@ -104,7 +107,9 @@ func (st *State) describeClosing(a *hosted.OpenApply) notification {
 	for _, m := range r.Members {
 		switch {
 		case !slices.Contains(a.Selected, m.Key):
-		case hasProblem(m), m.FailedInApply(), m.Is(v1.StackUncertain): // a skip may have followed the failure in the same pass
+		// Count the stack as failed even if it is now skipped, because a user may have skipped it right after the
+		// failure.
+		case hasProblem(m), m.FailedInApply(), m.Is(v1.StackUncertain):
 			n.failed = append(n.failed, m)
 			failures = append(failures, describeStack(m, describeFailure(m, a.HasApplied(m))))
 		case slices.Contains(unapplied, m.Key) || !m.Is(api.StackApplied, api.StackUnchanged):
@@ -184,7 +189,8 @@ func (st *State) adviseAfterApply() string {
 		return first + "Assize plans again, because " + cmp.Or(r.StaleCause, string(replaced)) + ". Review the new plans, then comment `assize apply` for anything that is left."
 	case r.Busy():
 		return first + cmp.Or(r.NextStep, "Wait for the remaining plans, and review them.")
-	case onBranch && r.Status == v1.RolloutFailed: // the rollout's own next step is for users of the server
+	// Do not use r.NextStep, which is written for users of the server and not for readers of the merged pull request.
+	case onBranch && r.Status == v1.RolloutFailed:
 		return first + "Open a pull request with a fix, or comment `assize plan` to try again."
 	case onBranch:
 		return "Review the remaining plans and resolve any blockers below, then comment `assize apply`."

@@ -12,20 +12,27 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A CommandEffect is the work that a command leaves to the driver. At most one field is set.
+// A CommandEffect is the work that remains after a user's command has been handled, and that needs I/O by the caller.
+// At most one field is set.
 type CommandEffect struct {
-	Apply       *Command // the driver passes this command to [State.DecideApply], once it has read the gate's facts
-	Skip        *Command // the driver passes this command to [State.DecideSkip]
-	Cancel      *Command // the driver passes this command to [State.DecideCancel]
-	Unlock      *Unlock
-	Override    []*hosted.Member // the driver reads the runs of these stacks, and passes them to [State.SelectOverrides]
-	ForceUnlock *hosted.Member   // the driver looks for an unfinished run of this stack, and passes it to [State.DecideForceUnlock]
+	// An apply command, which the caller passes to [State.DecideApply] once it has read the facts that the apply gate
+	// needs.
+	Apply  *Command
+	Skip   *Command // a skip command, which the caller passes to [State.DecideSkip]
+	Cancel *Command // a cancel command, which the caller passes to [State.DecideCancel]
+	Unlock *Unlock
+	// The stacks of an override command; the caller reads their runs, and passes the runs to [State.SelectOverrides].
+	Override []*hosted.Member
+	// The stack to force-unlock; the caller looks for its unfinished run, and passes that run to
+	// [State.DecideForceUnlock].
+	ForceUnlock *hosted.Member
 }
 
-// An Unlock asks the driver to release the pull request's locks on the stacks with these Keys.
+// An Unlock asks the caller to release the pull request's locks on the stacks with these Keys.
 type Unlock struct{ Keys, applied []string }
 
-// RunCommand carries out a command as far as it can without I/O, and returns the work that is left to the driver.
+// RunCommand carries out a user's command as far as it can without I/O, and returns the work that is left to the
+// caller.
 func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
 	case c.Verb == hosted.VerbHelp:
@@ -101,7 +108,8 @@ func (st *State) ConfirmUnlock(u *Unlock) {
 	keys := u.Keys
 	applied := u.applied
 	reply := "Unlocked " + report.StackList(keys) + "."
-	// Warn now, because closing the pull request warns only about the applied stacks that it still has locked.
+	// Warn about applied but unmerged stacks as they are unlocked, because the warning given when the pull request is
+	// closed covers only the stacks that are still locked.
 	if len(applied) > 0 && !st.PullRequest.Merged {
 		reply += " **This pull request has applied** " + report.StackList(applied) + ". Unless it is merged first, the next apply of these stacks may revert the changes."
 	}

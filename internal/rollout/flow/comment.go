@@ -40,7 +40,7 @@ func (in *Inbox) markRead(id int64) (isNew bool) {
 type Command struct {
 	hosted.Command
 	Account int64    // the forge's ID of the comment's author
-	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
+	Aliased []string // set by the caller: the keys of the stacks whose alias on the default branch is Project.Name
 
 	login   string // the comment's author; "" for a command that is not a comment
 	audit   int    // for a command from a comment, the index of its entry in Effects.Audit

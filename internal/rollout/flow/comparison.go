@@ -27,14 +27,14 @@ func ListDropped(approved, r *hosted.Rollout) (keys []string) {
 	return keys
 }
 
-// A Comparison asks the driver to find out whether a stack's new plan has changes that an earlier plan did not show.
+// A Comparison asks the caller to find out whether a stack's new plan has changes that an earlier plan did not show.
 type Comparison struct {
 	Run    string // the ID of the run that made the earlier plan; "" if the stack had no earlier plan
 	Edited bool   // the two plans are of different commits, so every difference is reported, not only additional changes
 }
 
-// SelectComparison returns the earlier plan with which the driver must compare a stack's new plan, or nil if
-// no comparison is needed. approved is the rollout that was last approved, and is empty if there is none.
+// SelectComparison returns the earlier plan with which the caller must compare a stack's new plan, or nil if no
+// comparison is needed. approved is the rollout that was last approved, and is empty if there is none.
 func (st *State) SelectComparison(m *hosted.Member, x *run.Remote, approved *hosted.Rollout) *Comparison {
 	switch {
 	case m.Linked: // an approval on the forge never covers the apply of a linked stack

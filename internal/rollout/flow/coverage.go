@@ -38,7 +38,9 @@ func describeView(r *hosted.Rollout) (approval.View, approval.Progress) {
 		}
 	}
 	for _, m := range r.DestroyPreview.Members {
-		if isPreviewReady(m) { // an unfinished preview is not announced, so an early approval never covers its destroy
+		// Record only finished destroy previews. An unfinished preview is not announced either, so an approval given
+		// before it is ready never covers its destroy.
+		if isPreviewReady(m) {
 			v.Runs[m.Key] = m.Run
 			v.Operations[m.Key] = digestOperation(m.Operation)
 		}
@@ -97,7 +99,8 @@ func describePlan(m *hosted.Member, heads []string) approval.Plan {
 
 	p.Run = m.Run
 	p.Destroys = m.Summary == nil || m.Summary.Destroy+m.Summary.Invoke > 0
-	// If the plan exceeds its preview, ignore the comparisons with earlier plans: an unknown value in those plans may hide the excess.
+	// If the plan has changes that its preview did not show, ignore the comparisons with earlier plans, because an
+	// unknown value in those plans may hide the extra changes.
 	if m.Difference == "" {
 		p.Within = m.Within
 	}
@@ -112,7 +115,7 @@ func (rv *Reviews) planOf(head string, m *hosted.Member) approval.Plan {
 }
 
 // ListUncompared returns the IDs of the earlier runs that users have seen for a stack, and that have not been compared
-// with the stack's current plan yet. The driver compares them, and stores the results in [hosted.Member.Within].
+// with the stack's current plan yet. The caller compares them, and stores the results in [hosted.Member.Within].
 func (st *State) ListUncompared(m *hosted.Member) (runs []string) {
 	ledger := st.Ledger
 	if source := st.Push.sourceOf(st.Rollout, m); source != nil {

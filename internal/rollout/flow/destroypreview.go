@@ -19,8 +19,8 @@ import (
 // previewBytes is the part of the sticky comment that the previews may take.
 const previewBytes = comment.PullRequestMax / 2
 
-// SelectDestroyPreview returns the selection of the base commit that has the stacks which the new rollout r deletes,
-// and reports whether any of them needs a preview.
+// SelectDestroyPreview selects the stacks that the new rollout r deletes, at the base commit that still has them, so
+// that their destroy can be previewed. It reports whether any stack needs such a preview.
 func (st *State) SelectDestroyPreview(r *hosted.Rollout) (s hosted.Selection, needed bool) {
 	pr := st.PullRequest
 	if !pr.Open || pr.Fork || st.Repository.PlanOnly || r.Error != "" {
@@ -34,22 +34,25 @@ func (st *State) SelectDestroyPreview(r *hosted.Rollout) (s hosted.Selection, ne
 	return s, len(s.Named) > 0
 }
 
-// AddDestroyPreview gives the new rollout r the deleted stacks to preview. It takes them from base, the rollout that the driver
-// has resolved from [State.SelectDestroyPreview]. If base has failed, there are none, and assize destroy would report the error.
+// AddDestroyPreview gives the new rollout r the deleted stacks to preview. It takes them from base, the rollout that
+// the caller has resolved from [State.SelectDestroyPreview]. If base has failed, there are none, and assize destroy
+// would report the error.
 func AddDestroyPreview(r, base *hosted.Rollout) {
 	abandoned := r.ListAbandoned()
 	var previews hosted.Members
 	for _, m := range base.Members {
 		deleted := slices.ContainsFunc(abandoned, func(gone api.RemovedStack) bool { return r.CoversRemoved(gone, m.Key) })
 		planned := slices.ContainsFunc(r.Members, func(other *hosted.Member) bool { return other.Key == m.Key || other.MovedFrom == m.Key })
-		if !deleted || planned || len(previews) == requestedMax { // requestedMax also limits the stacks that a pull request can destroy
+		// Preview at most requestedMax stacks, because a pull request cannot destroy more stacks than that.
+		if !deleted || planned || len(previews) == requestedMax {
 			continue
 		}
 		m.Operation = &api.Operation{Destroy: true, BaseCommit: base.Commit}
 		m.Archive = base.Archive
 		m.After = nil
 		m.Reads = nil
-		m.MinimalRefresh = false // the real plan refreshes fully, and would differ
+		// Refresh fully, as the real destroy plan does, or that plan could differ from its preview.
+		m.MinimalRefresh = false
 		previews = append(previews, m)
 	}
 	if len(previews) > 0 {
@@ -66,7 +69,7 @@ func (st *State) SelectDuePreviews() (due []*hosted.Member) {
 	for _, m := range r.DestroyPreview.Members {
 		if m.Is(v1.StackPending) && !r.Holds(m) {
 			due = append(due, m)
-			st.ScheduleAfter(st.Poll) // runs may be paused
+			st.ScheduleAfter(st.Poll) // check again later, because the preview cannot start while runs are paused
 		}
 	}
 	return due
@@ -87,7 +90,9 @@ func (st *State) SelectChangedPreviews(runs []hosted.RunProgress) (changed []*ho
 func (st *State) ObservePreview(m *hosted.Member, x *run.Remote) {
 	st.Rollout.DestroyPreview.AsRollout().Observe(m, x)
 	if isPreviewReady(m) {
-		st.Hinted = true // read the approvals before the comment shows the preview, so that each is tied to what its reviewer saw
+		// Read the approvals again before the comment shows the destroy preview, so that each approval is tied to the
+		// plans that its reviewer saw.
+		st.Hinted = true
 	}
 }
 

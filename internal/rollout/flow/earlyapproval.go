@@ -15,7 +15,8 @@ func plannedCode(r *hosted.Rollout) approval.Code {
 	return approval.Code{Commit: r.Commit, MergedWith: r.MergedWith}
 }
 
-// plansHead reports whether the subject has a rollout of the pull request's current head commit, and that rollout has not ended.
+// plansHead reports whether there is a rollout of the pull request's current head commit, and that rollout has not
+// ended.
 func (st *State) plansHead() bool {
 	r := st.Rollout
 	return r != nil && !r.Retired() && r.Head == st.PullRequest.Head
@@ -36,7 +37,8 @@ func (st *State) addFirstPlans() {
 	st.Reviews.coverFirstPlans(st.Rollout, affected)
 }
 
-// coverFirstPlans gives each approval that still waits for plans the finished plans of the affected stacks.
+// coverFirstPlans extends each approval that was given before the plans were ready to the finished plans of the
+// affected stacks.
 func (rv *Reviews) coverFirstPlans(r *hosted.Rollout, affected []string) {
 	v, progress := describeView(r)
 	v.Unfinished = len(progress.Planning) > 0
@@ -45,8 +47,9 @@ func (rv *Reviews) coverFirstPlans(r *hosted.Rollout, affected []string) {
 	}
 }
 
-// ListAnnouncedCode returns the code that was announced to early approvals and that differs from the code now planned, because the head
-// was merged with another base commit. The driver compares each entry with the planned code, and calls [State.ObserveAnnouncedCode].
+// ListAnnouncedCode returns the code that was announced to early approvals and that differs from the code now planned,
+// because the head was merged with another base commit. The caller compares each entry with the planned code, and calls
+// [State.ObserveAnnouncedCode].
 func (st *State) ListAnnouncedCode() []approval.Code {
 	if !st.plansHead() {
 		return nil
@@ -54,8 +57,9 @@ func (st *State) ListAnnouncedCode() []approval.Code {
 	return st.Ledger.ListAnnouncedCode(st.Rollout.Head, plannedCode(st.Rollout))
 }
 
-// ObserveAnnouncedCode takes the difference between the code that was announced to early approvals and the code
-// that is now planned. Those approvals then cover the first plans only of the stacks whose inputs are unchanged.
+// ObserveAnnouncedCode handles a change of the planned code since approvals were given without any plan being ready.
+// change is the difference from the earlier code. Those approvals then cover the first plans only of the stacks whose
+// inputs are unchanged.
 func (st *State) ObserveAnnouncedCode(earlier approval.Code, change CodeChange) {
 	st.Reviews.followCode(st.Rollout, earlier, change)
 	st.addFirstPlans()

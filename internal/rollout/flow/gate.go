@@ -13,10 +13,12 @@ import (
 
 // Gate is the part of a [Record] that holds the applies and the merge that users have asked for, but that cannot start yet.
 type Gate struct {
-	Waiting    *waitingApply `json:"waiting,omitempty"`
-	Merge      pendingMerge  `json:"merge,omitzero"`
-	KeptOpen   bool          `json:"kept_open,omitempty"`   // a cancel or the latest apply command has turned off the automatic merge, and applies by rule
-	MergeApply bool          `json:"merge_apply,omitempty"` // the pull request is merged, and the apply that follows the merge still waits for plans or locks
+	Waiting *waitingApply `json:"waiting,omitempty"`
+	Merge   pendingMerge  `json:"merge,omitzero"`
+	// A cancel, or the latest apply command, has turned off both the automatic merge and the applies that approval
+	// rules start.
+	KeptOpen   bool `json:"kept_open,omitempty"`
+	MergeApply bool `json:"merge_apply,omitempty"` // the pull request is merged, and the apply that follows the merge still waits for plans or locks
 
 	MergeCancelled bool `json:"merge_cancelled,omitempty"` // a comment has cancelled the apply that follows the merge, and MergeApply is not cleared yet
 
@@ -52,8 +54,8 @@ func (g *Gate) observeStart(r *hosted.Rollout, a *Apply) {
 	}
 }
 
-// An Apply is a request to apply stacks that the gate has allowed. The driver tries to lock
-// the stacks, and then calls [State.StartApply].
+// An Apply is a request to apply stacks that the gate has allowed. The caller tries to lock the stacks, and then calls
+// [State.StartApply].
 type Apply struct {
 	Selected []string
 
@@ -91,8 +93,8 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	return a, err
 }
 
-// IsMergeApplyDue reports whether the apply that follows a merge can go to the gate: its
-// plans are ready, and no other subject has locked its stacks.
+// IsMergeApplyDue reports whether the apply that follows a merge can go to the gate: its plans are ready, and no other
+// pull request or branch has locked its stacks.
 func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
 	if !st.MergeApply {
@@ -109,7 +111,8 @@ func (st *State) haltApply(refusals []problem.Notice) {
 		st.adoptApply()
 		st.Rollout.OpenApply.Stops = refusals
 		st.Rollout.Selected = nil
-		// The base branch has changed a stack, and planning the new merge result had to wait for this apply; do that soon.
+		// The base branch changed a stack during the apply, which delayed planning the pull request against the new
+		// base. Schedule that plan now that the apply has stopped.
 		if isBehind(st.Rollout) {
 			st.ScheduleAfter(time.Second)
 		}
@@ -225,8 +228,8 @@ func (st *State) refuseApply(refusals []problem.Notice) {
 	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
-// StartApply starts an apply whose stacks the driver has locked. If another subject took the
-// locks first, a user's apply is refused, and the apply that follows a merge is retried.
+// StartApply starts an apply whose stacks the caller has locked. If another pull request or branch took the locks
+// first, a user's apply is refused, and the apply that follows a merge is retried.
 func (st *State) StartApply(a *Apply, locked bool) {
 	r := st.Rollout
 	if !locked {
@@ -237,7 +240,7 @@ func (st *State) StartApply(a *Apply, locked bool) {
 		return
 	}
 
-	st.closeApply() // the previous apply may have ended in this pass
+	st.closeApply() // report the end of the previous apply first, in case that apply has only just ended
 	r.Selected = a.Selected
 	r.AppliedBy = a.requester
 	r.AppliedByRule = a.rule

@@ -33,13 +33,14 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 		}
 	}
 
-	// The rollout may have begun before the base branch's subject had read its newest commit, so update what it inherits.
+	// Update what the rollout inherits from the base branch's unapplied changes, because the rollout may have begun
+	// before the server had processed that branch's newest commit.
 	if st.Rollout != nil {
 		st.InheritPending(st.Rollout)
 	}
 
-	// Add the operations of the merged pull requests that the base branch's subject has not
-	// taken over yet. That subject may lag behind, for example while its own apply runs.
+	// Add the operations of the merged pull requests that the base branch's record has not taken over yet. That record
+	// may lag behind, for example while the branch's own apply runs.
 	for _, other := range others {
 		pr := other.PullRequest
 		mergedIntoBase := pr.Merged && pr.Base == st.PullRequest.Base

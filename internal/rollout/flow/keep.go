@@ -63,8 +63,8 @@ func (st *State) OfferPlans(next *hosted.Rollout, affected []*hosted.Member) {
 	}
 }
 
-// WantsOffered reports whether a stack should reuse the plan from before a push: the plan must be recent, and the
-// stack must not have drifted. The driver must still check that the plan's states and variables are unchanged.
+// WantsOffered reports whether a stack should reuse the plan from before a push: the plan must be recent, and the stack
+// must not have drifted. The caller must still check that the plan's states and variables are unchanged.
 func (st *State) WantsOffered(m *hosted.Member) bool {
 	if m.Offered == nil || !m.Is(v1.StackPending) {
 		return false

@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// AdoptRollout makes r the subject's current rollout. It records each stack's unlock counts,
-// so that later passes can tell whether another subject has held the stack since.
+// AdoptRollout makes r the current rollout. It records how often each stack has been unlocked, so that later passes can
+// tell whether another pull request or branch has held the stack's lock since.
 func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 	r.ID = id
 	r.URL = url
@@ -48,8 +48,8 @@ func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 	}
 }
 
-// StopRollout keeps the current rollout from starting more runs. It reports false if the
-// subject has no rollout, or if the rollout has already ended.
+// StopRollout keeps the current rollout from starting more runs. It reports false if there is no rollout, or if the
+// rollout has already ended.
 func (st *State) StopRollout() bool {
 	r := st.Rollout
 	if r == nil || r.Retired() {

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// LockHolder returns the number under which the subject locks stacks: a pull request's own
-// number, or the one number that all branches share.
+// LockHolder returns the number that identifies this pull request or branch as the holder of stack locks: a pull
+// request's own number, or the one number that all branches share.
 func (st *State) LockHolder() int {
 	if st.Kind == v1.RolloutPush {
 		return v1.HeldByDefaultBranch
@@ -19,12 +19,12 @@ func (st *State) LockHolder() int {
 	return st.PullRequest.Number
 }
 
-// mayApply reports whether the subject can still start an apply, and so may still lock stacks.
+// mayApply reports whether the pull request or branch can still start an apply, and so may still lock stacks.
 func (st *State) mayApply() bool {
 	return st.PullRequest.Open || st.MergeApply || len(st.Push.Pending) > 0
 }
 
-// HeldStacks returns the sorted keys of the stacks that the subject has locked.
+// HeldStacks returns the sorted keys of the stacks that this pull request or branch has locked.
 func (st *State) HeldStacks() (keys []string) {
 	for key, s := range st.Stacks {
 		// Match by stack ID too, because a lock stays with a stack whose key is renamed.
@@ -41,13 +41,14 @@ func (st *State) HeldStacks() (keys []string) {
 	return keys
 }
 
-// appliedStacks returns the keys of the stacks that the subject has locked and whose infrastructure it may have changed.
+// appliedStacks returns the keys of the stacks that this pull request or branch has locked, and whose infrastructure it
+// may have changed.
 func (st *State) appliedStacks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return !st.Stacks[key].Applied })
 }
 
-// UnappliedLocks returns the keys of the stacks that the subject has locked but not applied.
-// The driver releases these locks when a new rollout begins.
+// UnappliedLocks returns the keys of the stacks that this pull request or branch has locked but not applied. The caller
+// releases these locks when a new rollout begins.
 func (st *State) UnappliedLocks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return st.Stacks[key].Applied })
 }
@@ -61,8 +62,8 @@ func (st *State) FinishedLocks() []string {
 	return st.HeldStacks()
 }
 
-// SelectLateLocks returns the apply in progress if one of the stacks that are due to be applied
-// is not locked by the subject yet, so that the driver can lock it. Otherwise it returns nil.
+// SelectLateLocks returns the apply in progress if one of the stacks that are due to be applied is not locked by this
+// pull request or branch yet, so that the caller can lock that stack. Otherwise it returns nil.
 func (st *State) SelectLateLocks(due []*hosted.Member) *Apply {
 	if !slices.ContainsFunc(due, func(m *hosted.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
 		return nil
@@ -70,7 +71,7 @@ func (st *State) SelectLateLocks(due []*hosted.Member) *Apply {
 	return &Apply{Selected: st.Rollout.Selected}
 }
 
-// HaltWithoutLocks stops the apply in progress, because another subject has locked its stacks first.
+// HaltWithoutLocks stops the apply in progress, because another pull request or branch has locked its stacks first.
 func (st *State) HaltWithoutLocks() {
 	st.haltApply([]problem.Notice{justLocked()})
 	st.ScheduleAfter(time.Second)
@@ -80,8 +81,8 @@ func justLocked() problem.Notice {
 	return problem.Notice{What: hosted.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
 }
 
-// announceRelease replies when a pull request that was waiting for another subject's lock has its
-// new plans. A reply is needed because a forge notifies nobody of an edit to the sticky comment.
+// announceRelease replies when a pull request that was waiting for a locked stack has its new plans. A reply is needed
+// because a forge notifies nobody when Assize only edits its existing comment.
 func (st *State) announceRelease() {
 	r := st.Rollout
 	if r.Busy() || r.Stale || r.Error != "" {
@@ -102,7 +103,8 @@ func isLocked(members []*hosted.Member) bool {
 	return slices.ContainsFunc(members, func(m *hosted.Member) bool { return m.LockedBy != 0 })
 }
 
-// ObserveUnlock updates the pass's copy of the server's stacks after the subject has released its locks on some of them.
+// ObserveUnlock updates the in-memory copy of the server's stacks after this pull request or branch has released its
+// locks on the stacks in keys.
 func (st *State) ObserveUnlock(keys []string) {
 	for _, key := range keys {
 		s := st.Stacks[key]
@@ -113,7 +115,8 @@ func (st *State) ObserveUnlock(keys []string) {
 		if st.Rollout == nil {
 			continue
 		}
-		// Count the unlock in the members too, so that the subject's own unlock does not outdate its plans.
+		// Raise the unlock counts that the rollout has recorded too. Otherwise this unlock would look like that of
+		// another pull request, and would outdate the rollout's plans.
 		for _, m := range st.Rollout.Members {
 			if s.State.ID != "" && s.State == m.State && s.Stack != m.Stack {
 				m.AliasUnlocks++

@@ -10,14 +10,15 @@ import (
 
 const closedReply = "This pull request is closed. Open another one to plan or apply."
 
-// ForwardCommands handles the commands on a closed or merged pull request. It returns the plain plan, apply and cancel commands
-// of a merged pull request, which the driver forwards to the base branch's subject. It replies to all other commands.
+// ForwardCommands handles the commands on a closed or merged pull request. It returns the plain plan, apply and cancel
+// commands of a merged pull request, which the caller queues for the base branch. It replies to all other commands.
 func (st *State) ForwardCommands(commands []Command, users People) (forwarded []hosted.Command, _ error) {
 	for _, c := range commands {
 		if st.refuseInTrial(c) {
 			continue
 		}
-		if c.Verb == hosted.VerbCancel && st.Rollout != nil && len(st.Rollout.Keys(api.StackApplying)) > 0 { // an apply has outlasted the pull request
+		// The pull request was closed or merged while its own apply is still running, so cancel that apply.
+		if c.Verb == hosted.VerbCancel && st.Rollout != nil && len(st.Rollout.Keys(api.StackApplying)) > 0 {
 			if _, err := st.DecideCancel(c, nil, users); err != nil {
 				return nil, err
 			}
@@ -55,9 +56,9 @@ func (st *State) describeClosed(c Command) string {
 	return closedReply
 }
 
-// MergedSubject returns the name of the branch subject that plans what the pull request's merge
-// has left unapplied, or "" if there is none. A pull request that was never planned does not
-// know the default branch's name, and is assumed to have been merged into the default branch.
+// MergedSubject returns the name under which the server processes the branch that the pull request was merged into, or
+// "" if there is none. That branch plans what the merge has left unapplied. A pull request that was never planned does
+// not know the default branch's name, and is assumed to have been merged into the default branch.
 func (st *State) MergedSubject() string {
 	switch pr := st.PullRequest; {
 	case !pr.Merged:
@@ -70,20 +71,20 @@ func (st *State) MergedSubject() string {
 	return ""
 }
 
-// HandsOver reports whether a merged pull request must wake its base branch's subject. It
-// must once it has nothing left to plan or apply, and also while its runs are held up.
+// HandsOver reports whether a merged pull request must trigger the processing of its base branch. It must do so once it
+// has nothing left to plan or apply, and also while its runs are held up.
 func (st *State) HandsOver() bool {
 	r := cmp.Or(st.Rollout, &hosted.Rollout{})
 	finished := !st.MergeApply && !r.Busy()
 	return st.MergedSubject() != "" && (finished || r.Members.Waits())
 }
 
-// verbRecheck is the command that tells a branch's subject to treat a stack as pending again.
+// verbRecheck is the internal command that makes a branch treat one of its stacks as unapplied (pending) again.
 const verbRecheck = "recheck"
 
-// SelectRechecks returns the commands that make the base branch's subject plan stacks again, to be
-// sent before those stacks are unlocked. They are needed after a merged pull request has applied an
-// operation such as a destroy: the branch may have found the stack up to date before that apply.
+// SelectRechecks returns the commands that make the base branch plan stacks again, to be sent before those stacks are
+// unlocked. They are needed after a merged pull request has applied an operation such as a destroy, because the branch
+// may have found the stack up to date before that apply.
 func (st *State) SelectRechecks(released []string) (commands []hosted.Command) {
 	r := st.Rollout
 	if r == nil || !r.Rules.OnMerge || st.MergedSubject() == "" {

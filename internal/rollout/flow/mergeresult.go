@@ -26,9 +26,9 @@ func (st *State) MayKeepMerge() bool {
 	return !destroys || r.Status == v1.RolloutApplying
 }
 
-// NeedsNewMerge reports whether the pull request should now be merged with the base branch's tip
-// and planned again, because the base has changed one of its stacks. It is false during an apply,
-// and for a stack that another subject holds, because the new plan would soon be outdated again.
+// NeedsNewMerge reports whether the pull request should now be merged with the base branch's tip and planned again,
+// because the base has changed one of its stacks. It is false during an apply, and for a stack that another pull
+// request or branch holds, because the new plan would soon be outdated again.
 func (st *State) NeedsNewMerge(next *hosted.Rollout) bool {
 	aliases := st.indexAliases()
 	isDue := func(m *hosted.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
@@ -48,14 +48,15 @@ func (st *State) isMergeOutdated() bool {
 	return pr.Open && (retargeted || overdue)
 }
 
-// findHolder returns the number of the other subject that a stack must wait for, or 0. That
-// subject either has locked the stack, or was merged earlier and must apply the stack first.
+// findHolder returns the number of the other pull request or branch that a stack must wait for, or 0. That holder
+// either has locked the stack, or was merged earlier and must apply the stack first.
 func (st *State) findHolder(aliases aliasIndex, m *hosted.Member) int {
 	return cmp.Or(aliases.findHolder(m, st.LockHolder()), st.EarlierMerges[m.Key])
 }
 
-// AssumeRead updates this pass's copy of another pull request's record, whose own subject has not yet read
-// that the pull request has ended. A merged pull request is assumed to wait for the apply of its merge.
+// AssumeRead updates the in-memory copy of another pull request's record, if that pull request was merged or closed and
+// its stored record does not say so yet. A merged pull request is assumed to be waiting for the apply that follows its
+// merge.
 func (c Contributor) AssumeRead(pr forge.PullRequest) {
 	c.PullRequest = pr
 	c.Gate.setMergeApply(pr.Merged)
@@ -88,7 +89,8 @@ func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 				continue
 			}
 			if key := st.Rollout.Members[i].Key; slices.Contains(later, c.PullRequest.MergeCommit) {
-				// A later rename also overtakes this merge, because the rename takes the server's stack to the new key.
+				// A later merge that renames the stack also supersedes this pull request's apply, because the rename
+				// moves the server's stack to the new key.
 				st.overtaken = st.overtaken || !c.MergeApply || key != other.Key
 			} else {
 				st.EarlierMerges[key] = max(st.EarlierMerges[key], c.PullRequest.Number)
@@ -107,7 +109,8 @@ func (st *State) IsInTurn() bool {
 	return st.MergeApply && followed && plain && !st.overtaken
 }
 
-// waitsForTurn reports whether the apply of a merged pull request waits for another subject, whose apply would outdate any new plans.
+// waitsForTurn reports whether the apply of a merged pull request waits for another pull request or branch, whose apply
+// would outdate any new plans.
 func (st *State) waitsForTurn() bool {
 	return st.MergeApply && isLocked(st.Rollout.Members.Needed(nil))
 }

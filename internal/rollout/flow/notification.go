@@ -62,7 +62,7 @@ func findEvent(body string) string {
 	return strings.TrimSpace(line)
 }
 
-// IsNotification reports whether a reply must be sent only once, so that the driver must call [WasSent] first.
+// IsNotification reports whether a reply must be sent only once, so that the caller must call [WasSent] first.
 func IsNotification(reply string) bool { return findEvent(reply) != "" }
 
 // WasSent reports whether a pull request's comments already have a notification of the same event. That
@@ -88,8 +88,8 @@ func listRepeatedNotifications(comments []forge.Comment) (ids []int64) {
 	return ids
 }
 
-// QueueNotifications reports an apply that has ended, and the result of a rollout's first plans.
-// The driver must save the record and the rollout together before it sends the replies.
+// QueueNotifications reports an apply that has ended, and the result of a rollout's first plans. The caller must save
+// the record and the rollout together before it sends the replies.
 func (st *State) QueueNotifications() {
 	st.Settle()
 	r := st.Rollout
@@ -114,7 +114,8 @@ func (st *State) announcePlans() {
 	}
 }
 
-// awaitsGoodPlans reports whether good plans are news: they are the pull request's first result, or they end a failure that was reported.
+// awaitsGoodPlans reports whether successful plans deserve a notification. They do if they are the pull request's first
+// result, or if they follow a failure that was reported.
 func (st *State) awaitsGoodPlans() bool {
 	pr := st.PullRequest
 	if st.Waiting != nil || st.MergeApply { // the apply that is already requested reports its own result

@@ -19,10 +19,12 @@ import (
 const allReviews = math.MaxInt32
 
 type reviewOffsets struct {
-	SeenReviews int  `json:"seen_reviews,omitempty"` // the number of reviews that have been read, counted from the oldest
-	VoidReviews int  `json:"void_reviews,omitempty"` // the number of reviews that do not count as approvals, counted from the oldest
-	Replanning  bool `json:"replanning,omitempty"`   // an older release was planning again, and counts no review until the new plans are complete
-	LostPlans   bool `json:"lost_plans,omitempty"`   // a restore from a backup has lost plans, which new reviews may refer to
+	SeenReviews int `json:"seen_reviews,omitempty"` // the number of reviews that have been read, counted from the oldest
+	VoidReviews int `json:"void_reviews,omitempty"` // the number of reviews that do not count as approvals, counted from the oldest
+	// An older release was planning the pull request again; that release counts no review as an approval until the new
+	// plans are complete.
+	Replanning bool `json:"replanning,omitempty"`
+	LostPlans  bool `json:"lost_plans,omitempty"` // a restore from a backup has lost plans, which new reviews may refer to
 
 	Shown     string `json:"shown,omitempty"` // the ID of the last rollout whose plans were complete before the merge
 	ShownHead string `json:"shown_head,omitempty"`
@@ -36,8 +38,8 @@ func (rv *Reviews) countVoid() int {
 	return rv.VoidReviews
 }
 
-// NeedsLedger reports whether the subject is a pull request that has no ledger of approvals
-// yet. If so, the driver must call [Reviews.OpenLedger] before any other decision.
+// NeedsLedger reports whether this is a pull request that has no ledger (record) of approvals yet. If so, the caller
+// must call [Reviews.OpenLedger] before it makes any other decision.
 func (st *State) NeedsLedger() bool { return st.Kind == v1.RolloutPullRequest && st.Ledger == nil }
 
 // OpenLedger creates the ledger of approvals from the offsets that an older release has stored, if any. r is the current
@@ -85,7 +87,8 @@ func (s *mergedSource) openLedger(m *hosted.Member) *approval.Ledger {
 // writeOffsets stores the approvals in the form that older releases without a ledger read.
 // It voids every review up to and including the last review that does not cover all plans.
 func (rv *Reviews) writeOffsets(r *hosted.Rollout, head string, mergeSeen bool) {
-	// Lower the offset only when all plans are ready, because a missing plan does not prove that an approval covers the stack.
+	// Lower the number of voided reviews only when all plans are ready. While a stack's plan is missing, nothing proves
+	// that an approval covers that stack.
 	if r.Status == v1.RolloutPlanned && !r.Stale {
 		rv.VoidReviews = rv.Ledger.VoidFirst
 	}

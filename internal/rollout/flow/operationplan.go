@@ -101,8 +101,8 @@ func (st *State) SelectDeleted(r *hosted.Rollout) (all []hosted.Selection) {
 	return all
 }
 
-// AddDeletedStacks adds the deleted stacks that are to be destroyed to the rollout r. It takes them
-// from base, the rollout that the driver has resolved from one selection of [State.SelectDeleted].
+// AddDeletedStacks adds the deleted stacks that are to be destroyed to the rollout r. It takes them from base, the
+// rollout that the caller has resolved from one selection of [State.SelectDeleted].
 func (st *State) AddDeletedStacks(r, base *hosted.Rollout) {
 	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
 	if base.Error != "" {

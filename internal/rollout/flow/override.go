@@ -69,7 +69,8 @@ func (st *State) SelectOverrides(c Command, runs []*run.Remote, facts OverrideFa
 	isOwner := st.isPolicyOwner(c.login, facts.Owners, users)
 	for _, x := range runs {
 		results := slices.DeleteFunc(x.SoftFailures(), func(soft api.Result) bool { return policy != "" && path.Clean(soft.Policy) != path.Clean(policy) })
-		// Accept every reviewable stage, because a run does not return to needing an override when its override expires.
+		// Accept a run in any stage that waits for review, because a run does not go back to the stage needs_override
+		// when its override expires.
 		if !x.Stage.Reviewable() || len(results) == 0 {
 			continue
 		}

@@ -10,8 +10,8 @@ import (
 // This file has the decisions for the rollouts that only plan and never apply: merge groups,
 // drift checks, and the plans that follow an apply in another repository.
 
-// TakePlanRequests consumes the queued commands of a subject that only plans, and reports
-// whether it needs a new rollout even if its commit is unchanged.
+// TakePlanRequests consumes the queued commands for a rollout that only plans, such as a drift check. It reports
+// whether a new rollout is needed even if the commit is unchanged.
 func (st *State) TakePlanRequests() (wanted bool) {
 	r := st.Rollout
 	requested := false
@@ -29,13 +29,14 @@ func (st *State) TakePlanRequests() (wanted bool) {
 	return requested && !checkingDrift
 }
 
-// ListPlannedRefs returns the refs that a subject which only plans must fetch besides the default
-// branch, and whether it must fetch at all. wanted is the result of [State.TakePlanRequests].
+// ListPlannedRefs returns the refs that a plan-only rollout, such as that of a merge group, must fetch besides the
+// default branch, and whether it must fetch at all. wanted is the result of [State.TakePlanRequests].
 func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed bool) {
 	if st.Kind != v1.RolloutMergeGroup {
 		return nil, wanted
 	}
-	// Limit the retries, because the forge deletes a merge group's branch when its pull request leaves the merge queue.
+	// Limit the retries of the fetch, because the forge deletes a merge group's branch when its pull request leaves the
+	// merge queue.
 	return []string{ref}, st.Hinted && st.MayRetry() && strings.HasPrefix(ref, "refs/heads/")
 }
 

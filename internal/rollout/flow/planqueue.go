@@ -16,8 +16,8 @@ import (
 // that a forgotten pull request does not block the others.
 const yieldMax = 2 * time.Minute
 
-// IsAutomaticReplan reports whether the next rollout plans the same head again only because
-// of other subjects' work, and not because of a push or a command.
+// IsAutomaticReplan reports whether the next rollout plans the same head commit again only because of other pull
+// requests or branches, and not because of a push or a command.
 func (st *State) IsAutomaticReplan() bool {
 	last := st.Rollout
 	if last == nil || st.commanded || !st.PullRequest.Open {

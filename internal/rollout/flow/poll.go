@@ -12,7 +12,7 @@ import (
 )
 
 // Poller is the part of a [Record] that remembers what the last poll of the repository saw, so that the next poll can
-// make up for lost webhooks. It also schedules the drift checks. Only the subject that stands for the whole repository uses it.
+// make up for lost webhooks. It also schedules the drift checks. Only the record of the repository as a whole uses it.
 type Poller struct {
 	Tip       string    `json:"tip,omitempty"`       // the default branch's commit at the last poll
 	FirstTip  string    `json:"first_tip,omitempty"` // the first commit of the default branch that the server saw; only later commits count as pushes

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-const repliesMax = 20 // the number of unsent replies that a subject keeps
+const repliesMax = 20 // the most unsent replies that are stored for one pull request or branch
 
 // Publisher is the part of a [Record] that remembers what the forge already shows, so that a pass writes only the changes.
 type Publisher struct {
@@ -18,10 +18,11 @@ type Publisher struct {
 	Since    time.Time `json:"since,omitzero"`     // when the sticky comment first showed Headline
 	Delayed  time.Time `json:"delayed,omitzero"`   // when an edit that only reports work in progress was first put off
 
-	// Good plans are notified only if the latest new comment has left the reader waiting for them.
+	// Successful plans get a notification only if Assize's latest new comment has left the reader waiting for them. The
+	// following fields track that.
 	AwaitsResult    bool `json:"awaits_result,omitempty"`    // the sticky comment was created before any result, and no result has been notified
 	ReportedFailure bool `json:"reported_failure,omitempty"` // the latest notification reported a failure or a denial
-	GoodResults     int  `json:"good_results,omitempty"`     // the number of notifications of good plans
+	GoodResults     int  `json:"good_results,omitempty"`     // how many notifications of successful plans the pull request has had
 
 	Checks map[string]string `json:"checks,omitempty"` // by check name, the digest of the check as last written
 	Issues map[string]issue  `json:"issues,omitempty"` // the open drift issues, by stack key
@@ -35,8 +36,8 @@ type Publisher struct {
 	Reset         string `json:"reset,omitempty"` // a commit whose checks were made pending; cleared once the commit's other pull requests have been told
 }
 
-// queueReply stores a reply until the driver sends it. It drops a duplicate, and any reply
-// beyond repliesMax that is not a notification.
+// queueReply stores a reply until the caller sends it. It drops a duplicate, and any reply beyond repliesMax that is
+// not a notification.
 func (pub *Publisher) queueReply(text string) {
 	hasRoom := len(pub.Replies) < repliesMax || IsNotification(text)
 	if hasRoom && !slices.Contains(pub.Replies, text) {
@@ -60,10 +61,12 @@ func (pub *Publisher) SetCommentID(id int64) { pub.Comment = id }
 // forgetComment makes the pass write the sticky comment again, even if its text is unchanged.
 func (pub *Publisher) forgetComment() { pub.Body = "" }
 
-// forgetChecks makes the pass write every check again, even if it is unchanged.
+// forgetChecks forgets which checks were published, so that every check is written to the forge again, even if it is
+// unchanged.
 func (pub *Publisher) forgetChecks() { pub.Checks = nil }
 
-// observeResult notes that a new comment gives the pull request's readers a result.
+// observeResult notes that a new comment on the pull request has reported a result, and whether that result was a
+// failure.
 func (pub *Publisher) observeResult(failed bool) {
 	pub.AwaitsResult = false
 	pub.ReportedFailure = failed

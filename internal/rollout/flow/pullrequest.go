@@ -132,8 +132,8 @@ func (st *State) HasEnded() bool {
 	return !pr.Open && !st.MergeApply && !takesCommands
 }
 
-// OnlyDisplays reports whether the pass only updates what the forge shows: as long as the default
-// branch is unchanged, it will neither plan, apply nor merge. The driver can then avoid a fetch.
+// OnlyDisplays reports whether the pass only updates what the forge shows: as long as the default branch is unchanged,
+// it will neither plan, apply nor merge. The caller can then avoid a fetch.
 func (st *State) OnlyDisplays(applies []Command) bool {
 	pr := st.PullRequest
 	r := st.Rollout

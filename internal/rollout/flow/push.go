@@ -21,8 +21,8 @@ const (
 	allStacks  = "**"
 )
 
-// Branch is the part of a [Record] that tracks the changes on the default branch, or on an environment
-// branch, that may not be applied yet. Only a subject that follows the pushes to a branch uses it.
+// Branch is the part of a [Record] that tracks the changes on the default branch, or on an environment branch, that may
+// not be applied yet. Only the record of a branch uses it, not that of a pull request.
 type Branch struct {
 	Tip     string                   `json:"tip,omitempty"`
 	Scanned string                   `json:"scanned,omitempty"` // the branch's newest commit that could be scanned; the next push is compared with it
@@ -30,7 +30,9 @@ type Branch struct {
 	Due     bool                     `json:"due,omitempty"`     // the pending stacks may differ from the rollout's stacks, so the branch may need a new rollout
 
 	reviews []hosted.MergedReview // the approvals and checks of the merged pull requests, as counted in this pass; not stored
-	unread  TipChanges            // in a pull request's copy, the changes that the branch's own subject has not read yet; not stored
+	// The branch's newest changes, which its stored record does not reflect yet. The field is set only in a pull
+	// request's copy of the record, and is not stored.
+	unread TipChanges
 
 	// These fields are handed to the branch's next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`
@@ -55,8 +57,9 @@ type Branch struct {
 // observeStart remembers the request that has started the branch's apply, so that later replies go to its author.
 func (b *Branch) observeStart(request *hosted.PushRequest) { b.Requester = request }
 
-// observeRestore voids the approvals of all pending stacks after a restore from a backup, because the lost server may have used them.
-// A subject that follows a branch must also read its tip again: the lost server may have written the status of a newer commit.
+// observeRestore voids the approvals of all pending stacks after a restore from a backup, because applies since the
+// backup may have used them. If followsBranch is set, the branch's tip must also be read again, because the server may
+// have written the status of a newer commit since the backup.
 func (b *Branch) observeRestore(followsBranch bool) {
 	for key := range b.Pending {
 		b.spend(key, approval.Spent{All: true})
@@ -66,7 +69,9 @@ func (b *Branch) observeRestore(followsBranch bool) {
 
 // A pendingStack is a stack that has changed on the branch, and is not known to be applied.
 type pendingStack struct {
-	require.Set // the code owners of the stack's changed files, and the requirements that those changes have lowered
+	// The code owners of the stack's changed files, and the apply requirements that the stack's unapplied changes have
+	// lowered.
+	require.Set
 
 	After         []string               `json:"after,omitempty"`
 	FormerBackend statemove.Backend      `json:"former_backend,omitzero"` // the backend that holds FormerState, if a runner can read that backend
@@ -96,7 +101,7 @@ func (b *Branch) spend(key string, used approval.Spent) {
 	}
 }
 
-// pendingOf returns what the branch has pending for a stack. The result is empty if the stack is not pending.
+// pendingOf returns the branch's record of a stack's unapplied changes. The result is empty if the stack has none.
 func (b *Branch) pendingOf(key string) *pendingStack { return cmp.Or(b.Pending[key], &pendingStack{}) }
 
 // pushNeedsForge reports whether a branch's pass must read the forge. The mere progress of plans is no reason to read it.
@@ -183,7 +188,9 @@ func (b *Branch) addPending(r *hosted.Rollout, key string) *pendingStack {
 	}
 	if b.Pending[key] == nil {
 		b.Pending[key] = &pendingStack{}
-		outdateStack(r, key, baseChanged) // without a new plan, the stack's earlier result in the rollout would count as finishing it
+		// A newly pending stack needs a new plan. Otherwise its earlier result in the rollout would count as having
+		// applied the new changes.
+		outdateStack(r, key, baseChanged)
 	}
 	return b.Pending[key]
 }
@@ -191,7 +198,7 @@ func (b *Branch) addPending(r *hosted.Rollout, key string) *pendingStack {
 // ObservePush begins a branch's pass. It forgets the pending stacks that are finished, and consumes the queued
 // commands. It returns the requests that later steps must answer, and whether the pass must read the forge.
 func (st *State) ObservePush() (requests []hosted.Command, needsForge bool) {
-	if st.Repository.PlanOnly { // during a trial, the repository's other tool applies the branch's commits
+	if st.Repository.PlanOnly { // the repository is connected for plans only, so another tool applies the branch's commits
 		st.Consumed = len(st.Commands)
 		return nil, false
 	}
@@ -204,8 +211,8 @@ func (st *State) ObservePush() (requests []hosted.Command, needsForge bool) {
 	return requests, s.Scanned != "" && st.pushNeedsForge()
 }
 
-// pendingOf returns what the subject's branch, or a pull request's base branch, has pending
-// for a stack. The result is empty if the stack is not pending.
+// pendingOf returns the record of a stack's unapplied changes on this branch or, for a pull request, on its base
+// branch. The result is empty if the stack has none.
 func (st *State) pendingOf(key string) *pendingStack {
 	return cmp.Or(st.Push.Pending[key], st.base.Pending[key], &pendingStack{})
 }
@@ -214,8 +221,8 @@ func (st *State) pendingOf(key string) *pendingStack {
 // branch: stricter requirements, and their former keys, state addresses and dependencies.
 func (st *State) InheritPending(r *hosted.Rollout) {
 	st.inheritCutovers(r)
-	// A merged pull request's later rollouts are no longer compared with its base, so copy the
-	// former state addresses from the current rollout.
+	// Copy each stack's former state address from the current rollout. After a pull request is merged, its new rollouts
+	// are not compared with the base branch, and so cannot find those addresses.
 	if st.PullRequest.Merged && st.Rollout != nil {
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
@@ -256,8 +263,8 @@ func (st *State) inheritCutovers(r *hosted.Rollout) {
 		if keys := rollout.Union(st.pendingOf(m.Key).FormerDependencies, st.pendingOf(formerKey(m, r.Removed)).FormerDependencies); len(keys) > 0 {
 			cutovers[m.Key] = keys
 		}
-		// A merged pull request's later rollouts are no longer compared with its base, so copy the
-		// former dependencies from the current rollout.
+		// Copy the stack's former dependencies from the current rollout. After a pull request is merged, its new
+		// rollouts are not compared with the base branch, and so cannot find those dependencies.
 		if st.PullRequest.Merged && st.Rollout != nil && st.Rollout.Member(m.Key) != nil {
 			m.FormerDependencies = rollout.Union(m.FormerDependencies, st.Rollout.Member(m.Key).FormerDependencies)
 		}
@@ -288,8 +295,8 @@ func (st *State) hasEndedRequirements() bool {
 	})
 }
 
-// PushSubject returns the name of the subject that follows the pushes to an environment
-// branch. For "", it returns the default branch's subject.
+// PushSubject returns the name under which the server processes the pushes to an environment branch. For "", it returns
+// the name for the default branch.
 func PushSubject(envBranch string) string {
 	if envBranch == "" {
 		return v1.RolloutPush
@@ -297,7 +304,8 @@ func PushSubject(envBranch string) string {
 	return v1.RolloutPush + "/" + envBranch
 }
 
-// pushedBranch returns the name of the branch whose pushes the subject follows.
+// pushedBranch returns the name of the branch whose pushes are being planned: an environment branch, or else the
+// default branch.
 func (st *State) pushedBranch() string {
 	if st.Rollout != nil && st.Rollout.EnvBranch.Name != "" {
 		return st.Rollout.EnvBranch.Name
@@ -305,6 +313,6 @@ func (st *State) pushedBranch() string {
 	return cmp.Or(st.EnvBranch.Name, st.DefaultBranch)
 }
 
-// PushedTip returns the newest fetched commit of the subject's environment branch, or of the
-// default branch if the subject has no environment branch.
+// PushedTip returns the newest fetched commit of the environment branch in f.EnvBranch, or of the default branch if
+// there is no environment branch.
 func (f Facts) PushedTip() string { return cmp.Or(f.EnvBranch.Tip, f.FetchedTip) }

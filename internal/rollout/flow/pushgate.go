@@ -69,8 +69,9 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 	}
 }
 
-// countReviews works out which approvals and named checks of merged pull requests count for the branch's plans in this pass.
-// After a plan has exceeded its preview (diverged), no plan counts as staying within its pull request's plan.
+// countReviews works out which approvals and named checks of merged pull requests count for the branch's plans.
+// diverged means that a plan has had more changes than its preview showed. In that case no plan of the branch counts as
+// matching the plan that was reviewed in its pull request.
 func (b *Branch) countReviews(r *hosted.Rollout, facts PushFacts, diverged bool, users People) {
 	maps.Copy(facts.Within, b.Within)
 	b.Within = facts.Within
@@ -198,6 +199,7 @@ func (b *Branch) staysWithin(m *hosted.Member) bool {
 		b.Within[m.Key] = true
 		return true
 	}
-	// A deferred stack has no plan to compare yet. It may pass, because the apply stops for a review if its first plan has changes.
+	// A deferred stack has no plan to compare yet. Count it as staying within the pull request's plan, because the
+	// apply stops for a review if the stack's first plan has changes.
 	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning))
 }

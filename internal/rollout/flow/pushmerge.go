@@ -43,15 +43,15 @@ func (s *mergedSource) hasOperationOf(o *api.Operation) bool {
 	return !s.Deletes && s.Edits == digestEdits(o)
 }
 
-// A Contributor is the stored record of another pull request, as read by a subject that
-// needs to know what that pull request has applied or is about to apply.
+// A Contributor is the stored record of another pull request. A branch or pull request reads it to learn what that pull
+// request has applied or is about to apply.
 type Contributor struct {
 	*Record
 	RolloutID string
-	Due       bool // a pass of that pull request is running or queued, so its record may be out of date
+	Due       bool // the server is processing that pull request or has queued it, so the pull request's record may be out of date
 	Failures  int
 
-	// The driver fills in the following fields when a decision needs them, such as [Branch.DeductPullRequests].
+	// The caller loads the following fields only when a method needs them, as [Branch.DeductPullRequests] does.
 	Rollout *hosted.Rollout // empty if the pull request has no rollout
 	Merged  []string        // the keys of the stacks that the merge commit affects; read only if [Branch.IsUnplannedMerge]
 	Same    []string        // the keys of the stacks in Rollout whose code is the same at the branch's tip
@@ -140,8 +140,8 @@ func (b *Branch) isNewMerge(c Contributor) bool {
 	return c.PullRequest.Merged && !slices.Contains(b.Merges, c.PullRequest.Number)
 }
 
-// IsUnplannedMerge reports whether a newly merged pull request has no valid rollout of its
-// last head. The driver must then find the affected stacks from the merge commit.
+// IsUnplannedMerge reports whether a newly merged pull request has no valid rollout of its last head. The caller must
+// then find the affected stacks from the merge commit.
 func (b *Branch) IsUnplannedMerge(c Contributor) bool {
 	return b.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
 }
@@ -156,7 +156,8 @@ func (b *Branch) HasPending(r *hosted.Rollout) bool {
 func (b *Branch) DeductPullRequests(stacks map[string]hosted.ServerStack, contributors []Contributor) {
 	applied := map[string]bool{}
 	sources := map[string]*mergedSource{}
-	// The keys whose rename is unfinished; an earlier apply under such a key says nothing about the stack's present state.
+	// moved holds the stack keys whose rename is unfinished. An earlier apply under such a key says nothing about the
+	// stack's present state.
 	moved := map[string]bool{}
 	aliases := newAliasIndex(stacks)
 	for _, c := range contributors {
@@ -239,7 +240,8 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 		pending := b.addPending(r, key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
-		// Drop the edits that the pull request declined: the import of a resource that no longer exists would fail every plan.
+		// Drop the pending imports and state removals that the pull request chose to plan without. The import of a
+		// resource that no longer exists would otherwise fail every plan.
 		if before == c.DeclinedEdits[key] {
 			pending.Edits = api.Operation{}
 		}

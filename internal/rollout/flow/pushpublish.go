@@ -115,7 +115,9 @@ func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 	}
 
 	doc := r.Document()
-	if len(r.Blockers) == 0 { // the notice gives its own instruction, while the rollout's next step is for users of the server
+	// Leave out the rollout's next step, which is meant for users of the server: the comment on the merged pull request
+	// gives its own instruction.
+	if len(r.Blockers) == 0 {
 		doc.NextStep = ""
 	}
 	// Remove the marker, because it identifies the pull request's sticky comment, which this notice must not be taken for.
@@ -152,7 +154,8 @@ func renderNotice(r *hosted.Rollout, left []string, plans string, doc v1.Rollout
 	return body + "\n" + plans
 }
 
-// ObserveNotice notes that a comment on a merged pull request has been written, or that the driver has given up writing it.
+// ObserveNotice notes that a comment on a merged pull request has been written, or that the caller has given up writing
+// it.
 func (b *Branch) ObserveNotice(u NoticeUpdate, written bool) {
 	if n := b.Notices[u.PullRequest]; u.last {
 		delete(b.Notices, u.PullRequest)

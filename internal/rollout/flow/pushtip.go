@@ -27,7 +27,9 @@ func (st *State) SelectChanges(from, commit string) hosted.Selection {
 // environment branch, it also reports whether the default branch has changed, from which its settings and policies come (newSettings).
 func (b *Branch) ObserveTips(r *hosted.Rollout, f Facts) (newTip, newSettings bool) {
 	newSettings = r != nil && f.EnvBranch.Name != "" && r.Tip != f.FetchedTip
-	if newSettings { // scan an unreadable tip again, because a fault on the default branch may have been the cause
+	// If the branch's newest commit could not be scanned, scan it again, because the default branch's earlier settings
+	// may have been the cause.
+	if newSettings {
 		b.Tip = b.Scanned
 	}
 	b.Due = b.Due || f.Hinted
@@ -96,8 +98,8 @@ func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) 
 // applied: the code owners of the changed files, and any requirements that the change itself has lowered.
 func keptRequirements(m *hosted.Member) require.Set {
 	kept := m.Lowers
-	// If only the stack's settings changed, keep only the number of approvals: a check or team
-	// that no longer exists would block the stack for ever.
+	// If only the stack's settings changed, keep only the number of approvals from the requirements that the change
+	// lowered. Requiring a check or team that no longer exists would block the stack for ever.
 	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) {
 		kept = require.Set{Approvals: kept.Approvals}
 	}
@@ -105,8 +107,9 @@ func keptRequirements(m *hosted.Member) require.Set {
 	return kept
 }
 
-// AddUnreadChanges completes a pull request's copy of its base branch's record with commits that the branch's own subject has
-// not read yet. Their stacks become pending only if those commits have lowered a requirement or removed a dependency.
+// AddUnreadChanges completes a pull request's copy of its base branch's record with the commits that the server has not
+// processed for that branch yet. The stacks that those commits change become pending only if the commits have lowered a
+// requirement or removed a dependency.
 func (b *Branch) AddUnreadChanges(found TipChanges) {
 	b.unread = found
 	if slices.ContainsFunc(found.Members, func(m *hosted.Member) bool { return !m.Lowers.IsZero() || len(m.FormerDependencies) > 0 }) {
@@ -116,7 +119,8 @@ func (b *Branch) AddUnreadChanges(found TipChanges) {
 	}
 }
 
-// mayBeUnapplied reports whether the branch may have changes to a stack that are not applied, even if its subject lags behind.
+// mayBeUnapplied reports whether the branch may have unapplied changes to a stack, including changes in commits that
+// the server has not processed for the branch yet.
 func (b *Branch) mayBeUnapplied(key string) bool {
 	isPending := b.Pending[key] != nil || b.Pending[allStacks] != nil
 	return isPending || b.unread.Unknown || slices.ContainsFunc(b.unread.Members, func(m *hosted.Member) bool { return m.Key == key })

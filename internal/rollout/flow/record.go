@@ -7,12 +7,15 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// A Record is what a subject stores from one pass to the next, across its rollouts. Releases have stored it as
-// one flat JSON object, so most of its structs are embedded. Their unexported fields last for one pass.
+// A Record is what the server stores about a pull request, branch, merge group or drift check between processing
+// passes, across its rollouts. Releases have stored it as one flat JSON object, so most of its structs are embedded.
+// Their unexported fields last for one pass.
 type Record struct {
-	DefaultBranch string    `json:"default_branch,omitempty"`
-	Resumed       time.Time `json:"resumed,omitzero"`     // when the server resumed work after the last restore from a backup that the subject has handled
-	Propagated    int       `json:"propagated,omitempty"` // the number of the rollout's applies whose dependents in other repositories have been told to plan
+	DefaultBranch string `json:"default_branch,omitempty"`
+	// When the server resumed work after being restored from a backup, for the last restore that this record has been
+	// repaired for.
+	Resumed    time.Time `json:"resumed,omitzero"`
+	Propagated int       `json:"propagated,omitempty"` // the number of the rollout's applies whose dependents in other repositories have been told to plan
 
 	pullRequestRecord
 
@@ -34,7 +37,7 @@ type pullRequestRecord struct {
 	Read        time.Time         `json:"read,omitzero"`      // when the pull request was last read from the forge
 
 	ChecksBlock   bool     `json:"checks_block,omitempty"`   // the gate waits for other tools' checks, which must be polled because no webhook reports them
-	AwaitsRelease bool     `json:"awaits_release,omitempty"` // another subject has locked a stack that the pull request needs
+	AwaitsRelease bool     `json:"awaits_release,omitempty"` // another pull request or branch has locked a stack that this pull request needs
 	Intends       []string `json:"intends,omitempty"`        // the keys of the approved stacks that the pull request has yet to apply or merge
 
 	Renames   bool `json:"renames,omitempty"`    // merging the pull request renames stacks on the server

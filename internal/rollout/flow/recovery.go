@@ -9,12 +9,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// VerbRewrite is the command that tells a subject to write its checks and comments again. Another writer may
-// have overwritten them: a pull request with the same head commit, or a replica that had lost its lease.
+// VerbRewrite is the internal command that makes the server write a pull request's or branch's checks and comments
+// again. Another writer may have overwritten them: a pull request with the same head commit, or a server replica that
+// had lost its lease.
 const VerbRewrite = "rewrite"
 
-// Recover handles two failures at the start of a pass. After a restore from a backup, it cancels the requests that the backup had
-// under way. After a pass that may have written to the forge without saving its record, it has the checks and comments written again.
+// Recover repairs two kinds of failure before a pull request or branch is processed. After a restore from a backup, it
+// cancels the requests that were in progress when the backup was made. If an earlier pass may have written to the forge
+// without saving its record, Recover causes the checks and comments to be written again.
 func (st *State) Recover(resumed *time.Time, abandoned bool) {
 	st.adoptApply()
 	st.dropRestoredRequests(resumed)
@@ -39,8 +41,8 @@ func restoredRefusal() problem.Notice {
 		Hint: "check that the states are current, review the plans, then comment `assize apply` or apply on the rollout's page"}
 }
 
-// dropRestoredRequests cancels the applies and merges that were under way in a restored backup, and voids the
-// approvals, because the lost server may have acted on them. It acts only in a subject's first pass after each restore.
+// dropRestoredRequests cancels the applies and merges that were under way when a restored backup was made, and voids
+// the approvals, because the server may have acted on them since that backup. It acts only once for each restore.
 func (st *State) dropRestoredRequests(resumed *time.Time) {
 	if resumed == nil || st.Resumed.Equal(*resumed) {
 		return
@@ -67,8 +69,9 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	st.forgetPublished()
 }
 
-// predatesResume reports whether an event on the forge happened before the server resumed work after a restore, so
-// that the lost server may have acted on it. It compares whole seconds, because a forge's times have no fractions.
+// predatesResume reports whether an event on the forge happened before the server resumed work after a restore from a
+// backup. The server may then have acted on the event and lost the record of doing so. It compares whole seconds,
+// because a forge's times have no fractions.
 func (st *State) predatesResume(event time.Time) bool {
 	return event.Before(st.Resumed.Truncate(time.Second))
 }

@@ -19,8 +19,9 @@ func (st *State) PreviewRenames(r *hosted.Rollout, renamed map[string]string, wi
 	stacks := maps.Clone(st.Stacks)
 	for _, m := range r.Members {
 		from := renamed[m.Key]
-		// If the state is not local, preview the rename only while the pull request is open: after
-		// the merge, nothing tells whether the two server stacks have been swapped already.
+		// For a renamed stack whose state is not local, use the server stack of its old key only while the pull request
+		// is open. The merge swaps the server stacks of the old and new keys, and nothing tells whether that swap has
+		// happened yet.
 		renamesRemote := m.Renames && m.State.Type != "local" && st.PullRequest.Open
 		takesStack := renamesRemote && stacks[m.Key].Stack != "" && !slices.Contains(withState, from)
 		takesState := m.State.Type == "local" && slices.Contains(withState, from)
@@ -64,7 +65,8 @@ func (st *State) SelectRenames() (renamed []*hosted.Member) {
 		case m.Renames && r.Head == st.PullRequest.Head && st.usesFormerStack(m):
 			renamed = append(renamed, m)
 		case !st.awaitsRename(m), m.DeclaresRename(): // nothing to do, or a declared rename, which [State.SelectLateRenames] completes
-		// The merged commit was not planned, or its plan has changes, which suggests that the state belongs to a different stack.
+		// Do not move the state to the stack's new key if the merged commit was not planned, or if its plan has
+		// changes, which suggests that the state belongs to a different stack.
 		case r.Head != st.PullRequest.Head || m.HasPlan() || m.Is(api.StackRefused):
 			st.ReportUnmoved(m)
 		default:

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// Requests is the part of a [Record] that holds what commands have asked of the next plans.
+// Requests is the part of a [Record] that holds what users have asked the next plans to do, such as adding, skipping or
+// destroying stacks.
 type Requests struct {
 	Requested   []string   `json:"requested,omitempty"`    // the keys and globs of the stacks that commands have added to the plans
 	ForkScanned string     `json:"fork_scanned,omitempty"` // the head commit that a maintainer last asked to plan; a fork's head is scanned only after such a request
@@ -17,7 +18,8 @@ type Requests struct {
 
 	Cancelled *cancelledPlans `json:"cancelled,omitempty"` // set until a user asks for plans again, pushes or merges
 
-	Operations    map[string]pendingOperation `json:"operations,omitempty"`     // by stack key
+	// The options, imports and state removals that users have requested, by stack key.
+	Operations    map[string]pendingOperation `json:"operations,omitempty"`
 	Skips         map[string]v1.StackSkip     `json:"skips,omitempty"`          // by stack key
 	Overridden    map[string]string           `json:"overridden,omitempty"`     // by stack key, the ID of the last run in which a policy failure was overridden
 	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // by stack key, the ID of the backend's lock that the next plan must release

@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// ReviewFacts are what the driver reads from the forge so that the gate can check a pull request's approvals and branch protection.
+// ReviewFacts are what the server reads from the forge so that the gate can check a pull request's approvals and branch
+// protection.
 type ReviewFacts struct {
 	Reviews      []forge.Review
 	Pushers      []string           // the users who have pushed to the pull request; read only with apply.four_eyes
@@ -20,7 +21,9 @@ type ReviewFacts struct {
 	Status       *forge.MergeStatus // the pull request's checks and branch protection; nil if the gate does not need them in this pass
 	StatusError  error              // why Status could not be read
 
-	TipRules []settings.ApprovalRule // read only if [State.HasMergedRuleApproval]
+	// The approval rules at the default branch's tip. They are read only if a rule had approved the merged head; see
+	// [State.HasMergedRuleApproval].
+	TipRules []settings.ApprovalRule
 }
 
 type reviewFacts struct {
@@ -36,8 +39,8 @@ func (st *State) ObserveObjections(listed []forge.Review, users People) error {
 	return users.Err()
 }
 
-// NeedsMergeStatus reports whether the gate needs the pull request's checks and branch
-// protection in this pass, so that the driver must read [ReviewFacts].Status.
+// NeedsMergeStatus reports whether the gate needs the pull request's checks and branch protection in this pass, so that
+// the caller must read [ReviewFacts].Status.
 func (st *State) NeedsMergeStatus(applies []Command) bool {
 	r := st.Rollout
 	if !r.NeedsMergeStatus() && !r.ChecksBypass(nil) {

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// SelectChangedRuns returns the stacks whose runs have changed since the last pass, so that
-// the driver must read those runs again. It fails a stack whose run has disappeared.
+// SelectChangedRuns returns the stacks whose runs have changed since the last pass, so that the caller must read those
+// runs again. It fails a stack whose run has disappeared.
 func (st *State) SelectChangedRuns(runs []hosted.RunProgress) (changed []*hosted.Member) {
 	r := st.Rollout
 	events := map[string]int{}
@@ -84,9 +84,12 @@ func (st *State) SettleRuns() {
 		r.NoteCutovers()
 	}
 	if st.PullRequest.Open || st.MergeApply {
-		st.checkBasis() // if another subject released a lock while this subject was applying, the plans become outdated only now
+		// Check whether the plans are still current. If another pull request released a lock during this apply, the
+		// plans become outdated only now.
+		st.checkBasis()
 	}
-	// With apply.mode: on_merge no reply is needed, because the apply waits for its locks without a new command.
+	// Tell the author when an awaited lock is released. With apply.mode: on_merge no such reply is needed, because the
+	// apply waits for its locks without a new command.
 	if st.PullRequest.Open && !r.Rules.OnMerge {
 		st.announceRelease()
 	}
@@ -101,8 +104,8 @@ func (st *State) hasFinishedPlanning() bool {
 	return r.Selected == nil && len(st.newPlans) > 0 && !r.Busy()
 }
 
-// SelectMoveCandidates returns the stacks whose plans the driver must search for resources that seem to have
-// moved between stacks without a declared move. It returns them only in the pass that finishes planning.
+// SelectMoveCandidates returns the stacks whose plans the caller must search for resources that seem to have moved
+// between stacks without a declared move. It returns them only in the pass that finishes planning.
 func (st *State) SelectMoveCandidates() hosted.Members {
 	if !st.hasFinishedPlanning() {
 		return nil
@@ -128,13 +131,15 @@ func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditio
 	x.Release(by, conditions)
 }
 
-// A Stop tells the driver to end a run that the rollout no longer needs. With KeepPlan, the
-// driver only takes back the run's queued apply, because the rollout's apply was stopped.
+// A Stop tells the caller to end a run that the rollout no longer needs. With KeepPlan, the caller only withdraws the
+// run's queued apply, because the rollout's apply was stopped.
 type Stop struct {
 	hosted.RunProgress
 	KeepPlan bool
 
-	CancelledBy string // the login of the user who has cancelled the run; such a run is stopped with [InterruptRun], even if it is applying
+	// The login of the user who has cancelled the run. Such a run is stopped with [InterruptRun], even if it is
+	// applying.
+	CancelledBy string
 }
 
 // SelectStops returns the runs to end because the rollout no longer needs them, and the runs

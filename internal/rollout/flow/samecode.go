@@ -42,8 +42,8 @@ func (c sameCode) listHeads(head, key string) []string {
 	return heads
 }
 
-// ListApprovedHeads returns the earlier head commits that have an approval and have not been compared
-// with the rollout's head yet. The driver compares each of them, and calls [Reviews.ObserveCode].
+// ListApprovedHeads returns the earlier head commits that have an approval and have not been compared with the
+// rollout's head yet. The caller compares each of them, and calls [Reviews.ObserveCode].
 func (rv *Reviews) ListApprovedHeads(r *hosted.Rollout, pr forge.PullRequest, baseTip string, reviews []forge.Review) (heads []string) {
 	if !pr.Open || r.Stale || r.Error != "" {
 		return nil
@@ -51,7 +51,8 @@ func (rv *Reviews) ListApprovedHeads(r *hosted.Rollout, pr forge.PullRequest, ba
 	if rv.SameCode.Rollout != r.ID {
 		rv.SameCode = sameCode{Head: r.Head, Rollout: r.ID}
 	}
-	// The base branch has a new commit, which may have removed a difference or a conflict, so repeat the comparisons that found one.
+	// If the base branch has a new commit, compare again each approved head that was found to differ from the current
+	// head. The new commit may have removed the difference or a merge conflict.
 	if rv.SameCode.Base != baseTip {
 		rv.SameCode.Base = baseTip
 		maps.DeleteFunc(rv.SameCode.Keys, func(_ string, same []string) bool {

@@ -34,7 +34,8 @@ func (st *State) LastRollout() *hosted.Rollout {
 // SelectHead returns which stacks to plan for a pull request that is not merged: the stacks that it changes, names or has applied.
 func (st *State) SelectHead() hosted.Selection {
 	pr := st.PullRequest
-	// Tracked keeps planning a stack that an earlier commit has applied, even if a later commit has reverted the change.
+	// Tracked lists the stacks that earlier commits of the pull request have applied. They are planned even if a later
+	// commit has reverted the change.
 	return hosted.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
@@ -117,8 +118,8 @@ func MarkBehind(next *hosted.Rollout, affected []*hosted.Member, removed []api.R
 	}
 }
 
-// MayKeepCommit reports whether a merged pull request may keep the plans of its own commit,
-// provided that the driver finds their stacks unchanged at the branch's tip.
+// MayKeepCommit reports whether a merged pull request may keep the plans of its own commit, provided that the caller
+// finds their stacks unchanged at the branch's tip.
 func (st *State) MayKeepCommit(next *hosted.Rollout) bool {
 	last := st.LastRollout()
 	if last == nil || last.Stale {
@@ -152,7 +153,8 @@ func (st *State) SelectBaseBranch(s hosted.Selection, next *hosted.Rollout) (_ h
 	} else if !behind {
 		return s, false
 	}
-	// Name the stacks with operations too, to notice a deleted stack that the tip has again; it must not be destroyed.
+	// Also select the stacks that have an operation, to notice if the branch's tip has restored a deleted stack. Such a
+	// stack must not be destroyed.
 	named := append(next.Keys(), st.operationKeys()...)
 	return hosted.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: named, EnvBranch: s.EnvBranch}, true
 }

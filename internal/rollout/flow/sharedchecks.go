@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// DependsOnSiblings reports whether a check has changed, and the driver must read the other pull
-// requests with the same head commit before writing it. Those pull requests share the commit's checks.
+// DependsOnSiblings reports whether a check has changed, and the caller must read the other pull requests with the same
+// head commit before writing it. Those pull requests share the commit's checks.
 func (st *State) DependsOnSiblings(c forge.Check) bool {
 	return checkDigest(st.Rollout.ID, c) != st.Published.Checks[c.Name] && (c.State == forge.Success || st.mayYieldChecks())
 }
@@ -26,7 +26,9 @@ func (st *State) DecideChecks(checks []forge.Check, siblings []hosted.Sibling) [
 	for _, own := range checks {
 		c := hosted.ShareCheck(own, siblings)
 		if c.State != own.State {
-			st.ScheduleAfter(st.Poll) // poll, because no event comes from a sibling that is closed before the server has read it
+			// Poll, because another pull request with the same head commit is holding this check back. If that pull
+			// request is closed before the server has read it, no event will announce that.
+			st.ScheduleAfter(st.Poll)
 		}
 		shared = append(shared, c)
 	}
@@ -85,8 +87,9 @@ func (st *State) ResultsDigest() string {
 	pr := st.PullRequest
 	plan, apply := r.CheckStates()
 	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
-	// A fork or a closed pull request may have overwritten a new sibling's checks and never
-	// corrects that itself, so announce its every write.
+	// A fork's or a closed pull request may have overwritten the checks of a new pull request with the same head
+	// commit, and never corrects that itself. So make the digest change with each of its writes, which tells the other
+	// pull request to write its checks again.
 	if st.mayYieldChecks() {
 		parts = append(parts, r.Verdict, st.Published.Checks)
 	}

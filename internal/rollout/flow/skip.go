@@ -134,8 +134,8 @@ func (st *State) resolveExclusions(c *Command) bool {
 
 	st.auditOf(*c).Stacks = slices.Clone(keys)
 	for i, key := range keys {
-		// Use a pattern, because naming a stack by its plain key tells the gate that the user
-		// accepts breaking the stacks that read its outputs.
+		// Pass each stack that the user did not name as an exact pattern, because a plain key tells the gate that the
+		// user accepts breaking the stacks that read that stack's outputs.
 		if c.Verb == hosted.VerbApply && !slices.Contains(c.Stacks, key) {
 			keys[i] = stack.ExactPattern(key)
 		}

@@ -44,9 +44,9 @@ func outdateStack(r *hosted.Rollout, key string, why cause) {
 	}
 }
 
-// checkBasis outdates the rollout if the server's facts have changed since its plans were made,
-// for example because another subject has held one of its stacks. During an apply, such a lock
-// matters only for the stacks that the apply needs, so that the apply can finish first.
+// checkBasis outdates the rollout if the server's facts have changed since its plans were made, for example because
+// another pull request has held the lock of one of its stacks. During an apply, such a lock matters only for the stacks
+// that the apply needs, so that the apply can finish first.
 func (st *State) checkBasis() {
 	r := st.Rollout
 	if r == nil {
@@ -65,7 +65,8 @@ func (st *State) checkBasis() {
 		}
 		s := st.Stacks[m.Key]
 		unlocks := m.Unlocks
-		if m.MovedFrom != "" && st.PullRequest.Open { // until the merge, other subjects lock a renamed stack under its former key
+		// Until the merge, other pull requests and branches lock a renamed stack under its former key.
+		if m.MovedFrom != "" && st.PullRequest.Open {
 			s = st.Stacks[m.MovedFrom]
 			unlocks = m.FormerUnlocks
 		}
@@ -133,8 +134,8 @@ func (st *State) CheckFreshness() Freshness {
 	case st.isMergeOutdated():
 		return Unconfirmed
 	case followsTip && !plansTip:
-		// Once the merge's own apply is over, the rollout must follow the branch's tip; that apply
-		// used the settings from before the merge.
+		// The apply that follows a merge uses the settings from before the merge. Once that apply is over, the rollout
+		// must be checked against the branch's tip.
 		return Unconfirmed
 	case pr.Open && st.hasEndedRequirements():
 		return Unconfirmed

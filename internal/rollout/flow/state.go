@@ -13,33 +13,34 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// A State holds everything that one pass knows about its subject: the stored record, the
-// current rollout, the facts read so far and the effects decided so far.
+// A State holds everything that is known during one processing pass for a pull request, branch, merge group or drift
+// check: the stored record, the current rollout, the facts read so far and the effects decided so far.
 type State struct {
 	Record
-	Rollout *hosted.Rollout // nil before the subject's first rollout
+	Rollout *hosted.Rollout // the current rollout; nil before the first rollout of this pull request or branch
 
 	Facts
 	Effects
 
-	// Earlier decisions of the pass derive the following fields for later decisions. They are not stored.
+	// The following fields hold results that one step of a processing pass derives for its later steps. They are not
+	// stored.
 	edits     unappliedEdits
 	base      Branch         // a pull request's base branch, as read in this pass
 	baseSkips map[string]int // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
 	newPlans  []string       // the keys of the stacks whose new plans were first read in this pass
-	ruleWaits bool           // an approval rule waits for a fact that no event announces
+	ruleWaits bool           // an approval rule is waiting for a fact that no webhook announces, so the server must poll
 	overtaken bool           // a pull request that was merged later may already have applied one of this merged pull request's stacks
 }
 
-// Facts are the inputs that many decisions need. The driver sets each field when it has read the value.
+// Facts are the inputs that many of the methods of [State] need. The caller sets each field when it has read the value.
 type Facts struct {
-	Subject    string // the subject's name
-	Kind       string // the kind of the subject's rollouts, such as a pull request or a push
+	Subject    string // the name of the pull request, branch, merge group or drift check that is being processed
+	Kind       string // the kind of rollout that is being processed, such as that of a pull request or of a push
 	Repository forge.Repository
 	Now        time.Time
 	Poll       time.Duration // the interval at which the server polls the forge to make up for lost webhooks
 
-	Commands    []hosted.Command // the commands that the API and other subjects have queued for this subject
+	Commands    []hosted.Command // the commands queued for this pull request or branch by the API, or by another pull request or branch
 	Hinted      bool             // an event has announced a change on the forge
 	Failures    int              // the number of recent passes that failed
 	SavedStatus string           // the rollout's status as last saved
@@ -49,18 +50,19 @@ type Facts struct {
 	UnreadRename    int                           // the number of a merged pull request whose renames the server has not completed yet, or 0
 	Links           string                        // a digest of the repository's linked stacks and their settings
 	FetchedTip      string                        // the newest fetched commit of the default branch
-	ReadsForRule    bool                          // the pass reads the base branch as it would for an apply, because of [State.MayConcernRule]
-	EnvBranch       hosted.EnvBranch              // the environment branch that the pull request targets or the subject follows; zero for any other branch
+	ReadsForRule    bool                          // the base branch is read as it would be for an apply, because an approval rule may apply to the pull request
+	// The environment branch that is being processed, or that the pull request targets; zero for any other branch.
+	EnvBranch hosted.EnvBranch
 }
 
-// Effects are the results that any decision can leave for the driver. Replies are not among
-// them, because they are stored in the [Record] until they are sent.
+// Effects are the actions that the methods of [State] leave for the caller to carry out. Replies are not among them,
+// because they are stored in the [Record] until they are sent.
 type Effects struct {
 	Consumed   int // the number of Facts.Commands that the pass has handled
 	Audit      []hosted.AuditedCommand
 	Accepted   []int64       // the IDs of the command comments to acknowledge with a reaction
 	Duplicates []int64       // the IDs of surplus comments, to be overwritten with [DuplicateComment]
-	Next       time.Duration // the time until the next pass; 0 means that the subject waits for an event
+	Next       time.Duration // the time until the next processing pass; 0 means that there is none until an event arrives
 }
 
 // People looks up users' permissions and teams on the forge. Once a lookup has failed, Err
@@ -70,12 +72,12 @@ type People interface {
 	Err() error
 }
 
-// attemptsMax is the number of failed passes after which a subject stops retrying, for
+// attemptsMax is the number of failed passes after which the server stops retrying a pull request or branch, for
 // example when the forge says that a pull request or commit does not exist.
 const attemptsMax = 5
 
-// MayRetry reports whether few enough passes have failed that the subject should try again,
-// for example to find a commit that the forge says does not exist.
+// MayRetry reports whether few enough processing passes have failed to try again, for example to find a commit that the
+// forge says does not exist.
 func (st *State) MayRetry() bool { return st.Failures < attemptsMax }
 
 // ScheduleAfter schedules another pass within the duration d, unless an earlier pass is already scheduled.
@@ -83,7 +85,8 @@ func (st *State) ScheduleAfter(d time.Duration) {
 	st.Next = min(cmp.Or(st.Next, d), max(d, time.Millisecond))
 }
 
-// An outbox takes the replies and the schedule that follow from a part's decision. [State] implements it.
+// An outbox lets a part of a [Record] queue replies and schedule the next pass, without access to the whole [State].
+// [State] implements it.
 type outbox interface {
 	queueReply(text string)
 	ScheduleAfter(d time.Duration)
@@ -91,7 +94,8 @@ type outbox interface {
 
 func (st *State) queueReply(text string) { st.Published.queueReply(text) }
 
-// Settle derives the rollout's status and verdict, and the record's fields that depend on them. The driver calls it before each save.
+// Settle derives the rollout's status and verdict, and the record's fields that depend on them. Call it before each
+// save.
 func (st *State) Settle() {
 	if r := st.Rollout; r != nil {
 		r.KeepOpen = r.Rules.AutoMerge != "" && st.Merge.Head != r.Head && !st.mayMergeWithoutApply()
@@ -103,8 +107,9 @@ func (st *State) Settle() {
 	}
 }
 
-// ListTouches returns the stack keys and resources that the subject may still change by an apply, so that the
-// server can find overlapping pull requests. A resource is listed as its stack's key, a newline and its address.
+// ListTouches returns the stack keys and resources that this pull request or branch may still change by an apply, so
+// that the server can find overlapping pull requests. A resource is listed as its stack's key, a newline and its
+// address.
 func (st *State) ListTouches() (all []string) {
 	if r := st.Rollout; r.IsLive() && st.mayApply() {
 		for _, m := range r.Members {

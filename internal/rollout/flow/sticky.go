@@ -50,8 +50,8 @@ func (st *State) observeSticky(comments []forge.Comment) {
 	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
 }
 
-// forgeDocument returns the rollout as comments and checks show it. What clean plans
-// still need from a review is a part of their next step, and not a list of blockers.
+// forgeDocument returns the rollout as comments and checks show it. If the plans are clean and only await review, the
+// missing approvals and checks are shown in the next step instead of as blockers.
 func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	doc := r.Document()
 	for i, s := range doc.Stacks {
@@ -101,7 +101,9 @@ func (pub *Publisher) delayEdit(r *hosted.Rollout, shown string, now time.Time) 
 		return max(5*time.Second, pub.At.Sub(pub.Since)/3) - now.Sub(pub.At)
 	case pub.Comment == 0 || pub.Body == "": // the comment is missing, or another writer may have overwritten it
 		return 0
-	case r.Status == v1.RolloutPlanning && shown == r.Head: // a reader could take the earlier plans for the new plans
+	// Update the comment at once when the same head commit is planned again, because a reader could take the earlier
+	// plans for the new plans.
+	case r.Status == v1.RolloutPlanning && shown == r.Head:
 		return 0
 	}
 	if pub.Delayed.IsZero() {

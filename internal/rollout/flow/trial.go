@@ -34,8 +34,8 @@ func (st *State) refuseInTrial(c Command) (refused bool) {
 	return true
 }
 
-// wasTrial reports whether the repository is on trial, or was when the rollout began. The
-// repository's other tool then applies the merged pull request.
+// wasTrial reports whether the repository is connected for plans only (a trial), or was when the rollout began. Another
+// tool then applies the merged pull request.
 func (st *State) wasTrial() bool {
 	return st.Repository.PlanOnly || (st.Rollout != nil && st.Rollout.PlanOnly)
 }

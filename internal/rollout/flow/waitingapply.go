@@ -92,8 +92,8 @@ func hasPlansOf(r *hosted.Rollout, w *waitingApply) bool {
 	return !slices.ContainsFunc(r.Members.Needed(selected), func(m *hosted.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
 }
 
-// waitForPlans stores the command c as the waiting apply if only an automatic replan holds
-// it up, which its author could not foresee. It reports whether the apply now waits.
+// waitForPlans keeps the apply command c for later if only an automatic replan blocks it, because the command's author
+// could not foresee that replan. It reports whether the apply now waits.
 func (g *Gate) waitForPlans(r *hosted.Rollout, now time.Time, out outbox, c Command, refusals []problem.Notice) bool {
 	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != hosted.PlansPending })
 	if !r.Automatic || len(refusals) == 0 || hasOtherCause {

@@ -13,7 +13,8 @@ import (
 
 // This file describes a rollout to the approval rules (docs/reference/approval-rules.md).
 
-// outlinedMax limits the changes and values in the outlines of one rollout, which is stored as one document.
+// outlinedMax limits the changes and values in the plan summaries that one rollout keeps for approval rules, because a
+// rollout is stored as one document.
 const outlinedMax = 5000
 
 // RuleFacts are what the server has read about a pull request because an approval rule concerns it.
@@ -27,7 +28,8 @@ type RuleFacts struct {
 	Pushers approvalrule.Pushers `json:"pushers,omitzero"`
 }
 
-// SetCode stores the pull request's edits. It drops the outlines if they were made for other edits.
+// SetCode stores the pull request's edits for the approval rules. If the edits have changed, it drops each stack's
+// outline (the summary of its plan that the rules evaluate).
 func (r *Rollout) SetCode(code approvalrule.Code, tip string) {
 	if !reflect.DeepEqual(code, r.RuleFacts.Code) {
 		for _, m := range r.Members {
@@ -39,7 +41,7 @@ func (r *Rollout) SetCode(code approvalrule.Code, tip string) {
 	r.RuleFacts.Tip = tip
 }
 
-// ListUnoutlined returns the stacks whose latest plan has no outline yet.
+// ListUnoutlined returns the stacks whose latest plan has not been summarised for the approval rules yet.
 func (members Members) ListUnoutlined() Members {
 	return slices.DeleteFunc(slices.Clone(members), func(m *Member) bool {
 		hasPlan := m.HasPlan() || m.Is(api.StackUnchanged, api.StackApplying, api.StackApplied)
@@ -52,7 +54,7 @@ func (m *Member) needsNoPlan() bool {
 	return m.Is(api.StackUnchanged) && m.SkipReason != "" && !m.HasEditedInput()
 }
 
-// SetOutline stores the outline of a stack's latest plan.
+// SetOutline stores the summary of a stack's latest plan that the approval rules evaluate.
 func (r *Rollout) SetOutline(m *Member, o approvalrule.Outline) {
 	m.Outline = &o
 	m.Outlined = m.Run
@@ -67,7 +69,8 @@ func (r *Rollout) SetOutline(m *Member, o approvalrule.Outline) {
 	}
 }
 
-// currentOutline returns nil until a stack is planned. While an apply plans the stack again, the earlier outline stands.
+// currentOutline returns the summary of the stack's plan that approval rules evaluate, or nil if the latest plan has no
+// summary yet. While an apply plans the stack again, it returns the earlier plan's summary.
 func (m *Member) currentOutline() *approvalrule.Outline {
 	switch {
 	case m.needsNoPlan():
@@ -78,7 +81,7 @@ func (m *Member) currentOutline() *approvalrule.Outline {
 	return nil
 }
 
-// DescribeChange returns the facts about a pull request that its rollout has.
+// DescribeChange collects from the rollout the facts about its pull request that the approval rules evaluate.
 func (r *Rollout) DescribeChange() approvalrule.Change {
 	c := approvalrule.Change{Author: r.PullRequest.Author, Pushers: r.RuleFacts.Pushers, Objectors: r.ChangesRequestedBy,
 		AppliedBefore: len(r.AppliedBefore) > 0, Code: r.RuleFacts.Code}

@@ -36,7 +36,9 @@ func (r *Rollout) basisOf(members []*Member) planBasis {
 // policy results of r do not hold for next, Rebase changes nothing and reports false.
 func (r *Rollout) Rebase(next *Rollout) bool {
 	members := r.Members
-	if r.isMerged() { // after the merge, next lacks the linked stacks, whose plans were only speculative
+	// After the merge, compare only the repository's own stacks. next then lacks the linked stacks, whose plans were
+	// only speculative.
+	if r.isMerged() {
 		members = r.Members.ownMembers()
 	}
 	if !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
@@ -65,7 +67,8 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 		members[i].SharesState = members[i].SharesState || m.SharesState
 		members[i].Added = members[i].Added || m.Added
 	}
-	if r.Links != next.Links { // the warnings describe the merge's effect on the linked stacks
+	// The linked stacks have changed, so take the new warnings, which describe the merge's effect on those stacks.
+	if r.Links != next.Links {
 		r.Links = next.Links
 		r.Warnings = next.Warnings
 		r.Notices = next.Notices

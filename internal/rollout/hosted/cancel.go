@@ -16,7 +16,8 @@ func (r *Rollout) Cancel(login string) (plans []string) {
 	r.Selected = nil
 	r.YieldsTo = nil
 	for _, m := range slices.Concat(r.Members, r.DestroyPreview.Members) {
-		// A deferred stack would be planned by itself if an interrupted apply of its dependency still succeeded.
+		// Cancel the deferred stacks too. Otherwise they would be planned automatically if the interrupted apply of a
+		// dependency still succeeded.
 		waits := m.Is(v1.StackPending) || m.Undecided || (busy && m.Is(api.StackDeferred))
 		if waits || m.Is(v1.StackPlanning) {
 			plans = append(plans, m.Key)
@@ -55,7 +56,8 @@ func (m *Member) observeCancel(x *run.Remote) {
 	ended := x.Stage.Final() || x.Stage.Reviewable()
 	switch {
 	case m.CancelledBy == "" || !ended:
-	case x.Stage == run.StageCanceled && x.Error != "": // the error may warn of a lock that the tool has left
+	// Keep the cancelled run's error, because it may warn that the tool has left the state locked.
+	case x.Stage == run.StageCanceled && x.Error != "":
 		m.endCancelled(m.Error)
 	case x.Stage == run.StageCanceled || m.Undecided || m.Is(api.StackDeferred):
 		m.endCancelled("")

@@ -146,7 +146,8 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }
 		facts[i] = rollout.StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
 		for _, upstream := range r.Members.previewedUpstreams(m) {
-			// A selected reader that is still being planned has a refusal of its own.
+			// Ignore a reading stack that is selected and still being planned, because the apply is already refused for
+			// its missing plan.
 			unstarted := m.Is(api.StackBlocked) || (m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key))
 			failed := m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft
 			blamesUpstream := failed && !diagnostic.HasCode(m.Diagnostics, diagnostic.OutputsUnchanged)

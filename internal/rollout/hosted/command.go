@@ -30,7 +30,7 @@ const (
 	VerbHelp        = "help"
 )
 
-// Limits in bytes.
+// The greatest lengths, in bytes, of a command and of the reason for a skip.
 const (
 	commandMax    = 10_000
 	skipReasonMax = 300 // small, because every skipped stack stores the reason

@@ -42,7 +42,7 @@ func splitWords(line string) (words []word, err error) {
 		case quote == 0 && startsValue && strings.ContainsRune("'\"`“", r):
 			quote = r
 			quoted = true
-			if r == '“' { // from a phone's keyboard
+			if r == '“' { // a phone's keyboard types curly quotes, whose closing quote is a different character
 				quote = '”'
 			}
 		case quote == 0 && unicode.IsSpace(r):

@@ -14,8 +14,8 @@ func (members Members) totalCost() *api.Cost {
 	return api.TotalCost(costs)
 }
 
-// unpricedMax limits how many resources without a price a stored rollout lists. Its stacks share this number,
-// but each may list three.
+// unpricedMax limits how many resources without a price a stored rollout lists. The limit is divided among the
+// rollout's stacks, but every stack may list at least three resources.
 const unpricedMax = 500
 
 // SetCost finds the cost estimate in a stack's verdicts, and records it for the stack.

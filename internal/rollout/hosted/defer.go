@@ -12,10 +12,10 @@ import (
 
 // progress summarises the planning and applying of a set of stacks, such as the dependencies of one stack.
 type progress struct {
-	planning  bool // a stack has no plan yet
-	unapplied bool // a stack has changes to apply
+	planning  bool // at least one of the stacks has no plan yet
+	unapplied bool // at least one of the stacks has changes to apply
 	failed    bool
-	appliedAt int // the latest [Member.AppliedAt]
+	appliedAt int // the highest [Member.AppliedAt] of the stacks, which marks their latest apply
 }
 
 func (p progress) add(other progress) progress {

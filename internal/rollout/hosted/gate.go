@@ -23,7 +23,7 @@ const (
 
 type refusals []problem.Notice
 
-// add adds a refusal that reports on no stack, so every reader of the rollout sees it.
+// add appends a refusal that names no stack, and so is shown even to users who may not see all of the rollout's stacks.
 func (all *refusals) add(layer, hint, format string, args ...any) {
 	*all = append(*all, problem.Notice{What: layer, Message: fmt.Sprintf(format, args...), Hint: hint})
 }
@@ -46,13 +46,17 @@ func listStacks(n problem.Notice, keys []string) problem.Notice {
 func (r *Rollout) runRefusal(m *Member, b problem.Notice) problem.Notice {
 	summary := m.Key + ": " + b.Message
 	n := problem.Notice{What: LayerCheck, Stacks: []string{m.Key}, Summary: summary, Message: summary + "; run: " + b.Hint, Action: b.Action}
-	if b.What != "override" || r.Kind != v1.RolloutPullRequest { // a comment overrides only the plans of a pull request
+	// A comment can resolve only a missing policy override, and only on a pull request, so offer no comment for other
+	// blockers.
+	if b.What != "override" || r.Kind != v1.RolloutPullRequest {
 		return n
 	}
 
 	command := "`assize override " + hintKey(m.Key) + " --reason TEXT`"
 	n.Hint = "or comment on the pull request: " + command
-	if owners := r.Rules.PolicyOwners.Describe(); owners != "" && len(m.Policies) > 0 { // owners have no say in the server's policy sets
+	// Name the policy owners only if the stack has policies from the repository, because they cannot override the
+	// server's policy sets.
+	if owners := r.Rules.PolicyOwners.Describe(); owners != "" && len(m.Policies) > 0 {
 		n.Message = summary
 		n.Hint = "ask " + owners + " to comment " + command + "; a maintainer on the server can instead run `" + b.Hint + "`"
 	}
@@ -94,7 +98,7 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	isBehind := func(m *Member) bool { return m.Behind && !r.Members.IsUnchangedReader(m) }
 	if r.HeadOnly {
 		out.addForStacks(keysOf(needed, isBehind), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
-	} else { // a locked stack has a refusal of its own, and is planned again on release
+	} else { // skip locked stacks, which get a refusal of their own and are planned again when the lock is released
 		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), LayerPlan, "the base branch has changed", "wait for the new plans")
 	}
 	if len(r.Unapplied()) > 0 { // requirements and locks belong to a stack's key, so a state under two keys blocks every stack
@@ -144,7 +148,9 @@ func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
 			name = "the branch " + r.EnvBranch.Name
 		}
 		hint := r.subjectName() + " is queued, and is planned again when " + name + " releases them"
-		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge { // branches and merges hold locks only during an apply
+		// Only an open pull request keeps its locks until someone acts. Branches and applies on merge hold locks only
+		// during an apply.
+		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge {
 			hint += ": merge or close it, or comment `assize unlock` there"
 		}
 		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name, hint)
@@ -190,7 +196,8 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 		summary := fmt.Sprintf("commit %.8s has no plan yet for", r.Commit)
 		out = append(out, listStacks(problem.Notice{Code: PlansPending, What: LayerPlan, Summary: summary, Hint: "review the plans when they are ready"}, unplanned))
 	}
-	// A dependency without changes must be selected too, if an earlier apply may change its plan.
+	// The user must select even a dependency whose plan has no changes, if the apply of an earlier stack may change
+	// that plan.
 	changing := map[string]bool{}
 	first := keysOf(needed, func(m *Member) bool {
 		changing[m.Key] = steps.of(m) != rollout.Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })

@@ -52,7 +52,7 @@ func hideRefusals(all []problem.Notice, isHidden func(key string) bool) (shown [
 		case len(visible) == len(n.Stacks):
 			shown = append(shown, n)
 		case len(visible) > 0 && n.Summary != "":
-			if n.Code == ChecksPending { // the original hint may name hidden stacks too
+			if n.Code == ChecksPending { // replace the hint, because the original may name stacks that the user may not see
 				n = n.WithHint("wait for them")
 			}
 			shown = append(shown, listStacks(n, visible))

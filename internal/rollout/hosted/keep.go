@@ -21,7 +21,8 @@ func (r *Rollout) MayKeep(m *Member) bool {
 	heldElsewhere := m.Linked || m.LockedBy != 0
 	ordinary := m.Operation == nil && !m.FollowsApply() && !heldElsewhere
 	outdated := len(m.After) > 0 && r.Applies > m.PlannedAt
-	// The plan's job may have reported named checks, which belong to one commit.
+	// A plan with named checks cannot be kept for a later commit: the job that made the plan may have reported those
+	// checks, which hold for only one commit.
 	hasNamedChecks := slices.ContainsFunc(r.Checks, func(c v1.NamedCheck) bool { return c.Key == m.Key })
 	finished := m.HasPlan() || m.Is(api.StackUnchanged)
 	reusable := ordinary && !outdated && !hasNamedChecks

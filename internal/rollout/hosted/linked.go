@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// ownMembers omits the linked stacks, which a rollout only plans (docs/reference/vcs.md#pull-requests).
+// ownMembers returns the members without the linked stacks, which are defined on the server and which a rollout plans
+// but never applies (docs/reference/vcs.md#pull-requests).
 func (members Members) ownMembers() Members {
 	return slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return m.Linked })
 }

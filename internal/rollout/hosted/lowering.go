@@ -18,7 +18,9 @@ func (r *Rollout) LoweringRefusals(people require.People, approvers Approvers) [
 	for _, key := range slices.Sorted(maps.Keys(r.Lowered)) {
 		need := r.Lowered[key]
 		logins := approvers.Of(key)
-		if m := r.Member(key); m != nil { // ReviewRefusals already checks a member's owners and approvals
+		// For a stack that is in the rollout, ReviewRefusals already checks the code owners and the approvals that the
+		// stack now requires.
+		if m := r.Member(key); m != nil {
 			need.CodeOwner = false
 			need.Approvals = need.LoweredBy(m.Requires).Approvals
 		}

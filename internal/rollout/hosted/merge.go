@@ -122,7 +122,8 @@ func (r *Rollout) BypassRefusals(status forge.MergeStatus, c MergeConsent, appro
 	}
 	var unmet []string
 	for _, check := range status.Checks {
-		// After the merge, Assize's checks of the commit may be those of a push or another pull request.
+		// Ignore Assize's own checks. After the merge, those on the commit may have been written for a push or for
+		// another pull request.
 		if check.Required && check.State != forge.Success && !strings.HasPrefix(check.Name, require.CheckPrefix) {
 			unmet = append(unmet, check.Name)
 		}

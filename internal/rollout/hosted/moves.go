@@ -40,7 +40,8 @@ func (m *Member) observeMoves(x *run.Remote) {
 	foundEmpty := x.Rollout != nil && x.Rollout.LeavesNothing && x.Rollout.Locations.Left.ID == m.Ties.StateChange.Was.ID
 	m.Ties.StateChange.Emptied = takesState || foundEmpty
 	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) {
-		// Fail the stack, or it would be planned and applied for ever.
+		// The stack was applied, but its new plan still keeps the objects that moved to another stack. Fail the stack,
+		// or it would be planned and applied for ever.
 		m.Status = api.StackFailed
 		m.Error = "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
 	}

@@ -31,7 +31,8 @@ func (r *Rollout) NextPlans() (ready []*Member) {
 			ready = append(ready, m)
 		}
 		unblocked := m.Is(api.StackDeferred) && before.isDone() && !m.IsSkipped()
-		// An apply in progress plans its deferred stacks itself.
+		// Start a deferred stack's plan here only if no apply is in progress, because an apply plans its deferred
+		// stacks itself.
 		if unblocked && r.Selected == nil {
 			ready = append(ready, m)
 		}
@@ -53,7 +54,9 @@ func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
 		m.Status = api.StackBlocked
 		m.Error = "it depends on " + m.After[failed]
 	case r.SpareReader(m):
-	case r.Holds(m): // this check precedes the deferral, because a deferred stack is later planned without an approval or a comment
+	// Leave a stack pending if its plan waits for an approval or a comment. This case must precede the deferral,
+	// because a deferred stack is later planned without waiting for either.
+	case r.Holds(m):
 	case find(m.Reads, func(d *Member) bool { return !d.Status.Good() }) >= 0:
 	case find(m.Reads, func(d *Member) bool { return d.Is(api.StackDeferred) }) >= 0:
 		m.Status = api.StackDeferred
@@ -129,8 +132,8 @@ func (members Members) withPredecessors(selected []string) []*Member {
 	return slices.DeleteFunc(members.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
 }
 
-// applySchedule returns the order of an apply of members, which must be sorted by wave. A queue uses keys only
-// as names, so each key is put into Path unparsed.
+// applySchedule returns the order in which to apply members, which must be sorted by wave. [rollout.Queue] uses keys
+// only as names, so each member's key is put unparsed into the Path of a [stack.Key].
 func applySchedule(members []*Member) rollout.Schedule {
 	dependents := map[stack.Key][]stack.Key{}
 	s := rollout.Schedule{OnFailure: rollout.StopAll, Blocks: func(k stack.Key) []stack.Key { return dependents[k] }}
@@ -170,7 +173,9 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 		switch m := byKey[action.Stack.Path]; {
 		case m.IsSkipped():
 			queue.Finish(action.Stack, api.StackUnchanged)
-		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination of the moved objects may depend on this stack
+		// The stack cannot drop its moved objects until their destination stacks are applied. Count it as finished for
+		// now, because a destination may depend on it.
+		case m.awaitsRelease() && !r.Members.mayRelease(m):
 			queue.Finish(action.Stack, m.Status)
 		case !m.Status.Good(), len(awaited[m.Key]) > 0: // the stack stays unfinished in the queue, so its dependents wait
 		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):

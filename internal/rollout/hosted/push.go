@@ -81,7 +81,7 @@ func (r *Rollout) Finished() []string {
 	})
 }
 
-// Unfinished returns the keys that [Rollout.Finished] omits.
+// Unfinished returns the keys of the rollout's stacks that are not finished, as [Rollout.Finished] defines it.
 func (r *Rollout) Unfinished() []string {
 	finished := r.Finished()
 	return r.Members.matchingKeys(func(m *Member) bool { return !slices.Contains(finished, m.Key) })

@@ -21,7 +21,7 @@ type MergedReview struct {
 	Approvers Approvers
 	Voided    []string // the users whose approval does not cover a plan
 	Checks    []v1.NamedCheck
-	Status    *forge.MergeStatus // nil if unknown
+	Status    *forge.MergeStatus // the pull request's checks and branch protection; nil if unknown
 	Keys      []string
 }
 
@@ -78,7 +78,9 @@ func (r *Rollout) pushRequesterRefusals(people require.People, requester *PushRe
 			unknown := problem.Notice{What: LayerRequester, Summary: "apply.four_eyes cannot tell who changed"}
 			out = append(out, listStacks(unknown, r.Keys()).WithAction(r.approveAction()))
 		}
-	default: // a user of the server has no login on the forge, and may be the author
+	// The request came from a user of the server. Such a user has no login on the forge, so cannot be found in a team,
+	// and may be the change's author.
+	default:
 		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).Team }), LayerRequester, "apply.allowed_teams names teams on the forge for",
 			"comment `assize apply` on the merged pull request, or "+catchUpHint)
 		if r.NeedsFourEyes() && len(r.serverApprovers(requester)) == 0 {

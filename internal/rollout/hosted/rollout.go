@@ -31,7 +31,7 @@ type Rollout struct {
 
 	FormerCode string `json:"former_code,omitempty"` // digest of the code before the change; see [run.FileFormerCode]
 
-	// The following fields are inputs of the stacks' checks.
+	// The following fields are inputs of the checks, which are commands that run before or after each stack's plan.
 	BaseArchive string             `json:"base_archive,omitempty"` // digest of the base branch's files; see [run.FileBase]
 	Changed     check.ChangedFiles `json:"changed,omitzero"`
 	Ignores     check.Ignores      `json:"ignores,omitzero"`
@@ -56,7 +56,8 @@ type Rollout struct {
 	HeadOnly bool `json:"head_only,omitempty"`
 	// Target is the base branch of the pull request when it was last compared.
 	Target string `json:"target,omitempty"`
-	// Footprint tells which pushes to the base can matter to the pull request.
+	// Footprint holds the paths that the plans depend on. It tells which pushes to the base branch can matter to the
+	// pull request.
 	Footprint *stack.Footprint `json:"footprint,omitempty"`
 	// Automatic means that the rollout plans a head commit again, although no user has asked for a new plan.
 	Automatic bool `json:"automatic,omitempty"`
@@ -69,7 +70,7 @@ type Rollout struct {
 	// Lowered has an entry for each stack, of any branch, whose requirements the change lowers. The entry holds
 	// the requirements that the pull request must meet before it is merged.
 	Lowered map[string]require.Set `json:"lowered,omitempty"`
-	// Replaced are the removed stacks whose keys now name a directory of instances.
+	// Replaced lists the removed stacks whose directory now holds several stack instances instead of the single stack.
 	Replaced []string `json:"replaced,omitempty"`
 
 	DestroyPreview DestroyPreview `json:"destroy_preview,omitzero"`
@@ -186,7 +187,7 @@ type Member struct {
 	// FormerInputs are the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
 	FormerInputs []string `json:"former_inputs,omitempty"`
 
-	// NewOptions means that the change edits the stack's plan options, and also makes other edits.
+	// NewOptions means that the change edits the options with which the stack is planned, and also makes other edits.
 	NewOptions   bool `json:"new_options,omitempty"`
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits the stack's local state file
 	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in the stack or its modules, so it has no run
@@ -197,16 +198,20 @@ type Member struct {
 	// RenamedFrom is the stack's former key, if a change on the branch has renamed the stack and is not applied yet.
 	RenamedFrom string `json:"renamed_from,omitempty"`
 
-	// Takeover names the existing server stack that the repository may not use yet. The member then has no run.
+	// Takeover names a stack that already exists on the server, and that the repository needs permission to take over.
+	// Until the repository has that permission, no run is started for this stack.
 	Takeover string `json:"takeover,omitempty"`
 
 	Lowers   require.Set `json:"lowers,omitzero"`   // the stack's requirements that the change's own settings drop
 	Inherits require.Set `json:"inherits,omitzero"` // the requirements that the branch's unapplied changes still impose
-	// Uninherited is Requires as it was before Inherits was added to it. It is nil if the stack inherits nothing.
+	// Uninherited holds the stack's requirements (Requires) without those that it inherits from the branch's unapplied
+	// changes (Inherits). It is nil if the stack inherits nothing.
 	Uninherited *require.Set `json:"uninherited,omitempty"`
 
-	Moved        []statemove.Entry   `json:"moved,omitempty"`         // the declared moves that name the stack
-	DroppedMoves []statemove.Entry   `json:"dropped_moves,omitempty"` // other moved entries that concern it; see [statemove.Select]
+	Moved []statemove.Entry `json:"moved,omitempty"` // the declared moves that name the stack
+	// The other moves between stacks that concern this stack, such as dropped moves and further moves of the same
+	// objects; see [statemove.Select].
+	DroppedMoves []statemove.Entry   `json:"dropped_moves,omitempty"`
 	Locations    statemove.Locations `json:"locations,omitzero"`
 	// Renames means that the change renames the stack, whose former key is MovedFrom. The stack's apply also needs the
 	// requirements and the lock of that former key.
@@ -215,14 +220,15 @@ type Member struct {
 
 	Ties Ties `json:"ties,omitzero"`
 
-	// The following fields are for the approval rules. Outline describes the plan of the run Outlined.
+	// The following fields are for the approval rules. Outline summarises the plan of the run whose ID is in Outlined.
 	Inputs   approvalrule.Inputs   `json:"inputs,omitzero"`
 	Outline  *approvalrule.Outline `json:"outline,omitempty"`
 	Outlined string                `json:"outlined,omitempty"`
 
 	// The following fields say why the stack's plan is refused.
 	OnlyChecks bool `json:"only_checks,omitempty"` // checks block the plan, and no policy does
-	// OnlySoft means that only soft failures deny a linked stack or a preview, so its later run can be overridden.
+	// OnlySoft means that only soft-mandatory policy failures deny a plan that cannot itself be applied: a preview, or
+	// a linked stack's plan. The failures can be overridden in the stack's later run.
 	OnlySoft    bool `json:"only_soft,omitempty"`
 	Unevaluated bool `json:"unevaluated,omitempty"` // a policy or check has an error
 
@@ -232,7 +238,8 @@ type Member struct {
 	Archive string `json:"archive,omitempty"` // digest of the files of the operation's base commit, if any
 	// OperationDone means that the record of the pull request or branch has noted that the operation was applied.
 	OperationDone bool `json:"operation_done,omitempty"`
-	// InheritedEdits is the digest of the parts of operations that merged pull requests left unapplied.
+	// InheritedEdits is the digest of the imports and state removals that the stack takes over from merged pull
+	// requests, which left them unapplied.
 	InheritedEdits string `json:"inherited_edits,omitempty"`
 
 	Partial *run.PartialOperation `json:"partial,omitempty"` // the progress of the operation, if its apply failed
@@ -247,7 +254,7 @@ type Member struct {
 	Requires     require.Set `json:"-"`
 	AppliedFrom  string      `json:"-"` // the stack's environment branch; "" for the default branch
 	NeedsSecrets bool        `json:"-"` // the stack's plan would get a secret that is withheld until an approval
-	lacksCount   bool        // the member was stored without its own number of approvals
+	lacksCount   bool        // an older release stored the stack without its own number of required approvals
 
 	MinimalRefresh bool `json:"minimal_refresh,omitempty"`
 	// KeepFor is how long later commits may keep the stack's plan. It is 0 if the scan does not know all inputs of the stack.
@@ -271,10 +278,11 @@ type Member struct {
 	Reviewed    string           `json:"reviewed"` // the run that a replan is compared with
 	// Within says, for each earlier run by ID, whether that run's plan showed every change of the current plan.
 	Within map[string]bool `json:"within,omitempty"`
-	// Spent means that the applied changes have been deducted from the approvals, which then no longer cover them.
+	// Spent means that the stack's applied changes have been marked as used in the existing approvals, so that those
+	// approvals cannot authorise the same changes again.
 	Spent         bool `json:"spent,omitempty"`
-	PlannedAt     int  `json:"planned_at"`               // Rollout.Applies when Run was created
-	AppliedAt     int  `json:"applied_at"`               // Rollout.Applies after this stack's apply
+	PlannedAt     int  `json:"planned_at"`               // the rollout's count of completed applies (Rollout.Applies) when the stack's run was created
+	AppliedAt     int  `json:"applied_at"`               // the rollout's count of completed applies (Rollout.Applies) just after this stack was applied
 	Unlocks       int  `json:"unlocks"`                  // the stack's unlock count when the rollout was created
 	FormerUnlocks int  `json:"former_unlocks,omitempty"` // the unlock count of MovedFrom when the rollout was created
 	// AliasUnlocks is the total unlock count of the other keys with this stack's state, when the rollout was created.
@@ -283,7 +291,8 @@ type Member struct {
 	// CancelledBy is the login of the user whose comment has cancelled the stack's plan or apply. It is cleared if the run ends by itself first.
 	CancelledBy string `json:"cancelled_by,omitempty"`
 
-	Spared bool `json:"spared,omitempty"` // the stack is left to another pull request; see [Rollout.SpareReader]
+	// The stack is not planned, because another pull request holds its lock; see [Rollout.SpareReader].
+	Spared bool `json:"spared,omitempty"`
 
 	Wait *problem.Notice `json:"wait,omitempty"` // why the stack's run waits; see [Member.SetWait]
 	// Undoes lists the unmerged pull requests whose applied changes the stack's plan would undo or alter.
@@ -350,10 +359,10 @@ func withoutImportIDs(o *api.Operation) *api.Operation {
 	return &shown
 }
 
-// Member is short for [Members.Find].
+// Member returns the rollout's stack with the given key, as [Members.Find] does.
 func (r *Rollout) Member(key string) *Member { return r.Members.Find(key) }
 
-// Keys is short for [Members.Keys].
+// Keys returns the keys of the rollout's stacks that have one of the statuses, as [Members.Keys] does.
 func (r *Rollout) Keys(statuses ...api.StackStatus) []string { return r.Members.Keys(statuses...) }
 
 // Members are the stacks of a rollout. The methods of Members need no other part of the rollout.
@@ -405,7 +414,7 @@ func (r *Rollout) Busy() bool {
 // A rollout is stored as one document, so its stacks share a size limit for their diagnostics and apply results.
 const (
 	reportsBytes   = 500 << 10
-	reportBytesMin = 1 << 10 // per stack
+	reportBytesMin = 1 << 10 // the least that each stack may store, however many stacks the rollout has
 	reportBytesMax = 20 << 10
 )
 
@@ -421,8 +430,9 @@ func (r *Rollout) IsLive() bool {
 
 // Observe derives a stack's status from its run.
 func (r *Rollout) Observe(m *Member, x *run.Remote) {
-	// Only a plan that can be applied can be overridden. So a preview with soft failures counts as finished, and its
-	// replan will need the override. A linked stack has no replan that could stop the merge, so it counts as denied.
+	// Soft policy failures can be overridden only in a plan that can be applied. So a preview with soft failures counts
+	// as finished, and the plan that later replaces it will need the override. A linked stack gets no later plan that
+	// could stop the merge, so it counts as denied.
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events = len(x.Events)
@@ -447,7 +457,9 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	}
 	onlyRenamed := x.UpdatesState && m.MovedFrom != "" && len(x.Request.Moves) == 0
 	switch {
-	case x.Stage.Reviewable() && onlyRenamed: // a rename needs no apply, because the next plan has the same state update
+	// The plan only updates the state for the stack's rename. It needs no apply, because the stack's next plan has the
+	// same state update.
+	case x.Stage.Reviewable() && onlyRenamed:
 		m.Status = api.StackUnchanged
 		m.RunBlockers = nil
 	case x.Stage.Reviewable():
@@ -473,7 +485,8 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 		m.Status = api.StackSkipped
 		m.Error = "its apply was withdrawn"
 	case x.Stage == run.StageDiscarded && m.LockedBy != 0:
-		// The lock's holder changed the state; the stack is planned again when the lock is released.
+		// The run was discarded because the holder of the stack's lock changed the state. That is no failure: the stack
+		// is planned again when the lock is released.
 		m.Status = api.StackPlanned
 		m.Error = ""
 	case x.Rollout.Deferred:

@@ -15,7 +15,7 @@ import (
 // pull requests show the same checks (docs/reference/pull-requests.md#pull-requests-with-the-same-commit).
 type Sibling struct {
 	Number  int
-	Rollout *Rollout // nil until the sibling has a rollout for its current head and base
+	Rollout *Rollout // the other pull request's rollout; nil until it has one for its current head and base
 }
 
 // SelectSiblings returns the other open pull requests whose head is commit. They would also show any check that the

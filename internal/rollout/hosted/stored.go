@@ -17,7 +17,8 @@ type storedMember struct {
 	Owners   [][]string `json:"owners"`
 	Requires struct {
 		require.Set
-		Approvals *int   `json:"approvals"` // nil if an older release stored the count only in the rollout
+		// The number of required approvals; nil if an older release stored that number only for the whole rollout.
+		Approvals *int   `json:"approvals"`
 		Branch    string `json:"branch,omitempty"`
 		Secrets   bool   `json:"secrets,omitempty"`
 	} `json:"requires"`

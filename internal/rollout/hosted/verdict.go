@@ -179,7 +179,8 @@ func (r *Rollout) namedApplyAdvice() string {
 	return ""
 }
 
-// ApplyWarnings returns the sentences that follow an invitation to apply, each after a space.
+// ApplyWarnings returns warnings about deferred stacks, and about other pull requests' changes that an apply would
+// undo. Each warning starts with a space, so that it can follow the sentence that tells the user to apply.
 func (members Members) ApplyWarnings() string { return members.deferralAdvice() + members.undoAdvice() }
 
 // deferralAdvice warns that the apply will stop for a review of the deferred stacks. It returns "" if no stack is deferred.

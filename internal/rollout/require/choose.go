@@ -14,14 +14,15 @@ type Branch struct {
 // Sources are the settings that are involved in one change.
 type Sources struct {
 	Default     Branch
-	Environment *Branch // the change's base, unless that is the default branch
-	Head        Lookup  // the change itself
+	Environment *Branch // the environment branch that the change targets; nil if it targets the default branch
+	Head        Lookup  // looks up a stack's requirements in the change's own settings
 
-	// Elsewhere looks up the stacks of the other environment branches, and returns the zero value for any other stack.
-	// It may be nil.
+	// Elsewhere looks up the requirements of a stack that belongs to another environment branch, and returns the zero
+	// value for any other stack. Elsewhere may be nil.
 	Elsewhere Lookup
 
-	// Retired has, by key, the earlier keys under which the default branch may last have had the stack.
+	// Retired maps a stack's current key to its earlier keys, under which the default branch may last have declared the
+	// stack's requirements.
 	Retired map[string][]string
 }
 
@@ -87,7 +88,8 @@ func (from Sources) lookUp(key string) (Set, bool, error) {
 	return declared, found, nil
 }
 
-// addRetired adds what the default branch last declared for a stack under its earlier keys.
+// addRetired returns declared, tightened by the requirements that the default branch last declared for the stack under
+// its earlier keys.
 func (from Sources) addRetired(declared Set, key string) (Set, error) {
 	for _, earlier := range from.Retired[key] {
 		last, found, err := from.Default.Last(earlier)
@@ -111,7 +113,8 @@ func (from Sources) listEnvironments() (all []Lookup) {
 	return all
 }
 
-// lookUp returns the zero value for a stack that the branch has never had.
+// lookUp returns the requirements that the branch declares for a stack, at its tip or else in the last commit that had
+// the stack. It returns the zero value if the branch has never had the stack.
 func (b Branch) lookUp(key string) (Set, bool, error) {
 	for _, lookUp := range []Lookup{b.Tip, b.Last} {
 		if declared, found, err := lookUp(key); found || err != nil {

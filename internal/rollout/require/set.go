@@ -15,17 +15,18 @@ import (
 // A Set holds the requirements of one stack. The zero value requires nothing. Its JSON is stored.
 type Set struct {
 	Approvals int      `json:"approvals,omitempty"`
-	Teams     []string `json:"teams,omitempty"`     // the requester must be in one of them
-	FourEyes  bool     `json:"four_eyes,omitempty"` // if one stack requires four eyes, its whole rollout does
+	Teams     []string `json:"teams,omitempty"` // the user who requests the apply must be in one of these teams
+	// Authors may not approve or apply their own change; if one stack requires this, its whole rollout does.
+	FourEyes bool `json:"four_eyes,omitempty"`
 
 	Mergeable  bool          `json:"mergeable,omitempty"`
-	Checks     []string      `json:"checks,omitempty"` // names or globs
+	Checks     []string      `json:"checks,omitempty"` // the names or globs of the checks that must pass before an apply
 	AllChecks  bool          `json:"all_checks,omitempty"`
 	ChecksWait time.Duration `json:"checks_wait,omitempty"` // how long an apply waits for unfinished checks
 
 	CodeOwner   bool       `json:"code_owner,omitempty"`
 	Owners      [][]string `json:"owners,omitempty"`       // lists of code owners; if CodeOwner is set, each list must approve
-	InvalidLine string     `json:"invalid_line,omitempty"` // FILE:LINE of CODEOWNERS that may cover the stack
+	InvalidLine string     `json:"invalid_line,omitempty"` // the FILE:LINE of an invalid line in CODEOWNERS that may cover the stack
 
 	PlanApproval bool `json:"plan_approval,omitempty"`
 	PlanComment  bool `json:"plan_comment,omitempty"`
@@ -46,7 +47,7 @@ func From(root *settings.Root, stack settings.Effective) Set {
 	})
 }
 
-// ForPlans returns the part of a stack's requirements that holds back its plans.
+// ForPlans returns the requirements in a stack's settings that must be met before the stack is even planned.
 func ForPlans(stack settings.Effective) Set {
 	return Set{PlanApproval: stack.Requirements.PlanApproval.Value, PlanComment: stack.Requirements.PlanComment.Value}
 }
@@ -86,8 +87,8 @@ func narrowTeams(teams, later []string) []string {
 	return common
 }
 
-// LoweredBy returns the requirements that s has, and that later drops or weakens.
-// It leaves out the owners, which depend on the changed files, and the wait, which protects nothing.
+// LoweredBy returns the requirements in s that the set named later drops or weakens. It leaves out the code owners,
+// which depend on the changed files, and the time to wait for checks, which protects nothing.
 func (s Set) LoweredBy(later Set) Set {
 	lowered := Set{
 		FourEyes:  s.FourEyes && !later.FourEyes,
@@ -103,7 +104,7 @@ func (s Set) LoweredBy(later Set) Set {
 		lowered.Approvals = s.Approvals
 	}
 	if len(later.Teams) == 0 || len(subtract(later.Teams, s.Teams)) > 0 {
-		lowered.Teams = slices.Concat(s.Teams) // nil if there are none
+		lowered.Teams = slices.Concat(s.Teams) // copy the teams; Concat returns nil if there are none
 	}
 	return lowered
 }

@@ -31,11 +31,11 @@ type Shortfall struct {
 
 	InvalidLine string     // the line of CODEOWNERS that leaves the code owners unknown
 	NoOwner     bool       // the stack has no code owner
-	Owners      [][]string // the lists that have not approved
+	Owners      [][]string // the lists of code owners in which no owner has approved
 
 	NoStatus   bool     // Evidence.Status is needed but nil, so Checks and Protection are unknown
 	Checks     Checks   // the forge's required checks that have not passed
-	Protection []string // as in [forge.MergeStatus].Unmet
+	Protection []string // the unmet rules of the forge's branch protection, as in [forge.MergeStatus].Unmet
 
 	Named Checks // the patterns of the required named checks that have not passed
 }

@@ -24,8 +24,8 @@ type Case struct {
 
 var moreOfAValue = regexp.MustCompile(`\d+ more characters?`)
 
-// Check fails unless a view's text shows each changed leaf and no secret. Only the old
-// version of a value that becomes unknown may be counted instead.
+// Check fails the test unless the rendered diff in text shows every changed scalar of the case, and no secret. If a
+// value becomes unknown, the diff may count the parts of its old version instead of showing them.
 func (c Case) Check(t *rapid.T, view, text string) {
 	t.Helper()
 	if strings.Contains(text, "secret-") {
@@ -60,8 +60,8 @@ const (
 
 type node struct {
 	kind     kind
-	text     string // of a leaf or a secret
-	key      string // in its parent
+	text     string // the value of a node that is a leaf or a secret
+	key      string // the node's key in its parent object
 	children []node
 }
 
@@ -95,7 +95,8 @@ func Generate(t *rapid.T) Case {
 
 func (g *generator) drawNumber(low, high int) int { return rapid.IntRange(low, high).Draw(g.T, "n") }
 
-// drawChild draws a member of parent. Inside a text there are no marks.
+// drawChild generates a random member of parent. With inText, the member is part of a document encoded in a string,
+// where a plan cannot mark a value as sensitive or unknown.
 func (g *generator) drawChild(parent node, depth int, inText bool) node {
 	g.count++
 	n := node{text: fmt.Sprintf("leaf%dx", g.count), key: fmt.Sprintf("key%d", g.count)}
@@ -126,7 +127,7 @@ func (g *generator) drawEdit(n node, depth int, inText bool) node {
 	n.children = nil
 	for _, child := range old {
 		switch draw := g.drawNumber(0, 7); {
-		case draw == 0: // removed
+		case draw == 0: // remove this child from the new value
 			continue
 		case draw == 1 && child.kind == secret:
 			child.text += "-new"
