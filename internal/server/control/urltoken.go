@@ -21,7 +21,7 @@ const (
 	ToDownload URLTokenUse = "download"
 	ToReadLog  URLTokenUse = "log"
 
-	toReadReview URLTokenUse = "review" // its token acts as nobody
+	toReadReview URLTokenUse = "review" // such a token acts as no principal
 )
 
 // urlTokenLifetime is the lifetime of a temporary URL token. It is short because URLs end up in logs.

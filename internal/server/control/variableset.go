@@ -37,7 +37,7 @@ func (c *Control) VariableSets(ctx context.Context, who identity.Principal, orga
 			}
 		}
 		if refusal != nil {
-			return v.VariableSets(ctx, who, organisation) // to audit the denial
+			return v.VariableSets(ctx, who, organisation) // the store refuses this call, and so audits the denial
 		}
 		return all, nil
 	})

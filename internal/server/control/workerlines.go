@@ -2,8 +2,8 @@ package control
 
 import "sync"
 
-// workerLines holds a semaphore for each pool and placement. Agents choose their
-// placements, so an entry lasts only while a worker uses it.
+// workerLines holds a semaphore for each combination of agent pool and placement. Agents can name any placement, so an
+// entry is kept only while a worker uses it.
 type workerLines struct {
 	mu    sync.Mutex
 	lines map[[2]string]*workerLine

@@ -45,7 +45,7 @@ func (s *ActionsSettings) validate() error {
 func (s *Server) newDispatcher() *dispatch.Executor {
 	o := s.settings.Runs
 	allow, _ := egress.Parse(o.AllowNetwork) // the settings have been checked
-	audience, err := client.Address(s.URL()) // as jobs normalise it
+	audience, err := client.Address(s.URL()) // normalise the URL as GitHub Actions jobs do for their token's audience
 	if err != nil {
 		audience = s.URL()
 	}

@@ -112,8 +112,8 @@ func RunAgent(ctx, claiming context.Context, s AgentSettings, log *slog.Logger) 
 		}
 		defer lock.Close()
 		machine, _ := os.Hostname()
-		e.Worker.Host += "@" + machine // clones of a disk image have the same data directory
-		// A broken agent would fail every run that it claims.
+		e.Worker.Host += "@" + machine // add the host name, because clones of a disk image have the same data directory
+		// Check at startup that a sandbox can be created, because a broken agent would fail every run that it claims.
 		if err := local.Sandboxes.Check(ctx); err != nil {
 			return problem.New(api.Unavailable, "cannot create a sandbox: %w", err)
 		}

@@ -29,7 +29,7 @@ type Server struct {
 	signInLink string // secret of the one-time link; "" unless this start issued the token
 
 	administrator identity.Principal
-	forgeSetup    forgeSetup // of the first attempt
+	forgeSetup    forgeSetup // outcome of the first attempt to connect the configured forge
 	rejections    rejections
 
 	cluster   *cluster.Cluster // nil with an external database
@@ -157,7 +157,7 @@ func (s *Server) startPrivateDatabase(ctx context.Context) (url string, err erro
 	return s.cluster.URL("postgres"), nil
 }
 
-// listenAndServe starts serving requests and running background jobs, which end with working.
+// listenAndServe starts serving requests and running background jobs. The jobs stop when the context working ends.
 func (s *Server) listenAndServe(ctx, working context.Context) error {
 	tls, err := s.settings.tlsConfig(time.Now())
 	if err != nil {

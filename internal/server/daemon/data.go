@@ -40,7 +40,7 @@ func (s *Settings) artifactLocation() string {
 	return cmp.Or(s.Artifacts, filepath.Join(s.Data, dirArtifacts))
 }
 
-// createArtifacts is OpenArtifacts, but creates a missing directory.
+// createArtifacts is like OpenArtifacts, but creates the directory if it is missing.
 func createArtifacts(ctx context.Context, location string, keys artifact.Keys) (*artifact.Store, error) {
 	if strings.Contains(location, "://") && !inBucket(location) {
 		return nil, problem.New(api.Invalid, "unsupported URL scheme: the location must be a directory or an s3:// URL").

@@ -44,7 +44,8 @@ func (s *Server) storageFull() bool {
 	return slices.ContainsFunc(s.storageDirs(), isFull)
 }
 
-// isFull leaves Postgres the space to replay its log and add some segments of 16 MiB.
+// isFull reports whether dir's disk has too little free space for Postgres to replay its write-ahead log and add some
+// segments of 16 MiB.
 func isFull(dir string) bool {
 	disk, err := machine.StatDisk(dir)
 	return err == nil && disk.Size > 0 && disk.Free < 64<<20
@@ -91,7 +92,7 @@ func (s *Server) restartPostgres(ctx context.Context) error {
 			s.log.Info("the private Postgres is running again")
 			return nil
 		}
-		// The disk may have been full for a moment.
+		// Give up only after the third failed restart, because the disk may have been full for just a moment.
 		failures++
 		if failures == 3 && ctx.Err() == nil {
 			return err

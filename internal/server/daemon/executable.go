@@ -12,8 +12,8 @@ import (
 
 var attemptID = lazy.Regexp(`^\w{1,64}$`)
 
-// serveExecutable sends the runner to a sandbox. The file is no secret; the attempt's ID
-// only keeps strangers from using the bandwidth.
+// serveExecutable sends the runner's executable to a sandbox. The file is no secret; the request needs the ID of a run
+// attempt only to keep strangers from using the bandwidth.
 func (s *Server) serveExecutable(w http.ResponseWriter, r *http.Request) {
 	if err := s.sendExecutable(w, r); err != nil {
 		s.logFailure(r, err)

@@ -37,7 +37,7 @@ type executorProcess struct {
 	log     *slog.Logger
 	data    string   // directory
 	hide    []string // other paths that runs must not see
-	url, ca string   // of the server
+	url, ca string   // the server's URL, and the certificates needed to trust it
 	address string   // where the server listens, if not at url
 	agent   bool     // an agent reaches the server through the agent's proxy, if it has one
 }
@@ -62,7 +62,7 @@ func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (
 	}
 	e.Worker.Host, err = e.Backend.Host(ctx)
 	if s.Executor == executorDaytona {
-		e.Worker.Placement = e.Worker.Host // a run stays in its region
+		e.Worker.Placement = e.Worker.Host // keeps all of a run's attempts in one Daytona region
 	}
 	return e, err
 }

@@ -25,7 +25,7 @@ import (
 // ExecutorSettings configure the sandboxes of a server or an agent.
 type ExecutorSettings struct {
 	Executor       string
-	Capacity       int // automaticCapacity until check
+	Capacity       int // may be automaticCapacity until the check method replaces it
 	Timeout        time.Duration
 	Memory         int // MiB
 	Processes      int
@@ -33,7 +33,7 @@ type ExecutorSettings struct {
 	AllowNetwork   string
 	Unconfined     bool
 	ToolMirror     string
-	ToolKeyring    string // after check, the key itself
+	ToolKeyring    string // as given to --tool-keyring, until the check method replaces it with the key itself
 	ProviderMirror string
 	ProviderHost   string
 	ProviderCache  int // MiB
@@ -50,7 +50,7 @@ const (
 
 const (
 	automaticCapacity = math.MinInt
-	remoteCapacity    = 4 // this machine's size says nothing about a cluster's
+	remoteCapacity    = 4 // the default for sandboxes in a cluster, whose size this machine's says nothing about
 )
 
 // capacityValue is a number or "auto".
@@ -161,7 +161,7 @@ func (s *ExecutorSettings) validate(command string) error {
 	case s.ProviderMirror == "" || mirrorURL(s.ProviderMirror):
 		return nil
 	case s.Executor != executorLocal && strings.HasPrefix(s.ProviderMirror, "/"):
-		return nil // a path inside the sandbox
+		return nil // the mirror's path is inside the sandbox, so it cannot be checked here
 	}
 	dir, err := filepath.Abs(s.ProviderMirror)
 	if err == nil {

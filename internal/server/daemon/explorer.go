@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// indexDelay lets the writes of one apply share a pass.
+	// indexDelay is how long indexing waits after a change, so that the state writes of one apply are indexed together.
 	indexDelay = time.Second
 	// While writes are frequent, the indexer pauses after a pass for indexPauseFactor times the duration of that pass.
 	indexPauseFactor = 19

@@ -39,7 +39,7 @@ func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *c
 			if err != nil || isForgeFailure(res.StatusCode) {
 				failed.Inc()
 			}
-			if err == nil && c.Sealed != nil { // a connection that is never stored gets no series
+			if err == nil && c.Sealed != nil { // a connection that has not been saved gets no metric series
 				if n, err := strconv.Atoi(cmp.Or(res.Header.Get("X-RateLimit-Remaining"), res.Header.Get("RateLimit-Remaining"))); err == nil {
 					left.WithLabelValues(c.ID).Set(float64(n))
 				}
@@ -57,7 +57,8 @@ func (s *Server) forgeRoutes(mux *http.ServeMux) {
 	receiver.Register(mux)
 }
 
-// isForgeFailure leaves out the statuses that answer a question, such as 404.
+// isForgeFailure reports whether an HTTP status means that a request to the forge failed. Statuses that are ordinary
+// answers, such as 404, do not count.
 func isForgeFailure(status int) bool {
 	return status >= 500 || status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusTooManyRequests
 }

@@ -23,7 +23,7 @@ import (
 type ForgeSettings struct {
 	Kind          string
 	URL           string
-	Token         string // ignored without Kind, because CI jobs and the canary read the same variable
+	Token         string // ignored without Kind, because CI jobs and the forge canary test read the same environment variable
 	TokenFile     string
 	AppID         string
 	KeyFile       string
@@ -50,7 +50,7 @@ func invalidForge(format string, args ...any) error {
 	return problem.New(api.Invalid, format, args...).WithHint("see docs/reference/forges.md#forge-in-the-servers-settings")
 }
 
-// validate also puts the URL into its stored form.
+// validate checks the forge settings, and normalises the URL to the form in which it is stored.
 func (s *ForgeSettings) validate() error {
 	if err := s.validateRepositories(); err != nil {
 		return err
@@ -97,7 +97,8 @@ func (s *ForgeSettings) validateRepositories() error {
 	for _, name := range names {
 		parts := strings.Split(name, "/")
 		if len(parts) < 2 || slices.Contains(parts, "") || strings.ContainsAny(name, "*:@") {
-			// A clone URL can hold a token, so the message does not quote the name.
+			// The error does not quote the invalid repository name, because it may be a clone URL that contains a
+			// token.
 			return invalidForge("invalid --repositories: each must be OWNER/NAME, without a host or a wildcard")
 		}
 	}
@@ -137,7 +138,8 @@ func ReadCredential(path string) (string, error) {
 	file, err := os.Open(path)
 	if err == nil {
 		defer file.Close()
-		content, err = io.ReadAll(io.LimitReader(file, 32<<10)) // the limit is higher than the API's own limit
+		// more than the API accepts, so an oversized credential is still rejected there
+		content, err = io.ReadAll(io.LimitReader(file, 32<<10))
 	}
 	if err != nil {
 		return "", problem.New(api.Invalid, "cannot read the credentials: %w", err)

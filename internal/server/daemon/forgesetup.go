@@ -40,7 +40,7 @@ func (s *Server) setUpForge(ctx, working context.Context, request v1.SaveForge) 
 	s.forgeSetup = s.applyForgeSettings(ctx, request, firstSetupTime)
 	failures := s.forgeSetup.failures
 	s.working.Go(func() {
-		logged := map[string]string{} // the last error of each subject
+		logged := map[string]string{} // the last logged error, by forge or repository
 		for len(failures) > 0 {
 			for _, f := range failures {
 				if logged[f.subject] != f.err.Error() {
@@ -61,7 +61,8 @@ func (s *Server) setUpForge(ctx, working context.Context, request v1.SaveForge) 
 	})
 }
 
-// applyForgeSettings acts as the built-in administrator, whose token the operator has too.
+// applyForgeSettings connects the forge and the repositories that the server's settings name. It acts as the built-in
+// administrator, whose token the operator has too.
 func (s *Server) applyForgeSettings(ctx context.Context, request v1.SaveForge, limit time.Duration) (setup forgeSetup) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -112,7 +113,7 @@ func (setup forgeSetup) describe(w io.Writer, poll time.Duration) {
 	for _, r := range setup.connected {
 		if n := setup.webhooks[r.ID].Problem; n != nil {
 			say("Until webhooks arrive, the server polls every %s. So far, %s.", poll, problem.Join(n.Message, n.Hint))
-			break // the repositories usually share the cause
+			break // print only one problem, since the repositories usually share its cause
 		}
 	}
 	if slices.ContainsFunc(setup.connected, func(r forge.Repository) bool { return !r.WithholdsSecrets }) {

@@ -20,7 +20,7 @@ import (
 // So the server notes who aborts a TLS handshake, and compares those addresses with the addresses of its forges.
 
 const (
-	rejectionsInterval = 2 * time.Second // between comparisons, because any client can abort a handshake
+	rejectionsInterval = 2 * time.Second // limits how often addresses are compared, because any client can abort a TLS handshake
 	rejectionsMax      = 1000            // addresses in one interval
 )
 

@@ -24,7 +24,7 @@ type health struct {
 
 	mu     sync.Mutex // held while probing the artifact store
 	probed time.Time  // time of the last probe
-	kept   error      // its result
+	kept   error      // result of the last probe of the artifact store
 }
 
 // probeEvery is the interval between test writes to the artifact store.
@@ -66,7 +66,8 @@ func statusWord(err error) string {
 // markStopping permanently marks the server not ready, and reports whether this is the first call.
 func (h *health) markStopping() bool { return !h.stopping.Swap(true) }
 
-// checkArtifactStore reports whether bytes can be kept and read again, as of a short time ago.
+// checkArtifactStore returns an error unless a test artifact can be written and read back. A success is cached for
+// probeEvery.
 func (h *health) checkArtifactStore(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

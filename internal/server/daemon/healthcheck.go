@@ -35,8 +35,8 @@ func CheckHealth(ctx context.Context, settings Settings, path string) error {
 	if err != nil {
 		return problem.New(api.Invalid, "invalid --listen %q: must be HOST:PORT", settings.Listen)
 	}
-	// The certificate names the public host, not this address, and the request carries no credentials.
-	// A bare transport uses no proxy and follows no redirect.
+	// Skip TLS verification: the server's certificate names the public host, not this address, and the request carries
+	// no credentials. A bare transport uses no proxy and follows no redirect.
 	transport := http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
 	res, err := transport.RoundTrip(req)
 	if err != nil {
@@ -47,7 +47,7 @@ func CheckHealth(ctx context.Context, settings Settings, path string) error {
 	if res.StatusCode == http.StatusOK {
 		return nil
 	}
-	body, _ := io.ReadAll(io.LimitReader(res.Body, 200)) // only explains the status
+	body, _ := io.ReadAll(io.LimitReader(res.Body, 200)) // ignore read errors, since the body only explains the status
 	hint := "see the server's log"
 	if settings.InsecureHTTP && res.StatusCode == http.StatusBadRequest {
 		hint = "if the server uses TLS, remove --insecure-http"

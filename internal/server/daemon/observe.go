@@ -45,7 +45,7 @@ func (s *Server) observeRequests(next http.Handler) http.Handler {
 			s.metrics.running.Dec()
 			s.tracer.endSpan(span, r, seen.statusCode())
 			if abort {
-				panic(http.ErrAbortHandler) // a partial response must not look complete
+				panic(http.ErrAbortHandler) // abort the connection, so that a partial response does not look complete
 			}
 		}()
 		next.ServeHTTP(seen, r)

@@ -30,7 +30,7 @@ func (p pace) limitSlowClients(next http.Handler) http.Handler {
 		r.Body = b
 		next.ServeHTTP(&pacedWriter{ResponseWriter: w, pace: p, control: c}, r)
 		if !b.ended {
-			// The server still reads the unread rest of the body, up to a limit.
+			// net/http still reads the rest of the request body, up to a limit, so give that read a deadline.
 			_ = c.SetReadDeadline(time.Now().Add(p.idleTimeout / 6))
 		}
 	})
@@ -49,10 +49,10 @@ type pacedBody struct {
 func (b *pacedBody) Read(p []byte) (int, error) {
 	begin := time.Now()
 	left := b.pace.idleTimeout + time.Duration(b.read/b.pace.minRate)*time.Second - b.waited
-	// Setting a deadline fails only in handler tests.
+	// The error is ignored, because setting a deadline fails only in handler tests.
 	_ = b.control.SetReadDeadline(begin.Add(left))
 	n, err := b.ReadCloser.Read(p)
-	// Clear the deadline between reads, or it would close the connection.
+	// Clear the deadline between reads, or it would expire and close the connection while the handler is busy.
 	_ = b.control.SetReadDeadline(time.Time{})
 	b.read += int64(n)
 	b.waited += time.Since(begin)

@@ -10,14 +10,15 @@ import (
 // storeDelayMax is how long a new provider is left unstored while runs need the processors.
 const storeDelayMax = 2 * time.Minute
 
-// shareProviderCache lets the server take providers from the sandboxes on its machine (docs/concepts/execution.md#providers).
+// shareProviderCache lets the server read provider packages from the cache of the sandboxes on its own machine
+// (docs/concepts/execution.md#providers).
 func (s *Server) shareProviderCache(ctx context.Context, backend executor.Backend) {
 	local, ok := backend.(*executor.Local)
 	if !ok {
 		return
 	}
 	unstored := make(chan struct{}, 1)
-	if s.cluster != nil { // no other replica can reach a private database
+	if s.cluster != nil { // a private database means a single replica, so runs need not wait until their providers are stored
 		s.control.UseProviderCache(local, unstored)
 	} else {
 		s.control.UseProviderCache(local, nil)

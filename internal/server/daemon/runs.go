@@ -72,7 +72,7 @@ func (s *Server) startExecutor(ctx context.Context, e *executor.Executor) {
 	stopped := make(chan struct{})
 	s.working.Go(func() {
 		defer close(stopped)
-		_ = e.Run(ctx, ctx) // only an agent can be rejected
+		_ = e.Run(ctx, ctx) // Run fails only if the server rejects an agent, and this executor is not one
 	})
 	s.stopExecutor = func(ctx context.Context) {
 		stop()
@@ -105,8 +105,8 @@ func (s *Server) repeatAfter(ctx context.Context, task string, wait func() bool,
 // runnerSilence is how long an attempt can go unheard before it counts as lost.
 const runnerSilence = 2 * time.Minute
 
-// runReconciler counts silence only while the database is reachable and its disk has space:
-// runners cannot report during an outage.
+// runReconciler returns a function that advances runs and abandons the attempts of silent runners. It counts silence
+// only while the database is reachable and its disk has space, because runners cannot report during an outage.
 func (s *Server) runReconciler() func(context.Context) error {
 	reachable := time.Now()
 	return func(ctx context.Context) error {

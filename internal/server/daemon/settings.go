@@ -18,7 +18,7 @@ import (
 // Settings are a server's configuration. [Settings.Table] lists their flags and variables;
 // docs/operations/server.md holds the same table.
 type Settings struct {
-	// The program sets these two, not the operator.
+	// The program sets Version and Manual; the operator cannot.
 	Version string
 	Manual  fs.FS // the pages that the server shows at /docs/; may be nil
 
@@ -34,7 +34,7 @@ type Settings struct {
 	Database        string // Postgres URL; empty means a private one in Data
 	Artifacts       string // directory, or "s3://bucket/prefix?region=R&endpoint=URL"
 	ArtifactKeyFile string
-	ArtifactKey     string // the keys themselves
+	ArtifactKey     string // the encryption keys themselves, instead of a key file
 
 	AllowMissingArtifacts bool
 	RestoreID             string

@@ -76,8 +76,8 @@ func (s *Settings) checkTransport() error {
 	return nil
 }
 
-// checkDatabase requires every location to be explicit once anything is shared with other replicas:
-// a key that each generates for itself cannot decrypt the others' data.
+// checkDatabase requires an explicit artifact store and artifact key whenever the database is external, and so may be
+// shared: a key that each replica generated for itself could not decrypt the others' data.
 func (s *Settings) checkDatabase() error {
 	if s.ArtifactKey != "" && s.ArtifactKeyFile != "" {
 		return problem.New(api.Invalid, "--artifact-key-file cannot be combined with ASSIZE_ARTIFACT_KEY").WithHint("unset ASSIZE_ARTIFACT_KEY")
@@ -148,7 +148,7 @@ func isUnspecified(address string) bool {
 	return host == "" || ip != nil && ip.IsUnspecified()
 }
 
-// checkExisting is Check for commands that must not create a database.
+// checkExisting is like Check, but for commands that must use an existing database and not create one.
 func (s *Settings) checkExisting() error {
 	if err := s.Check(); err != nil {
 		return err

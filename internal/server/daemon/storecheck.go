@@ -44,7 +44,8 @@ func (s *Server) checkStore(ctx context.Context, installation string) error {
 	return nil
 }
 
-// holdOutdatedStacks searches for surviving states before a restored server accepts any work.
+// holdOutdatedStacks searches the artifact store for states that a restored database lacks, and blocks their stacks. It
+// runs before the server accepts any work.
 func (s *Server) holdOutdatedStacks(ctx context.Context) error {
 	found, err := s.control.FindSurvivingStates(ctx)
 	for _, x := range found {

@@ -20,7 +20,8 @@ func (s *Server) Welcome(w io.Writer) {
 		host = u.Host
 	}
 	fmt.Fprintf(w, "Assize is ready at %s\n", s.URL())
-	// A production server's output usually goes to a log collector, which must not get the link.
+	// Print the sign-in link only with a private database or on a terminal. A production server's output usually goes
+	// to a log collector, which must not get the link.
 	if file, ok := w.(*os.File); s.signInLink != "" && (s.settings.Database == "" || ok && term.IsTerminal(int(file.Fd()))) {
 		fmt.Fprintf(w, "Sign in with this link, which works once within an hour: %s/login/link/%s\n", s.URL(), s.signInLink)
 	}

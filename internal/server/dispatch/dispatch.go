@@ -26,7 +26,7 @@ const (
 	workflowPath = ".github/workflows/" + workflowFile
 
 	lease       = time.Minute
-	bindTimeout = 30 * time.Minute // for a workflow run whose ID is unknown
+	bindTimeout = 30 * time.Minute // how long to wait for a dispatched workflow run whose ID is still unknown
 )
 
 // Options are the operator's settings.
@@ -36,7 +36,8 @@ type Options struct {
 	StartTimeout time.Duration // from a dispatch to the start of a job
 }
 
-// An Executor keeps its state in the database, so every replica can run one.
+// An Executor executes runs in GitHub Actions workflows. It keeps its state in the database, so every replica can run
+// one.
 type Executor struct {
 	Options
 	Control    *control.Control
@@ -44,7 +45,7 @@ type Executor struct {
 	HTTP       *http.Client // for the issuer's keys
 	Audience   string
 	Timeout    time.Duration          // of one attempt
-	Poll       time.Duration          // between looks at a workflow run
+	Poll       time.Duration          // interval between checks of a workflow run's status
 	Dispatches *prometheus.CounterVec // by mode and result
 
 	verifiers sync.Map // by issuer
@@ -110,7 +111,7 @@ func (e *Executor) sendDispatch(ctx context.Context, client forge.Workflows, d p
 		return err
 	}
 	d.Ref = "refs/heads/" + remote.DefaultBranch
-	if err := e.Store.SaveDispatch(ctx, d); err != nil { // a job can call before GitHub responds
+	if err := e.Store.SaveDispatch(ctx, d); err != nil { // save first, because a job can call the server before GitHub responds
 		return err
 	}
 	d.WorkflowRun, err = client.Dispatch(ctx, workflowFile, d.Ref, map[string]any{"dispatch": d.ID, "mode": d.Mode, "wave": strconv.Itoa(d.Wave + 1), "sha": d.Commit})
@@ -129,7 +130,7 @@ func (e *Executor) sendDispatch(ctx context.Context, client forge.Workflows, d p
 
 func (e *Executor) watchWorkflowRun(ctx context.Context, client forge.Workflows, repository forge.Repository, d postgres.Dispatch) error {
 	conclusion, err := client.Conclusion(ctx, d.WorkflowRun)
-	// A new run may not be visible yet. A 404 does not prove that its jobs have stopped.
+	// GitHub may not show a new workflow run yet, so an early 404 does not prove that its jobs have stopped.
 	if errors.Is(err, forge.ErrNotFound) && time.Since(d.Created) > lease {
 		return e.Store.FailDispatch(ctx, d.ID, false, "the workflow run no longer exists; plan again")
 	}

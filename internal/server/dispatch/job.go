@@ -83,10 +83,11 @@ func (e *Executor) ShowRun(ctx context.Context, token string, in attempt.ShowRun
 		return attempt.JobRun{}, err
 	}
 	doc, err := e.describeRun(ctx, in.Run)
-	if err != nil || doc.Stage.In(run.StagePlanQueued, run.StageChecking) { // the job asks again after its last phase
+	// no summary yet; the job asks again after its last phase
+	if err != nil || doc.Stage.In(run.StagePlanQueued, run.StageChecking) {
 		return doc, err
 	}
-	if doc.Report, err = e.jobSummary(ctx, in.Run, !doc.ShowLog); err != nil { // no reason to fail the job
+	if doc.Report, err = e.jobSummary(ctx, in.Run, !doc.ShowLog); err != nil { // a missing summary is no reason to fail the job
 		doc.Report = "\nThe server could not read the plan for this summary. See the run.\n"
 	}
 	return doc, nil
@@ -112,8 +113,8 @@ func (e *Executor) describeRun(ctx context.Context, id string) (doc attempt.JobR
 	return doc, err
 }
 
-// Check records a named check. Jobs with an environment execute the pull request's code,
-// which must not be able to replace a failure.
+// Check records the result of a named check that a GitHub Actions job reports. It refuses jobs with a GitHub
+// environment: they execute the pull request's code, which must not be able to replace a failed result.
 func (e *Executor) Check(ctx context.Context, token string, in attempt.Check) error {
 	j, err := e.authenticateJob(ctx, token, in.Run)
 	if err := cmp.Or(err, j.checkWorkflowRun()); err != nil {

@@ -24,7 +24,8 @@ const (
 	tokenAgeMax  = 10 * time.Minute
 )
 
-// claims omits sub, whose format varies, and sha, which is the default branch's commit.
+// claims are the claims of a GitHub Actions OIDC token that the server checks. They omit sub, whose format varies, and
+// sha, which is only the default branch's commit.
 type claims struct {
 	ID             string `json:"jti"`
 	Repository     string `json:"repository"`
@@ -39,7 +40,7 @@ type claims struct {
 	Environment    string `json:"environment"`
 }
 
-// A job is an authenticated caller.
+// A job is a GitHub Actions job whose OIDC token has been verified.
 type job struct {
 	claims
 	dispatch postgres.Dispatch
@@ -96,7 +97,8 @@ func (e *Executor) checkWorkflowRef(j job) error {
 	return nil
 }
 
-// invalidToken does not reveal whether the ID exists.
+// invalidToken returns one error for both a bad token and an unknown dispatch or run, so that callers cannot learn
+// which IDs exist.
 func (e *Executor) invalidToken() error {
 	return problem.New(api.Unauthenticated, "invalid OIDC token, or unknown dispatch or run").
 		WithHint("use the server URL %s, and check the server's --actions-issuer", e.Audience)

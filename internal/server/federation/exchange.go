@@ -96,7 +96,8 @@ func postForToken(ctx context.Context, address string, header http.Header, body,
 		return token, nil
 	}
 	if json.Unmarshal(r.Error, &r.Code) != nil {
-		// If this fails too, the response has no error code and does not count as a denial.
+		// The error is not a string, so decode it as an object. If that fails too, the response has no error code and
+		// does not count as a denial.
 		_ = json.Unmarshal(slices.Clone(r.Error), &r)
 	}
 	reason := strings.ReplaceAll(cmp.Or(r.Code, res.Status)+": "+cmp.Or(r.Message, r.Description, "no credentials in the response"), secret, "(token)")

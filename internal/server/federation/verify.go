@@ -76,7 +76,8 @@ func outsideProbes(p workload.Profile, phase workload.Phase) []probe {
 func (b probe) signToken(signer Signer) (string, error) {
 	p := b.profile
 	h := workload.Holder{Names: p.Names, IDs: workload.Path{Organisation: p.Organisation, Project: p.Project, Stack: p.Stack}, Run: "verification", Phase: b.phase}
-	// Real runs have names, so a literal "*" in a trust policy must not pass.
+	// Use placeholder names for a missing project or stack. Real runs have names, so a trust policy that matches only a
+	// literal "*" must not pass.
 	h.Names.Project, h.Names.Stack = cmp.Or(h.Names.Project, "-any"), cmp.Or(h.Names.Stack, "-any")
 	return signer.Sign(p.Source().Claims(h), time.Now().Add(5*time.Minute))
 }

@@ -100,7 +100,7 @@ func (s *server) getState(w http.ResponseWriter, r *http.Request, who identity.P
 		return err
 	})
 	if problem.Code(err) == api.NotFound {
-		w.WriteHeader(http.StatusNoContent) // the stack exists
+		w.WriteHeader(http.StatusNoContent) // the stack exists, but has no state yet
 		return nil
 	}
 	if err != nil {
@@ -173,7 +173,8 @@ func lockOf(r *http.Request) (document []byte, id string, err error) {
 	if err == nil {
 		err = json.Unmarshal(document, &lock)
 	}
-	// Invalid UTF-8 would be stored without its ID, and the lock could not be used for writes.
+	// Reject a lock document that is not valid UTF-8. The store would drop the document, and with it the lock ID that
+	// the tool's state writes must match.
 	if err != nil || lock.ID == "" || !utf8.Valid(document) {
 		return nil, "", problem.New(api.Invalid, "invalid lock: must be a JSON object with an ID, of at most %d bytes", lockMax)
 	}

@@ -70,7 +70,8 @@ func (s *server) attachmentsOf(ctx context.Context, who identity.Principal, t po
 		}
 		return err
 	})
-	key := func(a v1.PolicyAttachment) string { return a.Scope + " " + a.ID } // the order of evaluation
+	// sorts attachments in the order in which they are evaluated
+	key := func(a v1.PolicyAttachment) string { return a.Scope + " " + a.ID }
 	return buildPage(c, itemsAfter(c, all, key), key, func(a v1.PolicyAttachment) v1.PolicyAttachment { return a }), err
 }
 

@@ -28,9 +28,10 @@ const (
 	versionsPerPass = 20     // of one module, so that its history does not hold up runs
 )
 
-// A Record is the stored state of the subject for a repository's links.
+// A Record is the state that is stored between reconciliations of a repository's VCS links.
 type Record struct {
-	Digest string        `json:"digest,omitempty"` // the digest of the links when open pull requests were last told of them
+	// the digest of the VCS links when open pull requests were last rescheduled for a change of the links
+	Digest string        `json:"digest,omitempty"`
 	Next   time.Time     `json:"next,omitzero"`    // when to read the refs again; zero without links
 	Pushes []*linkedPush `json:"pushes,omitempty"` // the pushes whose commit status can still change
 }
@@ -62,13 +63,14 @@ type Follower struct {
 	defaultBranch string
 	refs          git.Refs
 
-	// Most links share their commits.
+	// The following caches exist because most links use the same commits.
 	fetched  map[string]string      // commits by ref
 	changes  map[[2]string][]string // paths by pair of commits
 	archived map[bool]commitArchive // the last archive that was created, for each value of SkipSubmodules
 }
 
-// FollowLinks acts on the changed refs, and sets the time to read them again.
+// FollowLinks reads the repository's branches and tags, acts on the changes for each VCS link, and schedules the next
+// read.
 func (f *Follower) FollowLinks(ctx context.Context, links []postgres.VCSLink, poll time.Duration) (err error) {
 	if len(links) == 0 {
 		f.Next = time.Time{}
@@ -102,7 +104,7 @@ func (f *Follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
 	case l.Obstacle() != "" && l.Progress.Commit == "":
 		return nil
 	case l.Obstacle() != "":
-		// Reset the progress, so that commits pushed while the link has no effect are not applied later.
+		// Reset the progress, so that commits pushed while the VCS link is inactive do not start runs later.
 		return f.Store.SaveLinkProgress(ctx, l, vcslink.Progress{})
 	case l.Kind() == vcslink.Module:
 		return f.followVersions(ctx, l)
@@ -268,7 +270,7 @@ func (f *Follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag 
 	if err == nil || control.Retryable(err) {
 		return err
 	}
-	// An old tag may lack the directory, and must not block the others.
+	// Skip a tag that cannot be published. An old tag may lack the link's directory, and must not block the other tags.
 	next.Skip(fmt.Sprintf("tag %s was not published: %.1000s", tag, control.Describe(err)))
 	return f.Store.SaveLinkProgress(ctx, l, next)
 }
@@ -296,8 +298,8 @@ func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 	return f.Control.StoreLinkedConfiguration(ctx, l, next, archive)
 }
 
-// startPendingRun tries again while runs are paused. Any other refusal is final, so that
-// nothing is applied long after its push.
+// startPendingRun starts the run for a link's pending push. While runs are paused, the push stays pending and is tried
+// again. Any other refusal is final, so that nothing is applied long after its push.
 func (f *Follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) error {
 	next := l.Progress
 	if next.Pending == nil {

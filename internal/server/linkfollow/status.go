@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	runsCheck       = "assize/linked runs" // no named check has a space
+	runsCheck       = "assize/linked runs" // the space keeps this from colliding with a user's named check
 	linkedPushesMax = 50
 	listedRunsMax   = 50
 )

@@ -29,7 +29,7 @@ func Render(files fs.FS, name string, source manual.Site) (Page, error) {
 	if err != nil {
 		return Page{}, err
 	}
-	// The content security policy forbids the style attributes that align cells.
+	// Align table cells with the align attribute, because the content security policy forbids style attributes.
 	markdown := goldmark.New(goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))))
 	document := markdown.Parser().Parse(text.NewReader(content))
 

@@ -49,7 +49,7 @@ func FromRun(r *run.Remote, entry run.Event) (Event, bool) {
 	if stage.In(run.StageFailed, run.StageUncertain) {
 		reason, report := r.Published(r.Rollout != nil && !r.Rollout.ShowValues, reportBytes)
 		report = diagnostic.Report{Diagnostics: report.Errors(), Omitted: report.Omitted, Apply: report.Apply}
-		if report.Apply != nil { // a copy; a destination has no need for outputs
+		if report.Apply != nil { // report.Apply is a copy, so its outputs can be dropped; notifications do not need them
 			report.Apply.Outputs, report.Apply.OutputsOmitted = nil, 0
 		}
 		e.Error, e.Report = reason, report

@@ -30,7 +30,7 @@ const (
 
 var (
 	sentTriggers = []Trigger{RunCreated, RunPlanning, RunNeedsAttention, RunApplying, RunCompleted, RunErrored, Drifted, AssessmentFailed}
-	// idleTriggers exist only in Terraform Cloud.
+	// idleTriggers are the triggers that Terraform Cloud has but this server never fires.
 	idleTriggers = []Trigger{"assessment:check_failure", "workspace:auto_destroy_reminder", "workspace:auto_destroy_run_results", "change_request:created"}
 )
 
@@ -58,7 +58,7 @@ func DefaultTriggers() []string {
 type Event struct {
 	Trigger          Trigger   `json:"trigger"`
 	Run              string    `json:"run"`
-	Message          string    `json:"message"` // the run's
+	Message          string    `json:"message"` // the run's message
 	Status           string    `json:"status"`  // in Terraform Cloud's terms
 	Created          time.Time `json:"created"`
 	CreatedBy        string    `json:"created_by"`
@@ -157,7 +157,7 @@ func (e Event) headline(d Destination) string {
 	return e.title(d) + ": " + e.Organisation + "/" + e.StackName
 }
 
-// details returns the other lines.
+// details returns the lines of a message that follow its headline.
 func (e Event) details() string {
 	var text string
 	if e.Run != "" {

@@ -97,7 +97,7 @@ func (s Sender) Send(ctx context.Context, d Destination, e Event) Response {
 		return r
 	}
 	defer res.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(res.Body, responseMax)) // the status decides
+	body, _ := io.ReadAll(io.LimitReader(res.Body, responseMax)) // ignore read errors, since the status code decides success
 	r.Code, r.Body, r.Successful = res.StatusCode, storableText(string(body)), res.StatusCode/100 == 2
 	left := responseMax
 	for name, values := range res.Header {
@@ -115,7 +115,7 @@ func (s Sender) postWebhook(ctx context.Context, d Destination, e Event) (*http.
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, d.URL, bytes.NewReader(body))
 	if err != nil {
-		return nil, errors.New("invalid URL") // the parser's error quotes it
+		return nil, errors.New("invalid URL") // the parser's error would quote the URL, which may be secret
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "Assize")

@@ -55,7 +55,7 @@ func Build(ctx context.Context, engines []policy.Engine, source io.Reader) (Buil
 		code, err = "tests_failed", b.testPolicies()
 	}
 	if err != nil {
-		// The text can quote the source, and Postgres rejects NUL.
+		// Remove NUL, which Postgres rejects: the error's text can quote the uploaded source.
 		clean := strings.NewReplacer(dir, "", "\x00", "")
 		b.out.Bundle, b.out.PolicyBuild = nil, v1.PolicyBuild{FailureCode: code,
 			Error: fmt.Sprintf("%.4000s", clean.Replace(err.Error())), Hint: fmt.Sprintf("%.1000s", clean.Replace(problem.Hint(err)))}
@@ -158,7 +158,7 @@ func (b *builder) testPolicy(linked policy.Source, t *api.TestedPolicy) error {
 		for _, f := range tests.fixtures {
 			result := b.testFixture(part.Source, f)
 			if result.Outcome != api.Passed && part.Source.Path != linked.Path {
-				result = b.testFixture(linked, f) // the part may need the policy's other parts
+				result = b.testFixture(linked, f) // retry with the whole policy, since this part may depend on its other parts
 			}
 			t.Plans = append(t.Plans, result)
 		}
@@ -179,7 +179,7 @@ func (b *builder) testFixture(src policy.Source, f repo.Fixture) api.TestedPlan 
 	if err = cmp.Or(planErr, err); err != nil {
 		return api.TestedPlan{Name: f.Name, Outcome: api.Errored, Error: err.Error()}
 	}
-	// `policy test` applies exceptions only on request.
+	// As in `assize policy test`, exceptions apply only if the fixture's expected result mentions one.
 	var exceptions []policy.ExceptionMatcher
 	if expectsException().Match(f.Want) {
 		exceptions = set.ExceptionMatchers(b.set.Exceptions, time.Now())

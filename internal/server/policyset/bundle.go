@@ -23,7 +23,8 @@ type file struct {
 	Data []byte `json:"data"`
 }
 
-// A member repeats the fields of [policy.Source], which is not a storage format.
+// A member is one policy of a stored bundle. It repeats the fields of [policy.Source], because that type is not a
+// stable storage format.
 type member struct {
 	Path          string       `json:"path"`
 	Language      api.Language `json:"language"`

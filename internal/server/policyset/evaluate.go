@@ -32,7 +32,7 @@ type Evaluation struct {
 	Now        time.Time
 	Checks     set.CheckResults // by the names in the run's snapshot
 
-	// Exceptions match the stack's key in its own repository, and its name in a published set.
+	// Policy exceptions in the stack's own repository match StackKey. Those in a published policy set match StackName.
 	StackKey, StackName string
 
 	Read func(run.Policy) ([]byte, error) // returns a policy's artifact
@@ -100,7 +100,7 @@ func (e Evaluation) evaluatePublished(ctx context.Context, policies []run.Policy
 		if m.Language == api.Rego && !m.Decision {
 			src = e.withFacts(src)
 		}
-		if m.Language == api.Checks { // its enforcement decides whether a failure is an error
+		if m.Language == api.Checks { // a check's enforcement level decides whether its failure is an error
 			src.Enforcement, checks.ByName[m.Path] = wanted[m.Path].Enforcement, e.Checks.ByName[wanted[m.Path].Name]
 		}
 		// The policies are not linked here, because the build has already linked them.
@@ -108,10 +108,11 @@ func (e Evaluation) evaluatePublished(ctx context.Context, policies []run.Policy
 	}
 	verdicts := e.evaluateSet(ctx, s.WithChecks(checks))
 	for i, m := range b.Policies {
-		verdicts[i].Digest = m.policySource().Digest() // without the facts
+		// the digest of the policy as stored, without the input.run facts added for this run
+		verdicts[i].Digest = m.policySource().Digest()
 	}
 	for _, exceptions := range verdicts[len(b.Policies):] {
-		verdicts[0].Findings = append(verdicts[0].Findings, exceptions.Findings...) // warnings about expired entries
+		verdicts[0].Findings = append(verdicts[0].Findings, exceptions.Findings...) // warnings about expired policy exceptions
 	}
 	return verdicts[:len(b.Policies)]
 }
@@ -142,7 +143,7 @@ func (e Evaluation) finishVerdict(p run.Policy, v api.Verdict) api.Verdict {
 	}
 	var canaries input.Canaries
 	for _, s := range e.Secrets.Texts() {
-		// Short values and plain words would match ordinary text.
+		// Do not search for secrets that are short or plain words, because they would match ordinary text.
 		if n := len(strings.TrimSpace(s)); utf8.ValidString(s) && (n >= 16 || n >= 8 && strings.ContainsFunc(s, unicode.IsDigit)) {
 			canaries = append(canaries, input.Canary{Name: "of a sensitive variable", Value: s})
 		}

@@ -26,7 +26,7 @@ func ListFiles(content []byte) (all []File, err error) {
 	if !ok {
 		return nil, errors.New("the policy bundle has an unknown format")
 	}
-	seen := map[[2]string]bool{} // policies share data and libraries
+	seen := map[[2]string]bool{} // lists each file once, although policies share data files and libraries
 	add := func(role string, files []file) {
 		for _, f := range files {
 			if key := [2]string{f.Name, string(f.Data)}; !seen[key] {
@@ -39,7 +39,7 @@ func ListFiles(content []byte) (all []File, err error) {
 		add(RoleData, m.Data)
 	}
 	for _, m := range b.Policies {
-		// A Rego test can have a real plan as its input.
+		// Leave out Rego tests, because a test can contain a real plan as its input.
 		add(RoleRules, slices.DeleteFunc(m.Files, func(f file) bool { return policy.IsRegoTest(f.Name) }))
 	}
 	add(RoleExceptions, b.Exceptions)

@@ -53,7 +53,8 @@ func (e Evaluation) evaluateUploaded(ctx context.Context, p run.Policy, content 
 	v.Engine, v.Digest = language, p.Digest
 	for i := range v.Findings {
 		f := &v.Findings[i]
-		// A version has one enforcement level, so its advisory policies only warn.
+		// A policy set version has a single enforcement level, so the findings of its advisory policies are lowered to
+		// warnings.
 		if p.Path == "" && slices.ContainsFunc(declared, func(d hcpPolicy) bool { return d.name == f.Rule && d.advisory }) {
 			f.Level = api.Warn
 		}
@@ -63,7 +64,8 @@ func (e Evaluation) evaluateUploaded(ctx context.Context, p run.Policy, content 
 	return v
 }
 
-// sentinelVerdict blocks unless every policy is known to be advisory.
+// sentinelVerdict returns the verdict for Sentinel policies, which cannot be evaluated. It blocks the run unless every
+// policy is known to be advisory.
 func sentinelVerdict(declared []hcpPolicy) api.Verdict {
 	if len(declared) == 0 || slices.ContainsFunc(declared, func(d hcpPolicy) bool { return !d.advisory }) {
 		return erroredVerdict(problem.New(api.Invalid, "mandatory Sentinel policies are not supported").
@@ -118,7 +120,7 @@ func (e Evaluation) evaluateOPA(ctx context.Context, src policy.Source, declared
 			return v
 		}
 		for _, f := range v.Findings {
-			// The rule's ID and positions are dropped, because they refer to the generated query module.
+			// A finding's rule ID and source positions are dropped, because they refer to the generated query module.
 			f.Rule, f.RuleID, f.Positions = d.name, "", nil
 			out.Findings = append(out.Findings, f)
 		}
@@ -189,7 +191,8 @@ func parseDeclarations(f policy.File) (declared []hcpPolicy, err error) {
 	if diags.HasErrors() || len(body.Blocks) == 0 || len(body.Blocks) > policiesMax {
 		return invalid("it needs 1 to 256 named policy blocks")
 	}
-	// A misspelt block would drop a policy. Sentinel has many other blocks.
+	// Reject unknown blocks, since a misspelt one would drop a policy. Sentinel configurations are exempt, because they
+	// have many other blocks.
 	if _, diags := rest.Content(&hcl.BodySchema{}); diags.HasErrors() && !strings.HasPrefix(f.Name, "sentinel") {
 		return invalid(diags)
 	}

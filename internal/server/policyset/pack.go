@@ -118,7 +118,8 @@ func (p *packer) addFiles(dir string, files ...policy.File) {
 	}
 }
 
-// addDocuments gives each file a directory, because data files can share a name.
+// addDocuments puts each data file in a directory of its own, because data files can share a name. It returns the
+// directories.
 func (p *packer) addDocuments(files []policy.File) (dirs []string) {
 	for _, f := range files {
 		dirs = append(dirs, fmt.Sprintf(".data/%d", len(p.files)))
@@ -127,7 +128,7 @@ func (p *packer) addDocuments(files []policy.File) (dirs []string) {
 	return dirs
 }
 
-// addPolicy keeps the policy's path where it can, because exceptions may name it.
+// addPolicy adds a policy to the archive, under its own path if possible, because exceptions may name that path.
 func (p *packer) addPolicy(src policy.Source) (entry, error) {
 	name, full := filepath.ToSlash(filepath.Clean(src.Path)), src.Path
 	if !filepath.IsAbs(full) {

@@ -38,7 +38,7 @@ func CheckRepository(ctx context.Context, engines []policy.Engine, cfg repo.Conf
 	return c.Checked, nil
 }
 
-// withUnbound returns cfg as it would apply to a future stack that the policy at index i matches. That policy matches
+// withUnbound returns cfg as it would apply to a future stack matched by the policy at index i, a policy that matches
 // no stack yet.
 func withUnbound(cfg repo.Config, i int) repo.Config {
 	root := *cfg.Settings
@@ -76,7 +76,7 @@ func (c *repositoryCheck) checkDirectory(ctx context.Context, cfg repo.Config, d
 	}
 	var linked []set.Policy
 	var built []v1.BuiltPolicy
-	for i, p := range b.out.Policies[:len(b.linked)] { // the remaining entries are checks
+	for i, p := range b.out.Policies[:len(b.linked)] { // the entries of b.out.Policies after these are checks, not policies
 		if !c.tested[p.Path+p.Digest] {
 			c.tested[p.Path+p.Digest] = true
 			linked, built = append(linked, b.linked[i]), append(built, p)

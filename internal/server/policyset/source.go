@@ -94,7 +94,7 @@ func isOPAData(name string) bool {
 }
 
 func loadConfigured(root string) (s set.Set, err error) {
-	// The search for outer configurations ends at a checkout's root.
+	// Create a .git directory, so that the search for assize.yaml in parent directories stops at root.
 	if err := os.Mkdir(filepath.Join(root, ".git"), 0o700); err != nil {
 		return s, err
 	}
@@ -120,12 +120,12 @@ func checkPaths(cfg repo.Config) error {
 	for _, p := range cfg.Settings.Policies {
 		paths = slices.Concat(paths, []string{p.Path}, p.Data, p.Facts)
 	}
-	left := int64(2 * policyMax) // entries can name the same files many times
+	left := int64(2 * policyMax) // limits the total size, since policies can name the same files many times
 	for _, name := range paths {
 		if name == "" {
 			continue
 		}
-		// A path with a comma would be read as several paths.
+		// Reject commas, because a path with a comma would later be split into several paths.
 		if !filepath.IsLocal(name) || strings.Contains(name, ",") {
 			return problem.New(api.Invalid, "invalid path %.100q in %s: must be inside the archive or repository and have no comma", name, repo.ConfigName)
 		}

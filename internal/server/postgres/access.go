@@ -17,10 +17,10 @@ type Access struct {
 	ID string
 	Holding
 	Level string          // such as "write" or "custom"; "" for a directly granted role
-	Flags json.RawMessage // for "custom": an object that only the caller interprets
+	Flags json.RawMessage // for "custom": a JSON object that the store does not interpret
 }
 
-// accessCall describes a call that changes a team's access.
+// accessCall describes a change of a team's access, for the permission check and the audit log.
 func accessCall(who identity.Principal, action string, a Access) call {
 	c := grantCall(who, action, a.Holder, a.Grant)
 	c.detail["level"] = a.Level
@@ -163,7 +163,8 @@ const sqlRoundedAccesses = `
 	LEFT JOIN projects p ON p.id = g.project LEFT JOIN stacks s ON s.id = g.stack
 	WHERE g.level IS NOT NULL AND g.permissions IS NULL ORDER BY 1`
 
-// RoundedAccesses visits the accesses that an earlier release rounded to a role, in all organisations.
+// RoundedAccesses visits the team accesses, in all organisations, for which an earlier release granted a role instead
+// of the exact permissions.
 func (s *Store) RoundedAccesses(ctx context.Context, visit func(name string, a Access) error) error {
 	return s.View(ctx, func(v *View) error {
 		rows, err := v.tx.Query(ctx, sqlRoundedAccesses)

@@ -22,7 +22,7 @@ import (
 // take no principal: executors are part of the server, and runners have authenticated.
 type Attempt struct {
 	ID           string
-	Run          string // "" once the run is deleted
+	Run          string // the run's ID; "" once the run is deleted
 	Organisation string
 	Stack        string
 	Phase        run.Phase
@@ -82,14 +82,15 @@ func (s *Store) OpenSession(ctx context.Context, bootstrap identity.Token, sessi
 	return s.runningAttempt(ctx, sqlOpenAttempt, pgx.NamedArgs{"digest": bootstrap.Digest(), "session": session.Digest, "tool": session.ToolDigest, "version": session.Version, "build": serverBuild()})
 }
 
-// A runner's first requests arrive together, and one write is enough. It need not wait for the disk:
-// if a crash loses it, the next request repeats it.
+// sqlRecordHeartbeat skips the write if a heartbeat is recent, because a runner's first requests arrive together. The
+// commit does not wait for the disk: if a crash loses the heartbeat, the next request records it again.
 const sqlRecordHeartbeat = `
 	UPDATE run_attempts SET seen_at = now(), bootstrap_digest = NULL
 	WHERE id = @id AND (bootstrap_digest IS NOT NULL OR seen_at < now() - interval '10 seconds')
 	RETURNING set_config('synchronous_commit', 'off', true)`
 
-// Most requests need no write, and Postgres prepares one at some cost even if it matches no row.
+// sqlSessionAttempt reads an attempt and reports whether its heartbeat is due. The write is a separate statement,
+// because most requests need none, and an UPDATE has a cost even if it matches no row.
 const sqlSessionAttempt = `
 	SELECT id, run, organisation, stack, phase, status = 'ended', canceled, true, created_at, started_at, deadline,
 		(bootstrap_digest IS NOT NULL OR seen_at < now() - interval '10 seconds') IS TRUE
@@ -116,7 +117,7 @@ const sqlToolAttempt = `
 	SELECT id, run, organisation, stack, phase, status = 'ended', canceled, true, created_at, started_at, deadline
 	FROM run_attempts WHERE tool_digest = @digest AND run IS NOT NULL AND deadline > now() - interval '10 minutes'`
 
-// AuthenticateTool returns the run whose tool holds the token.
+// AuthenticateTool returns the principal of the run whose tofu or terraform process was given the token.
 func (s *Store) AuthenticateTool(ctx context.Context, token identity.Token) (identity.Principal, error) {
 	a, err := s.runningAttempt(ctx, sqlToolAttempt, pgx.NamedArgs{"digest": token.Digest()})
 	if err != nil {
@@ -147,7 +148,7 @@ func (u *Update) endAttempt(r *Run, a Attempt) {
 // that have been replaced or canceled.
 func (s *Store) inAttempt(ctx context.Context, a Attempt, change func(*Update, *Run, run.Actor) error) (r *Run, err error) {
 	err = s.UpdateStack(ctx, a.Stack, func(u *Update) error {
-		running := true // read together with the run
+		running := true // set by a query that is sent together with the read of the run
 		if a.Outcome == "" {
 			u.tx.queueStatement(sqlLockAttempt, pgx.NamedArgs{"id": a.ID})
 		} else {
@@ -209,8 +210,8 @@ func (s *Store) AdvanceAttempt(ctx context.Context, a Attempt, change func(*Run)
 const sqlRecordGrant = `
 	UPDATE run_attempts SET granted_at = now() WHERE id = @id`
 
-// GrantApply checks the gate and the launch controls. If either refuses, the attempt ends and the run's Granted stays
-// nil. Once Granted is set, the run gets no further attempt.
+// GrantApply lets an attempt start its apply if the gate and the operator's pauses allow it. If either refuses, the
+// attempt ends and the run's Granted stays nil. Once Granted is set, the run gets no further attempt.
 func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 	return s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 		if r.Granted != nil {

@@ -20,8 +20,8 @@ type Worker struct {
 	Pool, Token string // IDs, for an agent
 }
 
-// HostKey keeps the hosts of different pools apart. It is also the topic that is notified
-// when a lease is released or handed over.
+// HostKey returns a key for the worker's host that is unique across agent pools. The key is also the topic that is
+// notified when a lease is released or handed over.
 func (w Worker) HostKey() string { return w.Pool + w.Host }
 
 func (w Worker) args(digest string) pgx.NamedArgs {
@@ -92,7 +92,7 @@ func (s *Store) Claim(ctx context.Context, w Worker, digest string) (Attempt, er
 	}
 }
 
-// ClaimAttempt is [Store.Claim] from the server's queue, for a host of one process.
+// ClaimAttempt calls [Store.Claim] on the server's own queue, for a host that has a single worker process.
 func (s *Store) ClaimAttempt(ctx context.Context, host string, capacity int, timeout time.Duration, bootstrap identity.Token) (Attempt, error) {
 	return s.Claim(ctx, Worker{Worker: attempt.Worker{Process: host, Host: host, Capacity: capacity, Timeout: int(timeout.Seconds())}}, bootstrap.Digest())
 }

@@ -18,7 +18,7 @@ type AuditQuery struct {
 	Stack        string    // ID of a stack that the entries are in or mention; "" for all
 	From, To     time.Time // zero for no limit; To is exclusive
 	Routine      bool      // include the steps and locks of runs, and the server's own starts and stops of runs
-	Before       int64     // sequence
+	Before       int64     // select entries whose sequence number is below this one
 	Limit        int
 }
 
@@ -57,7 +57,8 @@ const sqlAuditNames = `
 		UNION ALL SELECT m.id, coalesce(u.name, m.email) FROM memberships m LEFT JOIN users u ON u.id = m.user_id WHERE m.organisation = @organisation
 	) AS named WHERE id = ANY (@ids) AND name <> ''`
 
-// An object is deleted after the entries that mention it, so older entries are not read.
+// sqlDeletedNames finds the names of deleted objects in the audit entries of their deletion. A deletion follows the
+// entries that mention the object, so entries before @oldest are not read.
 const sqlDeletedNames = `
 	WITH deleted AS (
 		SELECT object, detail FROM audit_entries WHERE chain = @chain AND sequence >= @oldest AND outcome = 'done'

@@ -70,7 +70,8 @@ func runBulk(ctx context.Context, url string, options pgx.TxOptions, fn func(pgx
 	return err
 }
 
-// Migration versions are recorded in the Dump, and leases belong to running processes.
+// sqlTables lists the tables to back up. It omits migration versions, which the Dump records itself, and leases, which
+// belong to running processes.
 const sqlTables = `
 	SELECT c.relname::text, array_agg(a.attname::text ORDER BY a.attnum), ''
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid

@@ -54,7 +54,7 @@ func (s *Store) CreateBrowserSession(ctx context.Context, who identity.Principal
 			return err
 		}
 		if _, err := u.tx.Exec(ctx, sqlInsertBrowserSession, args); err != nil || n.Link {
-			return err // a link is audited when it is used
+			return err // a sign-in link is audited when it is used, not when it is created
 		}
 		return u.auditSignIn(ctx, who, n.Method)
 	})

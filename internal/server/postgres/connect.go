@@ -29,7 +29,7 @@ const sqlBackendPID = `
 // parseConfig parses a database URL and connects once, to report the cause of a failure,
 // check the version and detect a pooler. It sets only start-up parameters that PgBouncer accepts.
 func parseConfig(ctx context.Context, url string) (config *pgxpool.Config, pooled bool, err error) {
-	given, err := pgconn.ParseConfig(url) // retains the options that pgx consumes
+	given, err := pgconn.ParseConfig(url) // unlike pgxpool's parser, this one retains the options that pgx consumes
 	if err == nil {
 		config, err = pgxpool.ParseConfig(url)
 	}
@@ -72,9 +72,10 @@ func checkServerVersion(version string) error {
 		WithHint("upgrade it, or set DATABASE_URL to a newer server")
 }
 
-// detectPooler relies on poolers inventing the process ID in their cancellation key.
+// detectPooler reports whether the connection goes through a pooler. Poolers invent the process ID in their
+// cancellation key, so it differs from the backend's.
 func detectPooler(ctx context.Context, conn *pgx.Conn) (bool, error) {
-	// A pooler accepts clients even when it has no server connection for them.
+	// Limit the wait, because a pooler accepts clients even when it has no server connection for them.
 	ctx, cancel := context.WithTimeout(ctx, conn.Config().ConnectTimeout)
 	defer cancel()
 	var pid uint32
@@ -88,7 +89,7 @@ func connectFailure(config *pgx.ConnConfig, err error) error {
 	if errors.As(err, &connect) {
 		err = connect.Unwrap()
 	}
-	// pgx reports one line per address and TLS mode.
+	// pgx reports one line per address and TLS mode, so drop the repetitions and join the rest.
 	cause := strings.Join(slices.Compact(strings.Split(err.Error(), "\n")), "; ")
 	hint := "check the host and port in DATABASE_URL, and that Postgres and any pooler are running"
 	var refused *pgconn.PgError

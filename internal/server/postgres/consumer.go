@@ -107,7 +107,7 @@ func (u *Update) DeleteConsumers(ctx context.Context, who identity.Principal, st
 const sqlConsumerIDs = `
 	SELECT array(SELECT consumer FROM state_consumers WHERE stack = @stack ORDER BY consumer)`
 
-// guardSharing is guardChange with an entry that names the stacks that gain or lose access.
+// guardSharing is like guardChange, but its audit entry names the stacks that gain or lose access to the outputs.
 func (u *Update) guardSharing(ctx context.Context, c call, do func() error) error {
 	return u.guardTargets(ctx, c, sqlConsumerIDs, pgx.NamedArgs{"stack": c.object}, do)
 }

@@ -27,7 +27,7 @@ func profileCall(who identity.Principal, action string, p workload.Profile) call
 	return call{who: who, action: "credential_profile:" + action, needs: identity.OrganisationAdmin, at: identity.Scope{Organisation: p.Organisation}, object: p.ID, detail: detail}
 }
 
-// Selects the profiles of an organisation, or those that cover a stack.
+// sqlCredentialProfiles selects the credential profiles of an organisation, or those that cover a stack.
 const sqlCredentialProfiles = `
 	WITH covered AS (SELECT organisation, project FROM stacks WHERE id = @stack)
 	SELECT c.id, c.organisation, c.settings, c.verified, o.name, coalesce(p.name, ''), coalesce(s.name, '')

@@ -15,7 +15,7 @@ import (
 // that could apply.
 type CurrentRun struct {
 	*Run
-	Total int // runs of the stack
+	Total int // number of runs that the stack has
 }
 
 const sqlCurrentRuns = `

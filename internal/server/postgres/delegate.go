@@ -8,7 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// A team that is being created is secret until its settings are written.
+// sqlProtectedHolders reports whether the given teams and users include an owner, and whether they include a secret
+// team that the caller is not in. It ignores a team that is being created, which is secret only until its settings are
+// written.
 const sqlProtectedHolders = `
 	SELECT EXISTS (SELECT FROM grants WHERE organisation = @organisation AND coalesce(team_id, user_id) = ANY(@holders)
 			AND (role = 'owner' OR 'organisation:admin' = ANY(permissions))),

@@ -21,9 +21,9 @@ type Dispatch struct {
 	Mode        string // plan, apply or drift
 	Wave        int
 	Environment string
-	Ref         string // of the default branch when it was sent
+	Ref         string // ref of the default branch when the dispatch was sent
 	Sent        bool
-	WorkflowRun int64 // 0 until it is bound
+	WorkflowRun int64 // ID of the GitHub workflow run; 0 until one is bound to the dispatch
 	Created     time.Time
 }
 
@@ -90,8 +90,8 @@ const sqlSaveDispatch = `
 	UPDATE dispatches d SET ref = @ref, sent = @sent, workflow_run = nullif(@workflow::bigint, 0) WHERE id = @id AND workflow_run IS NULL
 		AND NOT EXISTS (SELECT FROM dispatches WHERE repository = d.repository AND workflow_run = @workflow)`
 
-// SaveDispatch stores Ref, Sent and WorkflowRun. It does nothing if the dispatch or the
-// workflow run is already bound.
+// SaveDispatch stores a dispatch's Ref, Sent and WorkflowRun. It does nothing if the dispatch is already bound to a
+// workflow run, or the workflow run to a dispatch.
 func (s *Store) SaveDispatch(ctx context.Context, d Dispatch) error {
 	_, err := s.executeStatement(ctx, sqlSaveDispatch, pgx.NamedArgs{"id": d.ID, "ref": d.Ref, "sent": d.Sent, "workflow": d.WorkflowRun})
 	return err
@@ -166,7 +166,7 @@ func (s *Store) UseJobToken(ctx context.Context, id string) (bool, error) {
 	return s.executeStatement(ctx, sqlUseJobToken, pgx.NamedArgs{"id": id})
 }
 
-// GitHub cancels a workflow run after 35 days.
+// sqlPruneDispatches keeps a dispatch for 35 days, after which GitHub cancels its workflow run.
 const sqlPruneDispatches = `
 	WITH tokens AS (DELETE FROM used_job_tokens WHERE used_at < now() - interval '1 day')
 	DELETE FROM dispatches WHERE created_at < now() - interval '35 days'`

@@ -14,7 +14,7 @@ const IndexLease = 3 * time.Minute
 // An IndexClaim is the exclusive right to index one stack.
 type IndexClaim struct {
 	Stack, Organisation string
-	Inputs              string // as last saved
+	Inputs              string // the stack's [StackIndex.Inputs] when it was last indexed
 	Busy                bool   // states or runs are changing many times a second
 
 	lease  string
@@ -49,13 +49,14 @@ func (s *Store) ClaimIndex(ctx context.Context, delay time.Duration) (*IndexClai
 		if err == nil {
 			return c, nil
 		}
-		if !errors.Is(err, pgx.ErrNoRows) { // else another replica was faster
+		if !errors.Is(err, pgx.ErrNoRows) { // ErrNoRows means that another replica claimed the stack first
 			return nil, err
 		}
 	}
 }
 
-// updateIndex does not wait for the disk: after a crash, the queue has whatever was lost.
+// updateIndex runs fn in a transaction whose commit does not wait for the disk. If a crash loses the commit, the stack
+// is still in the queue and is indexed again.
 func (s *Store) updateIndex(ctx context.Context, fn func(*Update) error) error {
 	_, err := s.updateWithRetry(ctx, pgx.ReadCommitted, nil, func(u *Update) error {
 		u.tx.queueStatement(sqlSafeLater, nil)
@@ -67,8 +68,8 @@ func (s *Store) updateIndex(ctx context.Context, fn func(*Update) error) error {
 const sqlHoldIndex = `
 	SELECT contents FROM explorer_stacks WHERE stack = @stack AND lease = @lease FOR NO KEY UPDATE`
 
-// underClaim runs fn with the digest of the indexed resources. It does nothing if the stack
-// was deleted or another replica has taken over.
+// underClaim runs fn in a transaction while the claim c still holds, and passes it the digest of the stack's indexed
+// resources. It does nothing if the stack was deleted or another replica has taken over.
 func (s *Store) underClaim(ctx context.Context, c *IndexClaim, fn func(u *Update, contents string) error) error {
 	return s.updateIndex(ctx, func(u *Update) error {
 		var contents string

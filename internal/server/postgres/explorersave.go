@@ -14,7 +14,7 @@ import (
 
 // A StackIndex is the Explorer's current record of a stack.
 type StackIndex struct {
-	Inputs string // digest of the sources
+	Inputs string // digest of the [IndexSources] that the record was built from
 	Gap    string // why Resources are incomplete
 
 	Resources []inventory.Resource
@@ -38,7 +38,8 @@ func (s *Store) IndexedResources(ctx context.Context, stack string) (resources [
 	return resources, observed, err
 }
 
-// IndexedVersions returns a stack's versions in the index, if they came from the given run.
+// IndexedVersions returns the tool, provider and module versions that the Explorer's index has for a stack, if they
+// came from the given run.
 func (s *Store) IndexedVersions(ctx context.Context, stack, run string) ([]inventory.Version, error) {
 	return queryRows(ctx, s, sqlIndexedVersions, pgx.NamedArgs{"stack": stack, "run": run}, pgx.RowToStructByPos[inventory.Version])
 }
@@ -88,8 +89,8 @@ const sqlInsertResources = `
 	SELECT @stack, position, nullif(object, ''), search, resource::json
 	FROM unnest(@objects::text[], @texts::text[], @documents::text[]) WITH ORDINALITY AS r (object, search, resource, position)`
 
-// sqlLockDuplicates takes a lock that is held until the commit. If two stacks gain the same object at once, the second
-// transaction therefore sees the duplicate.
+// sqlLockDuplicates takes a lock that is held until the commit. If two stacks start to manage the same cloud object at
+// once, the second transaction therefore sees the duplicate.
 const sqlLockDuplicates = `
 	SELECT pg_advisory_xact_lock(hashtextextended('assize explorer ' || @organisation, 0))`
 

@@ -27,10 +27,10 @@ type ExplorerQuery struct {
 	Limit        int
 	Selection    v1.StackSelection
 
-	Kind, Name, Version string // of versions
+	Kind, Name, Version string // filter searches for versions
 	UnknownVersion      bool   // instead of the matches, the versions that cannot be compared with Version
-	Address             string // of changes
-	Since, Until        string // of changes; see [inventory.ParsePeriod]
+	Address             string // filters searches for changes
+	Since, Until        string // filter searches for changes; see [inventory.ParsePeriod]
 }
 
 // A Found is an entry of a page, with the cursor of the entries that follow it.
@@ -64,7 +64,8 @@ func (v *View) permitExplorer(ctx context.Context, who identity.Principal, q Exp
 	if args["selection"], err = encodeSelection(q.Organisation, q.Selection); err != nil {
 		return nil, err
 	}
-	// Internal roles lack run:read, so a run's token finds nothing.
+	// Keep only the grants that can read both runs and state. Internal roles lack run:read, so a run's own token finds
+	// nothing.
 	for _, needs := range []identity.Permission{identity.RunRead, identity.StateRead} {
 		grants = slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(needs) })
 		reached := pgx.NamedArgs{}
@@ -93,7 +94,8 @@ func splitCursor(cursor string) (position int32, rest string, err error) {
 	return int32(n), rest, nil
 }
 
-// The array fixes the order of the stacks, so that the search stops when the page is full.
+// sqlSearchResources selects a page of resources. It fixes the order of the stacks in an array, so that the search can
+// stop when the page is full.
 const sqlSearchResources = `
 	WITH page AS MATERIALIZED (
 		SELECT c.n, c.stack, r.position, r.resource FROM unnest(array(

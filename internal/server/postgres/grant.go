@@ -18,7 +18,7 @@ type Holding struct {
 	identity.Grant
 }
 
-// grantCall describes a call that changes grants at a scope.
+// grantCall describes a change of the grants at a scope, for the permission check and the audit log.
 func grantCall(who identity.Principal, action, holder string, g identity.Grant) call {
 	c := call{who: who, action: action, needs: identity.ToGrant(g.Scope.Level()), at: g.Scope, object: holder,
 		detail: map[string]string{"role": string(g.Role), "project": g.Scope.Project, "stack": g.Scope.Stack}}
@@ -122,7 +122,7 @@ func (u *Update) putGrant(ctx context.Context, holder string, g identity.Grant) 
 	return err
 }
 
-// This is a statement of its own, because writing the role clears the permissions.
+// sqlSetPermissions is separate from sqlPutGrant, because writing a grant's role clears its permissions.
 const sqlSetPermissions = `
 	UPDATE grants SET permissions = @permissions WHERE id = @id`
 

@@ -19,8 +19,8 @@ const (
 	forbidden = "forbidden"
 )
 
-// A call describes one requested operation. Every exported method of [View] and [Update] builds one
-// and passes it through guard or permit.
+// A call describes one requested operation, for the permission check and the audit log. Every exported method of [View]
+// and [Update] builds one and passes it through guardChange, permitCall or a variant of them.
 type call struct {
 	who    identity.Principal
 	action string              // action name in the audit log
@@ -29,11 +29,13 @@ type call struct {
 	object string
 	detail map[string]string
 
-	// targets are details that list stored objects. Clipping them as text would keep only eight IDs.
+	// targets are audit details that list the IDs of stored objects. They are kept apart from detail, whose length
+	// limit would leave room for only eight IDs.
 	targets map[string][]string
 }
 
-// auditTargetsMax keeps an entry well below the longest line that assize audit verify reads.
+// auditTargetsMax limits the IDs in one audit entry, to keep it well below the longest line that assize audit verify
+// reads.
 const auditTargetsMax = 5000
 
 // auditEntry returns the audit entry for c.

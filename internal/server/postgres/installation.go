@@ -6,7 +6,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// to_jsonb makes this work on schemas from before the column existed.
+// sqlInitialised reads the initialised column through to_jsonb, so that it also works on older schemas that lack the
+// column.
 const sqlInitialised = `
 	SELECT EXISTS (SELECT FROM installation i WHERE to_jsonb(i) ->> 'initialised' IS DISTINCT FROM 'false')`
 

@@ -13,8 +13,8 @@ import (
 // That orders the two kinds of update, although they use different isolation levels
 // (docs/operations/database.md#transactions). The key "" stands for the server itself.
 
-// errOrganisationBusy ends an attempt that would fail anyway once the lock's holder
-// commits. The next attempt waits for the lock before it takes its snapshot.
+// errOrganisationBusy aborts a transaction that would fail anyway once the holder of the organisation's lock commits.
+// The retry waits for the lock before it takes its snapshot.
 var errOrganisationBusy = errors.New("the organisation is locked by another transaction")
 
 // chainOf returns the audit chain and lock key for an organisation ID sent by a client.
@@ -28,7 +28,8 @@ func chainOf(organisation string) string {
 const sqlShareOrganisation = `
 	SELECT pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || @chain, 0))`
 
-// The lateral call runs before the row is locked. The columns are those of sqlStack.
+// sqlLockStackRow takes the organisation's advisory lock in shared mode and then locks the stack's row: the lateral
+// call runs first. It returns the same columns as sqlStack.
 const sqlLockStackRow = `
 	SELECT s.id, s.organisation, s.project, s.name, s.settings, s.created_at, s.updated_at
 	FROM stacks s, pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || s.organisation, 0))

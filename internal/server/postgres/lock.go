@@ -69,7 +69,7 @@ type LockRequest struct {
 // A LockPurpose is the kind of command that wants a lock, as inferred from the request.
 type LockPurpose int
 
-// The purposes.
+// The values of LockPurpose.
 const (
 	LockToHold        LockPurpose = iota // a manual lock, or a command that only reads
 	LockForAnyCommand                    // a tool's command that may write
@@ -172,7 +172,7 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		if r.Purpose != LockToHold {
 			b.Queue(sqlStackHeld, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&held))
 		}
-		// Runners are exempt, because the pauses were checked when their run's apply was granted.
+		// A runner's lock request ignores pauses, because they were checked when its run's apply was granted.
 		if r.Purpose != LockToHold && who.Kind != identity.Runner {
 			b.Queue(sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&pauses))
 		}
@@ -257,7 +257,7 @@ func lockedBy(l *Lock) *problem.Error {
 	return p
 }
 
-// Held is the cause of a locked error, and carries the lock.
+// Held is the cause of a "stack is locked" error, and carries the lock.
 type Held struct{ Lock Lock }
 
 func (h *Held) Error() string { return "the lock " + h.Lock.ID }
@@ -305,11 +305,11 @@ func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack,
 			return alreadyUnlockedError()
 		case !d.lock.belongsTo(who) || d.lock.Key() != key:
 			return lockedBy(d.lock)
-		case session != "" && session != d.lock.Session: // a tool releases only the lock that it took
+		case session != "" && session != d.lock.Session: // tofu or terraform may release only the lock that the same process took
 			return lockedBy(d.lock)
 		case !d.pending.IsZero() && u.at.Sub(d.pending) < pendingGrace:
 			return statePendingError()
-		case session != d.lock.Session: // released by hand while the tool may be running
+		case session != d.lock.Session: // a user releases the lock by hand, while the tool that took it may still be running
 			u.rememberBroken(d)
 		}
 		u.releaseLock(d)
@@ -330,7 +330,7 @@ func statePendingError() error {
 		WithHint("try again; a pending version is discarded after %v", pendingGrace)
 }
 
-// releaseLock removes the lock, and with it the version that was begun under it.
+// releaseLock removes a stack's lock, and discards the pending state version that was begun under it.
 func (u *Update) releaseLock(d writeContext) {
 	if d.lock.isReservation() {
 		u.tx.queueStatement(sqlDeleteReservation, pgx.NamedArgs{"stack": d.stack.ID})
@@ -377,7 +377,8 @@ func (u *Update) ForceUnlock(ctx context.Context, who identity.Principal, stack,
 	return *l, nil
 }
 
-// LockStatus says what a tool that the caller is about to start can do about a stack's lock.
+// LockStatus returns the status of a stack's lock, as it affects a tofu or terraform command that the caller is about
+// to start.
 func (v *View) LockStatus(ctx context.Context, who identity.Principal, stack string) (state.LockStatus, error) {
 	l, err := v.StackLock(ctx, who, stack)
 	if err != nil {

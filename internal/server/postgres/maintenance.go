@@ -15,7 +15,8 @@ import (
 // ErrSweeping means that another process holds the maintenance lease.
 var ErrSweeping = errors.New("another process is sweeping artifacts, rotating keys or taking a backup")
 
-// A holder that cannot renew stops after two intervals, well before the lease expires.
+// The maintenance lease is renewed at each interval. A holder that cannot renew it stops after two intervals, well
+// before it expires.
 const (
 	maintenanceLease    = 30 * time.Second
 	maintenanceInterval = 8 * time.Second

@@ -32,7 +32,7 @@ func (m Membership) Invited() bool { return m.User == "" }
 
 func (m Membership) inTeam(team string) bool { return slices.Contains(m.Teams, team) }
 
-// membershipCall describes a call on a membership.
+// membershipCall describes an action on a membership, for the permission check and the audit log.
 func membershipCall(who identity.Principal, action string, needs identity.Permission, m Membership) call {
 	return call{who: who, action: action, needs: needs, at: identity.Scope{Organisation: m.Organisation}, object: m.ID,
 		detail: map[string]string{"user": m.User, "email": m.Email}}
@@ -314,7 +314,7 @@ func (u *Update) ConfirmEmail(ctx context.Context, who identity.Principal, email
 	})
 }
 
-// takeOver turns an invitation into a user's membership. An existing member is added to the
+// takeOver turns an invitation into a user's membership. If the user is already a member, they are added to the
 // invitation's teams.
 func (u *Update) takeOver(ctx context.Context, who identity.Principal, invitation Membership) error {
 	c := membershipCall(who, "membership:take_over", "", invitation)

@@ -109,7 +109,7 @@ func checkSecondConnection(ctx context.Context, pool *pgxpool.Pool) error {
 const sqlCreateVersionTable = `
 	CREATE TABLE IF NOT EXISTS schema_migrations (version bigint NOT NULL PRIMARY KEY, dirty boolean NOT NULL)`
 
-// Also waits for a step that a killed replica's session is still committing.
+// sqlLockVersionTable also makes the caller wait for a migration that a killed replica's session is still committing.
 const sqlLockVersionTable = `
 	LOCK TABLE schema_migrations IN EXCLUSIVE MODE`
 

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// cachedArgs is pgx.NamedArgs, which would parse the statement at every execution.
+// cachedArgs is like pgx.NamedArgs, but does not parse the statement again at every execution.
 type cachedArgs pgx.NamedArgs
 
 type rewrittenSQL struct {

@@ -49,7 +49,7 @@ func (u *Update) SetNamedCheck(ctx context.Context, who identity.Principal, id s
 		if m := r.Member(check.Key); m.HasPlan() {
 			args["run"] = m.Run
 		}
-		u.tx.queueStatement(sqlWakeOverlapping, args) // a newer rollout may have the same head
+		u.tx.queueStatement(sqlWakeOverlapping, args) // a newer rollout may have the same head commit, and must see the check too
 		u.wakeRollout(id)
 		tag, err := u.tx.Exec(ctx, sqlSetNamedCheck, args)
 		if err == nil && tag.RowsAffected() == 0 {
@@ -99,7 +99,7 @@ const sqlMovePasses = `
 	UPDATE named_checks SET run = @to WHERE repository = @repository AND commit = @commit AND pull_request = @pull_request
 		AND key = @key AND run = @run AND status <> 'fail'`
 
-// MovePasses makes the checks that a plan has passed count for the plan of another run.
+// MovePasses transfers the named checks that passed for one plan to the plan of another run.
 func (s *Store) MovePasses(ctx context.Context, r *hosted.Rollout, from PassedPlan, to string) error {
 	_, err := s.pool.Exec(ctx, sqlMovePasses, namedCheckArgs(r, pgx.NamedArgs{"key": from.Key, "run": from.Run, "to": to}))
 	return translateError(err)

@@ -163,7 +163,7 @@ func (s *Store) relayNotifications(ctx context.Context) error {
 	if _, err := conn.Exec(ctx, sqlListen); err != nil {
 		return err
 	}
-	// Notifications sent before this point were missed.
+	// Wake every listener, because notifications sent before LISTEN took effect were missed.
 	s.listeners.mu.Lock()
 	topics := slices.Collect(maps.Keys(s.listeners.byTopic))
 	s.listeners.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// A run whose apply is uncertain counts as live, because its runner may only have lost its connection.
+// A run whose apply has an unknown outcome counts as live, because its runner may only have lost its connection.
 const sqlLiveRun = `
 	SELECT id FROM runs r WHERE stack = @stack AND ended_at IS NULL AND id <> @except AND (stage IN ('applying', 'uncertain')
 		OR EXISTS (SELECT FROM run_attempts WHERE run = r.id AND status = 'running' AND phase IN ('plan', 'apply')))

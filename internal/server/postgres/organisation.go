@@ -18,7 +18,7 @@ type Organisation struct {
 	ID       string
 	Name     string
 	Project  string          // id of the default project
-	Settings json.RawMessage // an object that only the caller interprets
+	Settings json.RawMessage // a JSON object that the store does not interpret
 	Created  time.Time
 
 	// UserTokens allows members to use their personal tokens.
@@ -27,7 +27,7 @@ type Organisation struct {
 
 func (o Organisation) scope() identity.Scope { return identity.Scope{Organisation: o.ID} }
 
-// organisationCall describes a call on an organisation.
+// organisationCall describes an action on an organisation, for the permission check and the audit log.
 func organisationCall(who identity.Principal, action string, needs identity.Permission, o Organisation) call {
 	return call{who: who, action: action, needs: needs, at: o.scope(), object: o.ID, detail: map[string]string{"name": o.Name}}
 }

@@ -14,14 +14,14 @@ import (
 // An Overview lists the items that need attention in an organisation, newest first.
 type Overview struct {
 	Waiting []*Run  // runs that wait for a decision or a recovery
-	Failed  []*Run  // each is its stack's last apply or last attempt at a change
+	Failed  []*Run  // failed runs, each its stack's last apply or last attempt at a change
 	Drifted []*Run  // each is its stack's last drift check, and found drift that is not ignored
 	Locked  []Stack // stacks whose lock is not held by a run, sorted by name
 
 	FailedChecks []*Run        // drift checks that failed
-	Held         []StackSource // locked by pull requests
-	Stuck        []*Run        // each has a Wait; oldest first
-	Outdated     []string      // names of the stacks that are held for a state that survived a restore
+	Held         []StackSource // stacks that pull requests have locked
+	Stuck        []*Run        // runs that cannot continue, each with its reason in Wait; oldest first
+	Outdated     []string      // names of the stacks that await a decision on a state that survived a database restore
 }
 
 // Planned runs of pull requests and unapproved saved plans come last, so that they cannot crowd out the rest.
@@ -79,7 +79,8 @@ const sqlMayBeStuck = `
 		array(SELECT name FROM state_holds JOIN visible ON id = stack
 			UNION SELECT stack_name FROM undecided_states WHERE @whole AND organisation = @organisation ORDER BY name LIMIT @limit)`
 
-// findStuck returns the IDs of the stuck runs, and the names of the held stacks.
+// findStuck returns the IDs of the runs that cannot continue, and the names of the stacks that await a decision on a
+// state that survived a restore.
 func (v *View) findStuck(ctx context.Context, args pgx.NamedArgs) (runs, stacks []string, err error) {
 	if err := v.tx.QueryRow(ctx, sqlMayBeStuck, planned, args).Scan(&runs, &stacks); err != nil {
 		return nil, nil, err

@@ -69,7 +69,8 @@ func (l LaunchControls) args(who identity.Principal) pgx.NamedArgs {
 		"suspended": toStrings(l.Suspended), "reason": l.Reason, "by": who.Name}
 }
 
-// The scheduler looks for pauses only if launch_controls has its row.
+// sqlPreparePause creates the single row of launch_controls, without which the scheduler does not look for pauses. It
+// reports whether any given stack or organisation is unknown.
 const sqlPreparePause = `
 	WITH controls AS (INSERT INTO launch_controls VALUES (true, false, false, '{}', '{}', '') ON CONFLICT DO NOTHING)
 	SELECT EXISTS (SELECT FROM unnest(@stacks::text[]) x WHERE NOT EXISTS (SELECT FROM stacks WHERE id = x))
@@ -170,7 +171,8 @@ func (u *Update) resolvePauseSelection(ctx context.Context, l LaunchControls, in
 	return s, nil
 }
 
-// A pause of the whole server holds only runs, so that an upgrade does not stop the stacks in local mode.
+// sqlPausesOfLock selects the pauses that forbid locking a stack. A pause of the whole server is not among them: it
+// holds only runs, so that an upgrade does not stop the stacks in local mode.
 const sqlPausesOfLock = `
 	SELECT array(SELECT to_jsonb(p) FROM all_pauses p WHERE pause_applies AND pause_covers(id, selection, @stack) ORDER BY set_at)`
 

@@ -24,8 +24,8 @@ func (u *Update) snapshotPolicies(ctx context.Context, s Stack, runID string) ([
 			WithHint("combine policies, or detach a policy set")
 	}
 	for _, p := range all {
-		// A set cannot be attached to both a stack and its project, but the stack can later move to a project that has
-		// the set.
+		// Refuse a policy set that covers the stack twice. Attaching it to both a stack and its project is rejected,
+		// but the stack can later move to a project that has the set.
 		if slices.ContainsFunc(all, func(q run.Policy) bool { return q.Set == p.Set && q.Attachment != p.Attachment }) {
 			return nil, problem.New(api.Conflict, "policy set %s is attached to both stack %s and its project", p.SetName, s.Name).
 				WithAction(problem.DetachPolicy.For(p.SetName, "--stack", s.Name))
@@ -50,8 +50,9 @@ const sqlPublishedPolicies = `
 	WHERE a.organisation = @organisation AND a.target IN (@organisation, @project, @stack)
 	ORDER BY a.id COLLATE "C", p.n`
 
-// An /api/v2 set contributes its single policies and its newest uploaded version. If
-// its repository has yet to supply one, it contributes a policy without content, which fails.
+// sqlUploadedPolicies selects the policies of the sets created through /api/v2: each set's individual policies and its
+// newest uploaded version. A set whose repository has yet to supply a version yields a policy without content, which
+// fails.
 const sqlUploadedPolicies = `
 	WITH sets AS (
 		SELECT id, name, settings, ARRAY(
@@ -88,7 +89,8 @@ func (v *View) effectivePolicies(ctx context.Context, s Stack) (all []run.Policy
 	}
 	taken := map[string]bool{}
 	for i, p := range all {
-		// Names can collide, because /api/v2 and the native API have separate namespaces.
+		// Two policies can have the same name, because /api/v2 and the native API have separate namespaces. The later
+		// one gets its set's ID as a suffix.
 		if taken[p.Name] {
 			all[i].Name += " (" + p.Set + ")"
 		}

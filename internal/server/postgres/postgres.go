@@ -78,7 +78,8 @@ func (s *Store) Close() {
 	s.pool.Close()
 }
 
-// badURL gives no details, because the parser's error would quote the password.
+// badURL returns the error for an invalid database URL. It gives no details, because the parser's error would quote the
+// password.
 func badURL() error {
 	return problem.New(api.Invalid, "invalid database URL").
 		WithHint("use the form postgres://user:password@host:5432/database?sslmode=verify-full")

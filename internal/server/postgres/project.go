@@ -17,7 +17,7 @@ type Project struct {
 	ID           string
 	Organisation string // id
 	Name         string
-	Settings     json.RawMessage // an object that only the caller interprets
+	Settings     json.RawMessage // a JSON object that the store does not interpret
 	Tags         []Tag           // populated on reads
 }
 

@@ -18,7 +18,8 @@ type ProviderPackage struct {
 	Artifact string // "" while the package is only in the cache of the server's executor
 }
 
-// The row lock keeps the artifact referenced until the new reference commits.
+// sqlFindProvider finds the organisation's stored copy of a provider package. Its row lock keeps the artifact
+// referenced until the caller's new reference commits.
 const sqlFindProvider = `
 	SELECT artifact FROM run_providers WHERE organisation = @organisation AND digest = @digest AND artifact IS NOT NULL LIMIT 1 FOR KEY SHARE`
 
@@ -28,8 +29,8 @@ const sqlCountProviders = `
 const sqlUseProvider = `
 	INSERT INTO run_providers (run, organisation, digest, artifact) VALUES (@run, @organisation, @digest, nullif(@artifact, ''))`
 
-// UseProvider retains a package for an attempt's run. It prefers the organisation's
-// stored copy to p.Artifact, and returns NotFound if there is neither.
+// UseProvider retains a provider package for an attempt's run. It prefers the organisation's stored copy to p.Artifact,
+// and returns NotFound if there is neither.
 func (s *Store) UseProvider(ctx context.Context, a Attempt, p ProviderPackage) error {
 	return s.addRunProvider(ctx, a, p, false)
 }
@@ -96,8 +97,8 @@ const sqlLockUnstoredProvider = `
 const sqlAttachProvider = `
 	UPDATE run_providers SET artifact = @artifact WHERE run = @run AND digest = @digest`
 
-// AttachProvider gives a run's package its artifact. It prefers the organisation's stored copy to
-// artifact, which may be "". done is false if the run still needs an artifact.
+// AttachProvider records the stored artifact of a provider package that a run uses. It prefers the organisation's
+// stored copy to artifact, which may be "". done is false if the run still needs an artifact.
 func (s *Store) AttachProvider(ctx context.Context, p UnstoredProvider, artifact string) (done bool, err error) {
 	err = s.UpdateStack(ctx, p.Stack, func(u *Update) error {
 		args := pgx.NamedArgs{"run": p.Run, "organisation": p.Organisation, "digest": p.Digest}

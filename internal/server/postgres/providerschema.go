@@ -11,8 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An attempt relies only on the schemas that the server's executor or its own agent pool
-// extracted. A CI job runs user code, so it extracts none. A damaged row counts as absent.
+// sqlAssignExtraction picks a provider whose schema the run still lacks. An attempt trusts only the schemas that the
+// server's executor or its own agent pool extracted. A CI job runs user code, so it extracts none. A damaged row counts
+// as absent.
 
 const sqlAssignExtraction = `
 	WITH missing AS (

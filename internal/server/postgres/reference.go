@@ -82,9 +82,9 @@ const sqlRefer = `
 	VALUES (@holder, @kind, @owner, @digest, (SELECT coalesce(nullif(@stack, ''), organisation) FROM deposits WHERE id = @owner))
 	ON CONFLICT DO NOTHING`
 
-// addReference retains an artifact until holder releases it or the owner, a stack or an
-// organisation, is deleted. A reference to a resource's upload outlives the resource, and ends
-// with the stack being updated, or otherwise the organisation.
+// addReference retains an artifact until holder releases it or the owner, a stack or an organisation, is deleted. If
+// the owner is a resource, the reference outlives it. The reference then ends with the stack that this transaction
+// updates or, if there is none, with the organisation.
 func (u *Update) addReference(holder, kind, owner, digest string) {
 	u.tx.queueStatement(sqlRefer, pgx.NamedArgs{"holder": holder, "kind": kind, "owner": owner, "digest": digest, "stack": u.lockedStack})
 }

@@ -38,7 +38,8 @@ func NewResource(kind ResourceKind, parent string) Resource {
 		Secrets: map[string][]byte{}, Links: map[string][]string{}}
 }
 
-// auditName returns the name for the audit log. A notification's name need not be unique, so it is a setting.
+// auditName returns a resource's name for the audit log. A notification keeps its name in its settings, because that
+// name need not be unique.
 func (d Resource) auditName() string {
 	var settings struct{ Name string }
 	if kindOf(d.ID) == Notification && json.Unmarshal(d.Settings, &settings) == nil && settings.Name != "" {
@@ -47,7 +48,7 @@ func (d Resource) auditName() string {
 	return d.Name
 }
 
-// resourceCall describes a call on a resource.
+// resourceCall describes an action on a resource, for the permission check and the audit log.
 func resourceCall(who identity.Principal, verb string, needs identity.Permission, at identity.Scope, d Resource) call {
 	detail := map[string]string{"name": d.auditName()}
 	if d.Parent != at.Organisation {

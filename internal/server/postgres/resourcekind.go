@@ -16,14 +16,14 @@ type ResourceKind string
 
 // The kinds of resources.
 const (
-	Policy             ResourceKind = "pol_"  // of an organisation
-	PolicySet          ResourceKind = "pset_" // of an organisation
-	PolicySetParameter ResourceKind = "par_"  // of a policy set
-	PolicySetVersion   ResourceKind = "psv_"  // of a policy set
-	OAuthClient        ResourceKind = "oac_"  // of an organisation
-	Notification       ResourceKind = "ntf_"  // of a stack, a project or a team
-	Module             ResourceKind = "mod_"  // of an organisation
-	ModuleVersion      ResourceKind = "mver_" // of a module
+	Policy             ResourceKind = "pol_"  // its parent is an organisation
+	PolicySet          ResourceKind = "pset_" // its parent is an organisation
+	PolicySetParameter ResourceKind = "par_"  // its parent is a policy set
+	PolicySetVersion   ResourceKind = "psv_"  // its parent is a policy set
+	OAuthClient        ResourceKind = "oac_"  // its parent is an organisation
+	Notification       ResourceKind = "ntf_"  // its parent is a stack, a project or a team
+	Module             ResourceKind = "mod_"  // its parent is an organisation
+	ModuleVersion      ResourceKind = "mver_" // its parent is a module
 )
 
 // A resourceKindInfo describes one resource kind.
@@ -56,7 +56,7 @@ func (k ResourceKind) info() resourceKindInfo {
 		return resourceKindInfo{noun: "oauth_client", read: identity.OrganisationRead, change: identity.ForgeAdmin, into: organisation,
 			links: map[string][]string{"projects": {identity.ProjectID}}}
 	case Notification:
-		// Its URL can be a secret, so reading needs the permission to change it.
+		// A notification's URL can be a secret, so reading a notification needs the permission to change it.
 		return resourceKindInfo{noun: "notification", read: identity.StackAdmin, change: identity.StackAdmin,
 			into: []string{identity.StackID, identity.ProjectID, identity.TeamID}, links: map[string][]string{"users": {identity.UserID, identity.MembershipID}}}
 	case Module:

@@ -13,7 +13,7 @@ import (
 // the row ID.
 const ResourceSecretValue = "deposit_secrets.value"
 
-// SecretID returns the ID for which the named secret of d is encrypted.
+// SecretID returns the row ID that is bound into the encryption of d's named secret.
 func (d Resource) SecretID(name string) string { return d.ID + "." + name }
 
 const sqlResourceSecrets = `

@@ -62,8 +62,8 @@ func checkUnused(ctx context.Context, tx pgx.Tx, dump Dump) error {
 const sqlLockInstallation = `
 	LOCK TABLE installation`
 
-// Returns the statements to run before and after loading. Dropping and re-adding the foreign keys
-// allows any table order and validates the result. Unlike session_replication_role, it needs no
+// sqlLoadStatements returns the statements to run before and after a dump's tables are loaded. Dropping and re-adding
+// the foreign keys allows any table order and validates the result. Unlike session_replication_role, it needs no
 // superuser. They are re-added in their original order, which is the order of cascades.
 const sqlLoadStatements = `
 	WITH tables AS (SELECT quote_ident(name)::regclass AS t FROM unnest(@tables::text[]) name)
@@ -85,7 +85,7 @@ func Restore(ctx context.Context, url string, dump Dump, taken time.Time, open f
 		return nil, err
 	}
 	err = runBulk(ctx, url, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
-		// A server may have started since CheckRestore.
+		// Check again that the database is unused, because a server may have started on it since CheckRestore.
 		if _, err := tx.Exec(ctx, sqlLockInstallation); err != nil {
 			return err
 		}

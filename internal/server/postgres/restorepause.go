@@ -55,8 +55,9 @@ func PauseRestored(ctx context.Context, url, id string) error {
 const sqlResumeRestored = `
 	UPDATE launch_controls SET restored = false, resumed_at = now() WHERE restored`
 
-// sqlWakeRestored makes subjects due at once. Every open pull request and followed branch has a due time, which may be
-// far off. An idle branch has no due time, but is woken too, because the lost server may have changed its status.
+// sqlWakeRestored makes pull requests and branches due for reconciliation at once. Every open pull request and followed
+// branch has a due time, which may be far off. An idle branch has no due time, but is woken too, because the lost
+// server may have changed its status.
 const sqlWakeRestored = `
 	UPDATE rollout_subjects SET due_at = now() WHERE due_at > now() OR split_part(name, '/', 1) = 'push'`
 
@@ -93,8 +94,9 @@ func (s *Store) CheckResumed(ctx context.Context) error {
 	return s.Lookup(ctx, func(v *View) error { return v.checkResumed(ctx) })
 }
 
-// The saved plans of a branch's rollout are listed too, because they hold merged changes that a comment or the API may
-// have applied since the backup.
+// sqlRestoreStatus selects the backup's time and the unfinished runs to review after a restore. It includes the saved
+// plans of a branch's rollout, because they hold merged changes that a comment or the API may have applied since the
+// backup.
 const sqlRestoreStatus = `
 	SELECT backup_at, array(
 		SELECT jsonb_build_object('id', r.id, 'stack', o.name || '/' || s.name, 'status', r.stage)
@@ -103,7 +105,8 @@ const sqlRestoreStatus = `
 		ORDER BY r.position LIMIT 1000)
 	FROM launch_controls WHERE restored`
 
-// RestoreStatus returns the pause and its runs to a site administrator, without the repositories.
+// RestoreStatus returns the status of the pause after a restore and the runs that it affects, but not the repositories.
+// The caller must be a site administrator.
 func (v *View) RestoreStatus(ctx context.Context, who identity.Principal) (status v1.Restore, _ error) {
 	if err := v.permitSite(ctx, call{who: who, action: "site:read_restore"}); err != nil {
 		return status, err
@@ -122,10 +125,11 @@ func (v *View) RestoreStatus(ctx context.Context, who identity.Principal) (statu
 	return status, err
 }
 
-// A FollowedRepository is a connected repository with the record of its own [Subject].
+// A FollowedRepository is a connected repository, with the state that its repository-level reconciliation (a [Subject])
+// has stored.
 type FollowedRepository struct {
 	ID, Name     string
-	Organisation string // name
+	Organisation string // name, not ID
 	Record       json.RawMessage
 }
 

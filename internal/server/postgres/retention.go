@@ -43,8 +43,9 @@ func (u *Update) DeleteState(ctx context.Context, who identity.Principal, id str
 	})
 }
 
-// Drift checks and triggered runs use the last accepted configuration. Other runs use the current
-// one, or the newest from the stack's repository.
+// sqlExpireUploads archives a stack's old configurations, except those that a run may still use. Drift checks and
+// triggered runs use the last accepted configuration. Other runs use the current one, or the newest from the stack's
+// repository.
 const sqlExpireUploads = `
 	WITH needed AS (
 		SELECT id, record #>> '{request,configuration}' AS configuration FROM runs WHERE stack = @stack AND ended_at IS NULL
@@ -80,7 +81,8 @@ const sqlDeleteRuns = `
 	unreferenced AS (DELETE FROM artifact_references WHERE holder IN (SELECT id FROM deleted))
 	SELECT count(*) FROM deleted`
 
-// After a restore, the operator compares the old data with the cloud.
+// sqlStacksToExpire selects no stack during the pause after a restore, because the operator then needs the old data to
+// compare it with the cloud.
 const sqlStacksToExpire = `
 	SELECT id FROM stacks WHERE NOT restore_paused()`
 

@@ -71,7 +71,7 @@ type RolloutQuery struct {
 	Statuses                 []string // one must match
 	PullRequest              int
 	From, To                 time.Time // of its start; To is exclusive
-	Before                   int64     // a rollout's number
+	Before                   int64     // selects rollouts whose number is below this one
 	Limit                    int
 }
 
@@ -151,7 +151,7 @@ func (v *View) RepositoryGraph(ctx context.Context, who identity.Principal, repo
 	return g, err
 }
 
-// guardRollout is guard, but also admits the server.
+// guardRollout is like guardChange, but skips the permission check if the caller is the server itself.
 func (u *Update) guardRollout(ctx context.Context, c call, do func() error) error {
 	if c.who.Kind == identity.Server {
 		return u.recordChange(ctx, c, do)
@@ -193,7 +193,7 @@ func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id 
 	})
 }
 
-// starter returns who as the author of the runs that a command leads to, or nil for the server.
+// starter returns who as the actor that is recorded on the runs started by a command, or nil if who is the server.
 func (u *Update) starter(who identity.Principal) *run.Actor {
 	if who.Kind == identity.Server {
 		return nil

@@ -44,7 +44,7 @@ func (v *View) deniedStacks(ctx context.Context, who identity.Principal, needs i
 	return denied, err
 }
 
-// deniedKeys is deniedStacks for the members of a rollout.
+// deniedKeys returns the keys of the rollout's stacks on which who lacks the permission.
 func (v *View) deniedKeys(ctx context.Context, who identity.Principal, needs identity.Permission, repository forge.Repository, r *hosted.Rollout) (keys []string, _ error) {
 	var ids []string
 	for _, m := range r.Members {

@@ -19,7 +19,7 @@ const sqlForgetUnderOtherKeys = `
 // setUnmerged stores own on a run's stack as the unmerged apply of the run's pull request; nil removes that record. If
 // alone is set, the records of other pull requests are removed.
 func (u *Update) setUnmerged(r *Run, own *run.UnmergedApply, alone bool) {
-	text, _ := json.Marshal(map[int]*run.UnmergedApply{r.Rollout.PullRequest: own}) // only strings
+	text, _ := json.Marshal(map[int]*run.UnmergedApply{r.Rollout.PullRequest: own}) // these types always encode
 	u.tx.queueStatement(sqlSetUnmerged, pgx.NamedArgs{"stack": r.Stack.ID, "own": withoutNUL(text), "alone": alone})
 }
 
@@ -41,8 +41,9 @@ func (u *Update) markApplied(ctx context.Context, r *Run) error {
 	return u.tx.QueryRow(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": r.Stack.ID, "holder": lockHolderOf(m)}).Scan(&m.FirstApply, &m.WasDrifted)
 }
 
-// settleApplied updates the marks of [Update.markApplied] when the apply ends. An apply that changed nothing restores
-// the earlier marks. A complete apply removes the unmerged applies of other pull requests.
+// settleApplied updates a stack's applied and drifted flags, which [Update.markApplied] set, when the apply ends. An
+// apply that changed nothing restores the earlier flags. A complete apply removes the unmerged applies of other pull
+// requests.
 func (u *Update) settleApplied(r *Run) {
 	switch m := r.Rollout; {
 	case r.ChangedNothing():

@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// lockHolderOf returns the number under which a run's rollout locks its stack. Apart from pull
-// requests, only the default branch has runs that can be applied.
+// lockHolderOf returns the pull request number under which a run's rollout locks its stack, or the reserved number of
+// the default branch. No other rollout has runs that can be applied.
 func lockHolderOf(m *run.Membership) int { return cmp.Or(m.PullRequest, v1.HeldByDefaultBranch) }
 
 // CommandPush queues an apply or approve command for the current rollout of a default branch.
@@ -87,7 +87,7 @@ func (s *Store) PullRequestSubjects(ctx context.Context, repository string, comm
 	return queryRows(ctx, s, sqlPullRequestSubjects, pgx.NamedArgs{"repository": repository, "commits": commits}, pgx.RowToStructByPos[PullRequestSubject])
 }
 
-// EncodeRecord returns the stored form of a subject's record. Queries read some of its fields.
+// EncodeRecord returns the stored form of a [Subject]'s reconciliation state. SQL queries read some of its fields.
 func (*Store) EncodeRecord(record any) ([]byte, error) { return json.Marshal(record) }
 
 // DecodeRecord reverses [Store.EncodeRecord].
@@ -96,7 +96,7 @@ func (*Store) DecodeRecord(stored []byte, record any) error { return json.Unmars
 const sqlSubjectRecords = `
 	SELECT record FROM rollout_subjects WHERE repository = @repository AND name = @name AND record IS NOT NULL`
 
-// SubjectRecords returns the stored record of a repository's subject, if it has one.
+// SubjectRecords returns the stored reconciliation state of one of a repository's [Subject] values, if it has any.
 func (s *Store) SubjectRecords(ctx context.Context, repository, name string) ([]json.RawMessage, error) {
 	return queryRows(ctx, s, sqlSubjectRecords, pgx.NamedArgs{"repository": repository, "name": name}, pgx.RowTo[json.RawMessage])
 }
@@ -105,8 +105,8 @@ const sqlHintEnvBranches = `
 	UPDATE rollout_subjects SET hinted = true, due_at = least(due_at, now())
 	WHERE repository = @repository AND name = '' AND (record->'branch_tips' IS NOT NULL OR lease IS NOT NULL)`
 
-// hintEnvBranches schedules a repository's reconciliation if the repository has environment branches, or if a running
-// pass may be about to find some.
+// hintEnvBranches schedules a repository's reconciliation if the repository has environment branches, or if a
+// reconciliation in progress may be about to find some.
 func (s *Store) hintEnvBranches(ctx context.Context, repository string) error {
 	tag, err := s.pool.Exec(ctx, sqlHintEnvBranches, pgx.NamedArgs{"repository": repository})
 	if tag.RowsAffected() > 0 {

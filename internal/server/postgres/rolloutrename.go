@@ -51,10 +51,11 @@ func (s *Store) RenameRepositoryStack(ctx context.Context, repository forge.Repo
 		if err := u.tx.QueryRow(ctx, sqlRenameObstacles, pgx.NamedArgs{"source": source.ID, "target": target.ID}).Scan(&locked, &hasState); err != nil || hasState {
 			return err
 		}
-		if locked { // its holder would write the state under the old name
+		if locked { // the lock's holder would write the state under the old name
 			return problem.New(api.Locked, "cannot rename %s to %s while a state is locked", from, to)
 		}
-		// The first step frees the key and name, which are unique.
+		// The two stacks swap their keys and names. Both must be unique, so the target first gets a temporary key and
+		// name.
 		for _, step := range [][3]string{{target.ID, "/" + to, target.ID}, {source.ID, to, target.Name}, {target.ID, from, source.Name}} {
 			u.tx.queueStatement(sqlSetStackKey, pgx.NamedArgs{"id": step[0], "key": step[1], "name": step[2], "at": u.at})
 		}

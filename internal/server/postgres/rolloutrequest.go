@@ -40,7 +40,8 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 		c.needs, c.detail["operation"] = identity.StackAdmin, strings.Join(o.Parts(), " ")
 	}
 	err = u.guardChange(ctx, c, func() error {
-		if err := u.permitCall(ctx, stackCall(who, "run:create", c.needs, s)); err != nil { // its project can differ
+		// the stack can be in another project than its repository
+		if err := u.permitCall(ctx, stackCall(who, "run:create", c.needs, s)); err != nil {
 			return err
 		}
 		if err := checkRequestedOperation(s, o); err != nil {
@@ -59,7 +60,8 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 		if err := u.checkNotApplying(ctx, who, previous); err != nil {
 			return err
 		}
-		// The first command sets the baseline for detecting pushes, in case there has been none yet.
+		// The first of the two commands records the branch's tip as the baseline for detecting pushes, in case the
+		// server has seen no push yet.
 		return u.queueCommands(ctx, source.Repository.ID, v1.RolloutPush, hosted.Command{Push: &hosted.PushRequest{Since: tip}},
 			hosted.Command{Verb: hosted.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &hosted.PushRequest{Operation: &o}})
 	})

@@ -25,11 +25,11 @@ func ForgeUser(login string) identity.Principal {
 	return who
 }
 
-// Progress is the result of reconciling a subject. It is saved atomically.
+// Progress is the result of reconciling a repository, pull request or branch. It is saved atomically.
 type Progress struct {
 	Rollout  *hosted.Rollout // may be nil
-	Touches  []string        // for [Store.WakeRollouts] and [Store.Overlaps]
-	Consumed int             // of the subject's commands
+	Touches  []string        // the affected stacks and resources, for [Store.WakeRollouts] and [Store.Overlaps]
+	Consumed int             // number of queued commands that were handled
 	Commands []hosted.AuditedCommand
 }
 
@@ -45,7 +45,8 @@ const sqlSaveRollout = `
 	ON CONFLICT (id) DO UPDATE SET record = excluded.record, members = excluded.members, touches = excluded.touches, updated_at = @at
 	WHERE (r.record, r.members, r.touches) <> (excluded.record, excluded.members, excluded.touches)`
 
-// SaveProgress stores a subject and its rollout, if the lease still holds.
+// SaveProgress stores the result of reconciling a pull request, branch or other [Subject], with its rollout, if the
+// lease still holds.
 func (s *Store) SaveProgress(ctx context.Context, repository forge.Repository, subject Subject, p Progress) error {
 	record, err := cmp.Or(p.Rollout, &hosted.Rollout{}).Encode()
 	if err != nil {
@@ -107,8 +108,8 @@ func (s *Store) RolloutRuns(ctx context.Context, id string) ([]hosted.RunProgres
 const sqlHoldsStack = `
 	SELECT FROM repository_stacks WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0 FOR UPDATE`
 
-// ChangeRolloutRun makes a transition for the holder of a subject's lease. A run can be
-// released only while its pull request holds the stack.
+// ChangeRolloutRun changes a rollout's run on behalf of the replica that holds the lease on subject. A run can be
+// released for apply only while its pull request has locked the stack.
 func (s *Store) ChangeRolloutRun(ctx context.Context, subject Subject, who identity.Principal, stack, id string, change func(*Run, run.Actor)) error {
 	return s.UpdateStack(ctx, stack, func(u *Update) error {
 		if err := u.holdSubject(ctx, subject); err != nil {
@@ -130,7 +131,7 @@ func (s *Store) ChangeRolloutRun(ctx context.Context, subject Subject, who ident
 	})
 }
 
-// An Overlap lists what another pull request touches too.
+// An Overlap lists the stacks and resources that another pull request also changes.
 type Overlap struct {
 	PullRequest int
 	Touches     []string
@@ -140,7 +141,8 @@ const sqlOverlaps = `
 	SELECT (record #>> '{pull_request,number}')::int, array(SELECT unnest(touches) INTERSECT SELECT unnest(@touches::text[]))
 	FROM rollouts WHERE repository = @repository AND touches <> '{}' AND id <> @id AND record->>'kind' = 'pull_request' ORDER BY 1`
 
-// Overlaps compares touches with those of the repository's other unfinished pull requests.
+// Overlaps compares touches, the stacks and resources that a rollout may change, with those of the repository's other
+// unfinished pull requests.
 func (s *Store) Overlaps(ctx context.Context, r *hosted.Rollout, touches []string) ([]Overlap, error) {
 	return queryRows(ctx, s, sqlOverlaps, pgx.NamedArgs{"repository": r.Repository, "id": r.ID, "touches": touches}, pgx.RowToStructByPos[Overlap])
 }
@@ -186,7 +188,7 @@ const sqlRolloutGauges = `
 		(SELECT count(*) FROM rollout_subjects WHERE due_at <= now())
 	FROM repository_stacks l`
 
-// RolloutGauges counts locked and drifted stacks, and subjects that wait for a replica.
+// RolloutGauges counts locked and drifted stacks, and the reconciliations that wait for a replica.
 func (s *Store) RolloutGauges(ctx context.Context) (locked, drifted, due int, err error) {
 	err = s.pool.QueryRow(ctx, sqlRolloutGauges).Scan(&locked, &drifted, &due)
 	return locked, drifted, due, translateError(err)

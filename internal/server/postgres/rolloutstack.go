@@ -52,8 +52,10 @@ const sqlAddRepositoryStacks = `
 	ORDER BY name ON CONFLICT DO NOTHING RETURNING id)
 	INSERT INTO takeovers SELECT id, repository_origin(@repository), @repository, '', 'created' FROM created`
 
-// A repository links again to its stacks with generated names, even after a reconnection. A stack that it created under
-// a chosen name and then dropped may need a takeover, because the stack may have been put to other use.
+// sqlLinkRepositoryStacks links a repository's keys to existing stacks, or requests a takeover where that needs
+// permission. A repository may always relink its own stacks with generated names, even after a reconnection. A stack
+// that it created under a chosen name and then dropped may need a takeover, because the stack may have been put to
+// other use.
 const sqlLinkRepositoryStacks = `
 	WITH named AS (
 		SELECT n.key, s.id, EXISTS (SELECT FROM takeovers t WHERE t.stack = s.id AND t.origin = repository_origin(@repository) AND t.status <> 'requested'
@@ -105,7 +107,8 @@ func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Rep
 	return s.RepositoryStacks(ctx, repository.ID)
 }
 
-// A stack that only changes its key still belongs to the repository, so its takeover is marked as allowed.
+// sqlUnlinkRepositoryStacks also marks the takeover of a stack as allowed if the stack only moves to another key, since
+// it still belongs to the repository.
 const sqlUnlinkRepositoryStacks = `
 	WITH unlinked AS (DELETE FROM repository_stacks l USING stacks s, jsonb_each_text(@wanted) w
 		WHERE l.repository = @repository AND s.id = l.stack AND locked_by = 0 AND w.value <> '' AND (l.key = w.key) <> (lower(s.name) = lower(w.value))
@@ -113,7 +116,8 @@ const sqlUnlinkRepositoryStacks = `
 	UPDATE takeovers SET status = 'allowed', repository = @repository FROM unlinked u
 	WHERE stack = u.id AND origin = repository_origin(@repository) AND lower(u.name) IN (SELECT lower(value) FROM jsonb_each_text(@wanted))`
 
-// UnlinkRepositoryStacks removes the links that contradict the default branch's stack names.
+// UnlinkRepositoryStacks removes the links between a repository's keys and server stacks that contradict wanted, the
+// stack name that the default branch gives each key.
 func (s *Store) UnlinkRepositoryStacks(ctx context.Context, repository string, wanted map[string]string) error {
 	_, err := s.pool.Exec(ctx, sqlUnlinkRepositoryStacks, pgx.NamedArgs{"repository": repository, "wanted": wanted})
 	return translateError(err)
@@ -146,7 +150,7 @@ const sqlRecordStates = `
 // RecordStates records the state address of each stack in states, which is keyed by stack ID. Only the lock's holder
 // can change the recorded address of a locked stack.
 func (s *Store) RecordStates(ctx context.Context, repository forge.Repository, holder int, states map[string]stack.State) error {
-	text, _ := json.Marshal(states) // only strings
+	text, _ := json.Marshal(states) // these types always encode
 	return s.inRepository(ctx, repository, func(u *Update) error {
 		args := pgx.NamedArgs{"repository": repository.ID, "holder": holder, "states": withoutNUL(text)}
 		u.tx.queueStatement(sqlSerialiseLocks, args)
@@ -263,7 +267,8 @@ const sqlDependents = `
 	WHERE r.organisation = @organisation AND e->>'kind' = 'depends_on'
 		AND lower(split_part(e->>'to', '//', 1)) = lower(@name) AND split_part(e->>'to', '//', 2) = ANY (@keys) GROUP BY 1`
 
-// Dependents returns the organisation's stacks that depend on the given ones from outside.
+// Dependents returns, for each of the organisation's repositories, the stacks whose depends_on names one of the given
+// stacks in the form REPOSITORY//KEY.
 func (s *Store) Dependents(ctx context.Context, repository forge.Repository, keys []string) ([]Dependents, error) {
 	return queryRows(ctx, s, sqlDependents, pgx.NamedArgs{"organisation": repository.Organisation, "name": repository.Name, "keys": keys}, pgx.RowToStructByPos[Dependents])
 }

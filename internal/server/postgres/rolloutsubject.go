@@ -14,17 +14,17 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// SubjectsTopic is notified when a subject becomes due.
+// SubjectsTopic is notified when a repository, pull request or branch becomes due for reconciliation.
 const SubjectsTopic = "subjects"
 
-// A Subject is a leased unit of reconciliation. Its methods on [Store] are for the
-// server's own use.
+// A Subject is a unit of reconciliation, such as a repository, pull request or branch, that one replica leases at a
+// time. The [Store] methods that handle it are for the server's own use.
 type Subject struct {
 	Repository string
-	Name       string // a rollout kind, optionally followed by a slash and an argument; "" is the repository
+	Name       string // a rollout kind, optionally followed by a slash and an argument; "" for the repository itself
 	Record     json.RawMessage
 	Rollout    string
-	Commands   []hosted.Command // from the API, already authorised
+	Commands   []hosted.Command // queued through the API, and already authorised
 	Hinted     bool
 	Lease      string
 	Failures   int
@@ -32,7 +32,7 @@ type Subject struct {
 	Abandoned  bool       // the last lease expired
 }
 
-// ErrLeaseLost means that another replica has taken over a subject.
+// ErrLeaseLost means that another replica has taken over the lease on a [Subject].
 var ErrLeaseLost = errors.New("the subject's lease has expired")
 
 func (s Subject) args(more pgx.NamedArgs) pgx.NamedArgs {
@@ -46,7 +46,7 @@ const sqlHintSubject = `
 		commands = CASE WHEN jsonb_array_length(s.commands) < 100 THEN s.commands || excluded.commands ELSE s.commands END`
 
 func hintArgs(repository, name string, commands ...hosted.Command) pgx.NamedArgs {
-	text, _ := json.Marshal(append([]hosted.Command{}, commands...)) // only strings
+	text, _ := json.Marshal(append([]hosted.Command{}, commands...)) // these types always encode
 	return pgx.NamedArgs{"repository": repository, "name": name, "commands": json.RawMessage(text)}
 }
 
@@ -67,14 +67,15 @@ func (s *Store) QueueReconcile(ctx context.Context, repository string, h forge.H
 	return s.QueueSubject(ctx, repository, "")
 }
 
-// QueueSubject is [Store.QueueReconcile] for any subject, with optional commands.
+// QueueSubject is like [Store.QueueReconcile], but for any [Subject] of a repository, and can queue commands for it.
 func (s *Store) QueueSubject(ctx context.Context, repository, name string, commands ...hosted.Command) error {
 	_, err := s.pool.Exec(ctx, sqlHintSubject, hintArgs(repository, name, commands...))
 	s.Notify(ctx, SubjectsTopic)
 	return translateError(err)
 }
 
-// queueCommands refuses a user's commands while no subject is reconciled: they would take effect much later.
+// queueCommands queues commands for a pull request or branch. It refuses a user's commands while reconciliation is
+// paused, because they would take effect much later.
 func (u *Update) queueCommands(ctx context.Context, repository, subject string, commands ...hosted.Command) error {
 	if err := u.checkResumed(ctx); err != nil {
 		return err
@@ -85,8 +86,8 @@ func (u *Update) queueCommands(ctx context.Context, repository, subject string, 
 	return nil
 }
 
-// A subject that waits to retry keeps its backoff. During the retry the event must be
-// recorded, because that pass may succeed without having seen it.
+// sqlWakeRollout makes a rollout's reconciliation due now, unless it is backing off after a failure. If the retry is
+// already running, it is made due anyway, because that retry may succeed without having seen this event.
 const sqlWakeRollout = `
 	UPDATE rollout_subjects SET due_at = least(due_at, CASE WHEN failures = 0 OR lease IS NOT NULL THEN now() END) WHERE rollout = @rollout`
 
@@ -112,7 +113,8 @@ func (s *Store) WakeRollouts(ctx context.Context, r *hosted.Rollout) error {
 const sqlAddRepositorySubjects = `
 	INSERT INTO rollout_subjects (repository, name) SELECT id, '' FROM repositories ON CONFLICT DO NOTHING`
 
-// AddRepositorySubjects schedules the first reconciliation of each repository that has no subject of its own yet.
+// AddRepositorySubjects schedules the first reconciliation of each repository that has no repository-level [Subject]
+// yet.
 func (s *Store) AddRepositorySubjects(ctx context.Context) error {
 	_, err := s.pool.Exec(ctx, sqlAddRepositorySubjects)
 	return translateError(err)
@@ -125,8 +127,8 @@ const sqlClaimSubject = `
 	WHERE s.repository = due.repository AND s.name = due.name
 	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures, (SELECT resumed_at FROM launch_controls), abandoned`
 
-// ClaimSubject leases a subject that is due or abandoned. Lease is "" if there is none, and
-// during the pause after a restore.
+// ClaimSubject leases a unit of reconciliation, such as a pull request or branch, that is due or whose last lease has
+// expired. The result's Lease is "" if there is none, and while the server is paused after a restore.
 func (s *Store) ClaimSubject(ctx context.Context, lease time.Duration) (Subject, error) {
 	found, err := queryRows(ctx, s, sqlClaimSubject, pgx.NamedArgs{"lease": newID(""), "seconds": lease.Seconds()}, pgx.RowToStructByPos[Subject])
 	if err != nil || len(found) == 0 {
@@ -138,7 +140,7 @@ func (s *Store) ClaimSubject(ctx context.Context, lease time.Duration) (Subject,
 const sqlRenewSubject = `
 	UPDATE rollout_subjects SET leased_until = now() + make_interval(secs => @seconds) WHERE repository = @repository AND name = @name AND lease = @lease`
 
-// RenewSubject extends a lease.
+// RenewSubject extends the lease on a [Subject], or returns [ErrLeaseLost].
 func (s *Store) RenewSubject(ctx context.Context, subject Subject, lease time.Duration) error {
 	tag, err := s.pool.Exec(ctx, sqlRenewSubject, subject.args(pgx.NamedArgs{"seconds": lease.Seconds()}))
 	if err != nil || tag.RowsAffected() == 0 {
@@ -153,8 +155,8 @@ const sqlReleaseSubject = `
 		due_at = least(CASE WHEN @error = '' OR hinted THEN due_at END, now() + make_interval(secs => nullif(@seconds::float8, 0)))
 	WHERE repository = @repository AND name = @name AND lease = @lease`
 
-// ReleaseSubject ends a lease. The subject is due again after next, unless that is 0.
-// After a failure, only a hint during the lease makes it due sooner.
+// ReleaseSubject ends the lease on a unit of reconciliation, such as a pull request or branch. It is due again after
+// next, unless next is 0. After a failure, it is due sooner only if an event arrived during the lease.
 func (s *Store) ReleaseSubject(ctx context.Context, subject Subject, next time.Duration, failure string) error {
 	_, err := s.pool.Exec(ctx, sqlReleaseSubject, subject.args(pgx.NamedArgs{"seconds": next.Seconds(), "error": clipForAudit(failure)}))
 	return translateError(err)
@@ -163,7 +165,8 @@ func (s *Store) ReleaseSubject(ctx context.Context, subject Subject, next time.D
 const sqlHoldSubject = `
 	SELECT FROM rollout_subjects WHERE repository = @repository AND name = @name AND lease = @lease FOR UPDATE`
 
-// holdSubject fences a replica that has lost its lease.
+// holdSubject returns [ErrLeaseLost] unless this replica still holds the lease on subject, so that a replica that has
+// lost its lease cannot write.
 func (u *Update) holdSubject(ctx context.Context, subject Subject) error {
 	tag, err := u.tx.Exec(ctx, sqlHoldSubject, subject.args(pgx.NamedArgs{}))
 	if err != nil || tag.RowsAffected() == 0 {
@@ -172,7 +175,8 @@ func (u *Update) holdSubject(ctx context.Context, subject Subject) error {
 	return nil
 }
 
-// inRepository runs a READ COMMITTED update that excludes only the organisation's Updates.
+// inRepository runs fn in a READ COMMITTED transaction. It takes the organisation's lock in shared mode, so it excludes
+// only the [Store.Update] calls that change that organisation.
 func (s *Store) inRepository(ctx context.Context, repository forge.Repository, fn func(*Update) error) error {
 	u, err := s.updateWithRetry(ctx, pgx.ReadCommitted, nil, func(u *Update) error {
 		u.tx.queueStatement(sqlShareOrganisation, pgx.NamedArgs{"chain": chainOf(repository.Organisation)})

@@ -21,15 +21,15 @@ type Run struct {
 	Position     int64 // orders runs by creation
 	Stack        Stack // without tags, lock and state
 	Organisation Organisation
-	Now          run.Conditions // zero once the run is final
-	Wait         wait.Wait      // zero for the server and for runners
+	Now          run.Conditions // the current conditions that the gate checks; zero once the run is final
+	Wait         wait.Wait      // why the run is waiting; zero if the server or a runner reads the run
 
 	PullRequestTitle string // only in lists, for a reader of its repository
 
 	grants     []identity.Grant    // of the principal that read it
 	saved      int                 // events that are already audited
 	referenced map[run.File]string // files whose references are stored
-	synced     *attemptNeeds       // what the stored attempts provide, if known
+	synced     *attemptNeeds       // the needs that the run's stored attempts already satisfy; nil if unknown
 }
 
 // May reports whether the principal that read the run has a permission on its stack.
@@ -48,7 +48,7 @@ func runCall(who identity.Principal, action string, needs identity.Permission, r
 	return c
 }
 
-// permitRun is permit, but also admits the server, which starts and advances runs.
+// permitRun is like permitCall, but also admits the server, which starts and advances runs.
 func (v *View) permitRun(ctx context.Context, c call) error {
 	if c.who.Kind == identity.Server {
 		return nil
@@ -71,7 +71,7 @@ func scanRun(row pgx.CollectableRow) (*Run, error) {
 	err := row.Scan(&record, &r.Position, &s.ID, &s.Project, &s.Name, &s.Settings, &s.Created, &s.Updated, &s.Above.Name, &r.Organisation.ID, &r.Organisation.Name,
 		&r.Now.Rule, &r.Now.State)
 	if err == nil {
-		err = fastjson.Unmarshal(record, &r.Remote) // every request of a runner decodes one
+		err = fastjson.Unmarshal(record, &r.Remote) // fastjson, because every request from a runner decodes a run
 	}
 	s.Organisation, s.Above.ID, r.saved = r.Organisation.ID, s.Project, len(r.Events)
 	r.referenced, r.synced = maps.Clone(r.Files), r.attemptNeeds()
@@ -133,7 +133,7 @@ type RunQuery struct {
 	StackNames []string
 	Selection  v1.StackSelection
 	Search     string // substring of the ID, message, commit, creator or stack
-	Before     int64  // position
+	Before     int64  // selects runs whose Position is below this one
 	Applied    bool   // selects only the runs whose apply has started
 
 	Offset, Limit int

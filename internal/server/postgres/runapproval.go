@@ -37,7 +37,7 @@ func (v *View) gateConditions(ctx context.Context, who identity.Principal, r *Ru
 		candidates[a.By.ID] = a.By
 	}
 	for id, p := range candidates {
-		if p.Kind == identity.Person { // an approval needs the role, whichever credential gave it
+		if p.Kind == identity.Person { // an approval counts if the user has the role, whichever credential they approved with
 			p.SSO = id != who.ID || who.SSO
 		}
 		grants, err := v.grantsOf(ctx, p)

@@ -36,7 +36,8 @@ func (u *Update) ChangeRun(ctx context.Context, who identity.Principal, id, acti
 	return r, u.saveRun(ctx, r)
 }
 
-// runActor keeps a run's history in order when the clocks of replicas differ.
+// runActor returns who as the actor of a run's next event. Its time is never before the last event's, so the history
+// stays in order when the clocks of replicas differ.
 func (u *Update) runActor(who identity.Principal, r *Run) run.Actor {
 	return run.Actor{Principal: who, At: slices.MaxFunc([]time.Time{u.at, r.Events[len(r.Events)-1].At}, time.Time.Compare)}
 }
@@ -53,7 +54,7 @@ func runArtifact(s Stack, inRollout bool, f run.File, digest string) Reference {
 	return Reference{RunFileKind(f), s.ID, digest}
 }
 
-// RunFileKind returns the artifact kind of a file that a run's stack owns.
+// RunFileKind returns the artifact kind under which a run's file is stored. The run's stack owns the artifact.
 func RunFileKind(f run.File) string {
 	// A check's files are stored like plan JSON, because they can quote the plan.
 	if _, isResult := f.CheckName(); isResult || f == run.FileCheck {
@@ -142,13 +143,14 @@ const sqlQueueAttempt = `
 		coalesce(max(finish), 0) FROM run_logs WHERE run = @run AND phase = @log
 	ON CONFLICT DO NOTHING`
 
-// attemptNeeds is the part of a run that its attempts and their workers depend on.
+// attemptNeeds holds the facts about a run that its execution attempts and their workers depend on.
 type attemptNeeds struct {
 	phase           run.Phase
 	canceled, final bool
 }
 
-// An uncertain apply keeps its attempt, so that a runner that was only cut off can still save its state.
+// attemptNeeds returns the run's current needs. An apply whose outcome is unknown keeps its attempt, so that a runner
+// that only lost its connection can still save its state.
 func (r *Run) attemptNeeds() *attemptNeeds {
 	n := &attemptNeeds{r.NeedsAttempt(), r.CancelRequested(), r.Stage.Final()}
 	if r.Status == run.Applying && r.Time("force_canceled").IsZero() {
@@ -210,7 +212,8 @@ func (u *Update) advanceQueue(ctx context.Context, stack string) error {
 		return err
 	}
 	owner := r.Creator
-	// Other users can apply a rollout's run, so even a reservation of its creator blocks it.
+	// A user's reservation of a stack does not block that user's own runs. But other users can apply a rollout's run,
+	// so any reservation blocks such a run.
 	if r.Rollout != nil {
 		owner = Server()
 	}

@@ -104,7 +104,8 @@ func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, i
 	return u.createRun(ctx, who, stack, id, inputs, q, nil)
 }
 
-// RolloutInputs replace a stack's configuration and tool, and add to its policies.
+// RolloutInputs are what a rollout supplies to a run. They replace the stack's configuration and tool, and add to its
+// policies.
 type RolloutInputs struct {
 	run.Membership
 	Archive, Directory string
@@ -255,7 +256,8 @@ func (u *Update) admitRun(ctx context.Context, s Stack) (pool string, err error)
 	return pool, u.checkLaunch(ctx, s, run.PhasePlan)
 }
 
-// sqlAcceptedConfiguration also reports whether other files have been applied since, or are being applied.
+// sqlAcceptedConfiguration selects the configuration of a stack's last accepted run. It also reports whether another
+// configuration has been applied since, or is being applied.
 const sqlAcceptedConfiguration = `
 	SELECT a.record #>> '{request,configuration}', a.record #>> '{files,configuration}',
 		EXISTS (SELECT FROM runs r WHERE r.stack = @stack AND (r.ended_at > a.ended_at OR r.ended_at IS NULL)
@@ -268,9 +270,8 @@ const sqlRunConfiguration = `
 	WHERE stack = @stack AND (NOT @linked::boolean OR creator_kind = 'server') AND (id = @id OR @id = '' AND (promoted_at IS NOT NULL OR status = 'uploaded' AND NOT speculative AND NOT provisional))
 	ORDER BY coalesce(promoted_at, created_at) DESC LIMIT 1`
 
-// selectConfiguration completes q and returns the archive's digest. Unattended runs
-// prefer the last accepted configuration to a newer upload that nobody has reviewed;
-// then uploader is "".
+// selectConfiguration sets the configuration of the run request q, and returns its archive's digest. Unattended runs
+// prefer the last accepted configuration to a newer upload that nobody has reviewed; then uploader is "".
 func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Request) (archive, uploader string, err error) {
 	args := pgx.NamedArgs{"stack": s.ID, "id": q.Configuration}
 	if q.Source == run.FromTrigger || q.Source == run.FromDrift {
@@ -287,8 +288,8 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 	var fromLink, speculative bool
 	args["linked"] = link != nil && link.Progress.Stored != ""
 	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &fromLink, &speculative)
-	// The link has stored no commit yet, so the stored files come from an earlier repository or branch, or precede the
-	// link.
+	// Refuse the run if the stack's VCS link has stored no commit yet: the stored configuration then comes from an
+	// earlier repository or branch, or from before the link.
 	if link != nil && link.Progress.Stored == "" && link.replacesFiles(fromLink) {
 		return "", "", link.missingCommit()
 	}
@@ -300,8 +301,8 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 	return archive, uploader, err
 }
 
-// selectAccepted completes q with the last accepted configuration and returns its archive's
-// digest, or "" if there is none or the stack's link has replaced it.
+// selectAccepted sets the configuration of the run request q to the stack's last accepted one, and returns the digest
+// of its archive. It returns "" if there is none, or if the stack's VCS link has since been pointed at other files.
 func (u *Update) selectAccepted(ctx context.Context, s Stack, q *run.Request) (string, error) {
 	var id, archive string
 	var outdated bool
@@ -315,7 +316,8 @@ func (u *Update) selectAccepted(ctx context.Context, s Stack, q *run.Request) (s
 	if err != nil {
 		return "", err
 	}
-	// The run could destroy what a partial apply, or the link's earlier source, created.
+	// Do not auto-apply a triggered run: it could destroy resources that a partial apply, or the VCS link's earlier
+	// source, created.
 	if (outdated || earlier) && q.Source == run.FromTrigger {
 		q.AutoApply = new(false)
 	}

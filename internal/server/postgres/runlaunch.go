@@ -29,7 +29,8 @@ func (l LaunchControls) isEmpty() bool {
 	return !l.PauseRuns && !l.PauseApplies && len(l.OnlyStacks)+len(l.Suspended) == 0
 }
 
-// LaunchControls returns the combined effect of the pauses without a selection to a site administrator.
+// LaunchControls returns the combined effect of all pauses that have no stack selection. The caller must be a site
+// administrator.
 func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l LaunchControls, err error) {
 	if err := v.permitSite(ctx, call{who: who, action: "run:read_launch_controls"}); err != nil {
 		return l, err
@@ -43,7 +44,7 @@ func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l La
 			l.OnlyStacks = p.OnlyStacks
 		} else if len(p.OnlyStacks) > 0 {
 			l.OnlyStacks = slices.DeleteFunc(l.OnlyStacks, func(id string) bool { return !slices.Contains(p.OnlyStacks, id) })
-			if len(l.OnlyStacks) == 0 { // no stack is exempt from both pauses
+			if len(l.OnlyStacks) == 0 { // the two pauses exempt no stack in common, so everything is paused
 				l.PauseRuns, l.PauseApplies = true, true
 			}
 		}
@@ -71,14 +72,14 @@ func (u *Update) SetLaunchControls(ctx context.Context, who identity.Principal, 
 	})
 }
 
-// clearLaunchControls resumes for a client that cannot name a pause.
+// clearLaunchControls ends pauses for a client whose resume request has no pause ID.
 func (u *Update) clearLaunchControls(ctx context.Context, who identity.Principal) error {
 	all, err := u.readPauses(ctx)
 	if err != nil {
 		return err
 	}
 	meant := slices.DeleteFunc(slices.Clone(all), func(p v1.Pause) bool { return identity.IsID(pauseID, p.ID) })
-	// A client that cannot name a pause has not been shown the pauses of selected stacks.
+	// Refuse to end a pause of selected stacks: a client that sends no pause ID was never shown such pauses.
 	if len(meant) == 0 && len(all) == 1 && hasSelection(all[0]) {
 		return problem.New(api.Refused, "the pause in force is for selected stacks").WithHint("end it with DELETE /v1/pauses/%s", all[0].ID)
 	}
@@ -105,7 +106,8 @@ func (v *View) checkLaunch(ctx context.Context, s Stack, phase run.Phase) error 
 	return cmp.Or(err, launchError(f))
 }
 
-// launchError returns the refusal of new work by a hold or a pause, or nil.
+// launchError returns the error that refuses new work because of a pause, or because the stack awaits a decision on a
+// state that survived a restore. Otherwise it returns nil.
 func launchError(f wait.Facts) error {
 	w := wait.Explain(f)
 	if w.Cause == "" {

@@ -19,7 +19,7 @@ const LogValue = "run_logs.value"
 // LogTopic is notified when a run's log grows.
 func LogTopic(id string) string { return id + "/log" }
 
-// logOf returns the log that a phase writes to.
+// logOf returns the log that a phase of a run writes to.
 func logOf(phase run.Phase) run.Phase {
 	if phase == run.PhasePolicy || phase == run.PhaseCheck {
 		return run.PhasePlan
@@ -130,7 +130,7 @@ const sqlMergeLog = `
 	WITH earlier AS (DELETE FROM run_logs WHERE run = @run AND phase = @phase AND finish > @start AND finish < @finish)
 	UPDATE run_logs SET start = @start, value = NULL, artifact = @artifact WHERE run = @run AND phase = @phase AND finish = @finish`
 
-// MergeLog replaces the chunks that c covers with its artifact.
+// MergeLog replaces the log chunks in c's byte range with the single artifact that c names.
 func (s *Store) MergeLog(ctx context.Context, stack, id string, phase run.Phase, c LogChunk) error {
 	return s.UpdateStack(ctx, stack, func(u *Update) error {
 		tag, err := u.tx.Exec(ctx, sqlMergeLog, pgx.NamedArgs{"run": id, "phase": string(phase), "start": c.Start, "finish": c.Finish, "artifact": c.Artifact})

@@ -73,7 +73,7 @@ const sqlTriggeredStacks = `
 // queueFollowUps queues the jobs of a run that has ended.
 func (u *Update) queueFollowUps(ctx context.Context, r *Run) error {
 	var stacks []string
-	// Clients are still reading the log, which is cheaper from the database.
+	// Archive the logs only after five minutes: clients are still reading them, which is cheaper from the database.
 	err := u.enqueueJob(ctx, ArchiveLogs{r.ID}, u.at.Add(5*time.Minute))
 	if err == nil && r.Stage == run.StageApplied {
 		err = u.tx.QueryRow(ctx, sqlTriggeredStacks, pgx.NamedArgs{"stack": r.Stack.ID}).Scan(&stacks)
@@ -99,8 +99,8 @@ const sqlDriftChecks = `
 			OR (accepted OR source = 'drift') AND coalesce(ended_at, now()) > now() - make_interval(secs => @interval)))
 	ORDER BY random() LIMIT 20`
 
-// DriftChecks returns a batch of stacks that have been neither applied nor checked within interval.
-// It leaves out those whose changed link has no commit to check.
+// DriftChecks returns a batch of stacks that have been neither applied nor checked within interval. It leaves out the
+// stacks whose VCS link has changed and has no commit to check yet.
 func (s *Store) DriftChecks(ctx context.Context, interval time.Duration) ([]DriftCheck, error) {
 	return queryRows(ctx, s, sqlDriftChecks, pgx.NamedArgs{"interval": interval.Seconds()}, pgx.RowToStructByPos[DriftCheck])
 }
@@ -146,7 +146,7 @@ const sqlTakeModeChanges = `
 	UPDATE execution_mode_changes c SET logged = true FROM stacks s JOIN organisations o ON o.id = s.organisation
 	WHERE s.id = c.stack AND NOT logged RETURNING o.name, s.name, c.mode`
 
-// TakeModeChanges returns the changes that no server has logged yet.
+// TakeModeChanges returns the [ModeChange] records that no server has logged yet.
 func (s *Store) TakeModeChanges(ctx context.Context) ([]ModeChange, error) {
 	return queryRows(ctx, s, sqlTakeModeChanges, nil, pgx.RowToStructByPos[ModeChange])
 }

@@ -17,7 +17,7 @@ type Recovery struct {
 	Reason string
 	State  string // ID of the current state version that the operator checked; "" if there is none
 
-	// Import, if set, describes the run's emergency state, which becomes current.
+	// Import, if set, describes the state that the run's apply could not save. It becomes the stack's current state.
 	Import *NewState
 }
 

@@ -6,7 +6,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Several applies count, because a targeted or failed one leaves older values in the state.
+// sqlSourceRuns selects several earlier applies of each stack, not just the last, because a targeted or failed apply
+// leaves older variable values in the state.
 const sqlSourceRuns = `
 	SELECT earlier.id FROM unnest(@stacks::text[]) s (id), LATERAL (
 		SELECT id FROM runs WHERE stack = s.id AND position < @before

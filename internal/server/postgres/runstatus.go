@@ -10,11 +10,12 @@ import (
 // StatusWord refines a run's stage into the word that pages, its rollout and its pull request
 // comment use. The view run_statuses repeats this rule for filters.
 func (r *Run) StatusWord() string {
-	// A rollout's preview cannot be overridden; the plan that replaces it can.
+	// A rollout's preview that only failed soft-mandatory policies counts as finished: it cannot be overridden, but the
+	// plan that replaces it can.
 	finished := r.Stage == run.StageFinished || r.OfRepositoryStack() && r.Stage == run.StageDenied && r.PolicyStatus() == api.StandsSoftFailed
 	check := r.Request.Source == run.FromDrift
 	now := r.Now
-	now.DestroyForbidden = false // no approval would lift it
+	now.DestroyForbidden = false // ignore a ban on destroys, because no approval would lift it
 	switch {
 	case r.Stage == run.StageNeedsApproval && r.Rollout != nil && len(r.ReleaseBlockers(now, time.Now())) == 0:
 		return "planned"

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// replicaFacts holds the only facts about waits that are not in the database.
+// replicaFacts holds the reasons for runs to wait that only this replica knows. All other reasons are in the database.
 type replicaFacts struct {
 	storageLow, sandboxesLow atomic.Bool
 	executor                 atomic.Pointer[Worker] // nil if this replica executes no runs
@@ -24,11 +24,13 @@ func (s *Store) ReportDiskSpace(storageLow, sandboxesLow bool) {
 	s.replica.sandboxesLow.Store(sandboxesLow)
 }
 
-// ReportExecutor records the worker that executes this replica's runs, whose capacity a wait may be for.
+// ReportExecutor records the worker that executes this replica's runs, so that a wait for its capacity can be
+// explained.
 func (s *Store) ReportExecutor(w Worker) { s.replica.executor.Store(&w) }
 
-// The object is a wait.Facts. TestEveryConditionIsExplained ties it to the scheduler's statements.
-// An agent whose token was revoked cannot report its exit, so a pool without tokens has none online.
+// sqlWaitFacts returns the facts that explain why a run waits, as a JSON wait.Facts. TestEveryConditionIsExplained
+// keeps it in step with the scheduler's statements. An agent whose token was revoked cannot report its exit, so a pool
+// without tokens counts as having no agents online.
 const sqlWaitFacts = `
 	SELECT r.id, now() - coalesce(a.started_at, a.created_at,
 			(jsonb_path_query_array(r.record, '$.events[*] ? (@.action == "apply_queued").at')->>-1)::timestamptz, r.created_at),
@@ -118,12 +120,12 @@ func (s *Store) selectWaitFacts(ctx context.Context, query string, args pgx.Name
 const sqlActiveRolloutRuns = `
 	SELECT id FROM runs WHERE rollout = @rollout AND stage IN ('queued', 'plan_queued', 'planning', 'checking', 'apply_queued')`
 
-// RunWaits says why the runs of a rollout do not go on, by run ID.
+// RunWaits returns the reason why each of a rollout's runs is waiting, by run ID.
 func (s *Store) RunWaits(ctx context.Context, id string) (map[string]wait.Wait, error) {
 	facts, err := s.selectWaitFacts(ctx, sqlActiveRolloutRuns, pgx.NamedArgs{"rollout": id})
 	waits := map[string]wait.Wait{}
 	for id, f := range facts {
-		// A large rollout queues behind its own runs, which is worth a mention only if it lasts.
+		// A large rollout's runs queue for sandboxes behind each other, so report that kind of wait only if it lasts.
 		if w := wait.Explain(f); w.Cause != wait.Busy || wait.IsStuck(f) {
 			waits[id] = w
 		}

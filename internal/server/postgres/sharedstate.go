@@ -7,7 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// sqlHasSharedStates must cover the consumer roles that sqlGrantsOfRun gives beyond a run's upstream stacks.
+// sqlHasSharedStates must match every case in which sqlGrantsOfRun lets a run read the outputs of a stack other than
+// its upstream stacks.
 const sqlHasSharedStates = `
 	SELECT EXISTS (SELECT FROM state_consumers WHERE consumer = own.id AND stack <> own.id)
 		OR EXISTS (SELECT FROM stacks s WHERE s.organisation = own.organisation AND s.id <> own.id

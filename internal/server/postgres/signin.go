@@ -36,7 +36,7 @@ func (s *Store) Administrator(ctx context.Context, organisation string) (who ide
 	if problem.Code(err) != api.Conflict {
 		return who, err == nil, err
 	}
-	who, err = s.readAdministrator(ctx) // another process was faster
+	who, err = s.readAdministrator(ctx) // another process created the administrator first
 	return who, false, err
 }
 

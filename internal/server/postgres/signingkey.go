@@ -15,7 +15,8 @@ const SigningKeyValue = "signing_keys.value"
 const sqlSigningKey = `
 	SELECT value FROM signing_keys WHERE id = @id`
 
-// The no-op update returns the key of a replica that inserted first.
+// sqlInsertSigningKey has a no-op update on conflict, so that it returns the existing key if another replica inserted
+// one first.
 const sqlInsertSigningKey = `
 	INSERT INTO signing_keys (id, value) VALUES (@id, @value) ON CONFLICT (id) DO UPDATE SET id = excluded.id RETURNING value`
 

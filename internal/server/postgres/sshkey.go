@@ -23,7 +23,7 @@ type SSHKey struct {
 	ID           string
 	Organisation string // id
 	Name         string
-	Value        []byte // sealed (docs/guides/secrets.md)
+	Value        []byte // encrypted (docs/guides/secrets.md)
 	Created      time.Time
 }
 

@@ -23,12 +23,12 @@ type Stack struct {
 	Organisation string // id
 	Project      string // id
 	Name         string
-	Settings     json.RawMessage // an object that only the caller interprets
+	Settings     json.RawMessage // a JSON object that the store does not interpret
 	Created      time.Time
 	Updated      time.Time
 
 	// Loaded from other tables when a stack is read.
-	Above Project // its project: inherited values are visible with the stack
+	Above Project // the stack's project, whose inherited values are visible to anyone who can see the stack
 	Tags  []Tag
 	Lock  *Lock         // nil when it is not locked
 	State *StateVersion // the current version; nil if there is none
@@ -98,7 +98,7 @@ func (u *Update) considerDefaultProject(ctx context.Context, c *call) error {
 	return err
 }
 
-// stackCall describes a call on a stack.
+// stackCall describes an action on a stack, for the permission check and the audit log.
 func stackCall(who identity.Principal, action string, needs identity.Permission, s Stack) call {
 	return call{who: who, action: action, needs: needs, at: s.scope(), object: s.ID, detail: map[string]string{"name": s.Name}}
 }

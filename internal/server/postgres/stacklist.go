@@ -100,7 +100,8 @@ func (q StackQuery) hasFilter() bool {
 	return q.IDs != nil || q.RunOrder != 0 || q.Name != "" || q.Wildcard != "" || len(q.Tags)+len(q.Without) != 0
 }
 
-// stackScopes returns the stacks on an unfiltered page, and the total, which needs no counting.
+// stackScopes returns the IDs of the stacks on a page of an unfiltered list, and the total. The total comes from stored
+// counters, so the stacks need not all be counted.
 func (v *View) stackScopes(ctx context.Context, q StackQuery, args pgx.NamedArgs) ([]string, int, error) {
 	var total int
 	if err := v.tx.QueryRow(ctx, sqlStackCount, args).Scan(&total); err != nil {

@@ -18,7 +18,7 @@ type StackPage struct {
 	v1.StackSelection
 }
 
-// The inner query uses only columns of the name index.
+// sqlStackPage selects a page of stacks. Its inner query reads only columns of the index on names.
 const sqlStackPage = `
 	SELECT id, s.organisation, s.project, s.name, s.settings, s.created_at, s.updated_at FROM (SELECT id FROM stacks
 	WHERE organisation = @organisation AND lower(name) > lower(@after)

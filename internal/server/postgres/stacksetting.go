@@ -14,7 +14,7 @@ type Setting struct {
 	Stack         Stack
 	Organisation  Organisation
 	Configuration string   // id of the newest one, or ""
-	Variables     []string // ids, if the caller may read variables
+	Variables     []string // IDs of the stack's variables, if the caller may read them
 }
 
 // A partialSetting is a Setting without tags, not yet filtered by permission.
@@ -40,7 +40,8 @@ func (x *partialSetting) queueQuery(b *pgx.Batch, stack string) {
 		&p.ID, &p.Organisation, &p.Name, (*[]byte)(&p.Settings), &x.Configuration, &x.Variables, &x.tagged))
 }
 
-// retainReads lets [View.Setting] reuse what was read for a change of the lock alone.
+// retainReads caches the stack and grants that were read for a lock or unlock, so that [View.Setting] need not read
+// them again.
 func (u *Update) retainReads(x partialSetting, s Stack, grants map[[2]string][]identity.Grant) {
 	if !u.changing {
 		x.Stack = s
@@ -48,7 +49,8 @@ func (u *Update) retainReads(x partialSetting, s Stack, grants map[[2]string][]i
 	}
 }
 
-// Setting returns a stack's setting. After locking or unlocking, only tags need a query.
+// Setting returns a stack together with its related records (see [Setting]). After a lock or unlock in the same
+// transaction, it reuses what was read then and queries only the tags.
 func (v *View) Setting(ctx context.Context, who identity.Principal, stack string) (Setting, error) {
 	var x partialSetting
 	s := &x.Stack

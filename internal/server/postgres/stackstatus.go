@@ -21,7 +21,7 @@ const (
 	StatusNoDrift      = "no_drift"
 	StatusCheckFailed  = "drift_check_failed"
 
-	StatusFailedOrDenied = "failed_or_denied" // only a filter
+	StatusFailedOrDenied = "failed_or_denied" // used only in filters; no stack has this status
 )
 
 // A StackStatus is a stack as every page shows it. The view stack_statuses selects its runs.
@@ -31,11 +31,11 @@ type StackStatus struct {
 	Source     StackSource // zero unless the reader can see that repository
 	LastChange time.Time   // of its status or state
 	Abandoned  bool
-	Held       bool // for a state that survived a restore
+	Held       bool // the stack awaits a decision on a state that survived a database restore
 
 	Run         *Run   // gives the stack its status and change counts; may be nil
 	Drift       string // StatusDrifted, StatusDriftIgnored, StatusNoDrift or "" for unknown
-	LastCheck   *Run   // the drift check that says so, or nil
+	LastCheck   *Run   // the drift check that Drift comes from, or nil
 	FailedCheck *Run   // a failed drift check that is later than LastCheck, or nil
 }
 
@@ -57,7 +57,8 @@ func (s StackStatus) Label() string {
 
 var generatedName = lazy.Regexp(`-[0-9a-f]{8}$`)
 
-// Alias returns the name that a user gave to a stack whose label is its key, or "".
+// Alias returns the name that a user gave to a stack that is displayed under its repository key. It returns "" for
+// other stacks and for generated names.
 func (s StackStatus) Alias() string {
 	if s.Name == s.Label() || generatedName().MatchString(s.Name) {
 		return ""
@@ -109,8 +110,8 @@ const sqlListStacks = `
 				WHEN 'resources' THEN (SELECT resources FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1) END,
 			CASE WHEN @sort = 'name' AND @direction < 0 THEN lower(coalesce(l.key, name)) END DESC, lower(coalesce(l.key, name)), lower(name) OFFSET @offset LIMIT @limit)`
 
-// sqlStacksByLabel returns the number of abandoned stacks, and a page of the others. It selects
-// the stacks without a key separately, because only then does the index of names order them.
+// sqlStacksByLabel returns the number of abandoned stacks, and a page of the others. It selects the stacks that have no
+// repository key separately, because only then can the index on names supply their order.
 const sqlStacksByLabel = `
 	WITH visible AS NOT MATERIALIZED (
 		SELECT id, lower(name) AS name FROM stacks
@@ -158,7 +159,8 @@ func (v *View) StackList(ctx context.Context, who identity.Principal, q ListQuer
 	return stacks, total, err
 }
 
-// addStackArgs splits the statuses by the column that has them, so that the others are not computed.
+// addStackArgs adds a list query's SQL arguments. It groups the requested statuses by the column that holds them, so
+// that the query need not compute the other columns.
 func (q ListQuery) addStackArgs(args pgx.NamedArgs) {
 	var drift, ofRuns []string
 	for _, status := range q.Statuses {
@@ -171,7 +173,7 @@ func (q ListQuery) addStackArgs(args pgx.NamedArgs) {
 		}
 	}
 	args["drift"], args["run_status"], args["abandoned"] = drift, ofRuns, slices.Contains(q.Statuses, StatusAbandoned)
-	if len(q.Search) > 0 { // the index finds the first word
+	if len(q.Search) > 0 { // only the first search word is looked up in the index
 		args["search"], args["more_words"] = q.Search[0], nilIfEmpty(q.Search[1:])
 	}
 }

@@ -23,7 +23,7 @@ type StateVersion struct {
 	Lineage      string
 	MD5          string
 	Forced       state.Reason // the check that a forced write overrode
-	Intermediate bool         // another one of the same operation will follow
+	Intermediate bool         // a later version from the same operation will follow
 	CopyOf       string       // id of the version that was rolled back to, or ""
 	Lock         string       // id of the lock under which it was created
 	Created      time.Time
@@ -33,16 +33,16 @@ type StateVersion struct {
 	Kept
 }
 
-// Kept identifies a version's stored content by digest and summarises it.
+// Kept identifies a state version's stored content by digest, and summarises it.
 type Kept struct {
-	Artifact  string // the bytes
+	Artifact  string // digest of the state's content
 	Size      int64
-	Details   string // outputs and resources, or ""
-	JSON      string // the `show -json` representation, or ""
+	Details   string // digest of the artifact that lists the outputs and resources, or ""
+	JSON      string // digest of the `show -json` representation, or ""
 	Outputs   int    // number of outputs
 	Resources int
 	Format    int
-	Tool      string // version of the tool that wrote them
+	Tool      string // version of tofu or terraform that wrote the state
 	Encrypted bool
 }
 
@@ -50,18 +50,18 @@ func (v StateVersion) head() *state.Head {
 	return &state.Head{Serial: v.Serial, Lineage: v.Lineage, MD5: v.MD5}
 }
 
-// A NewState is a request to write a version.
+// A NewState is a request to write a state version.
 type NewState struct {
 	state.Write
 	Key          string // lock ID, if the tool supplied one
 	Intermediate bool
 	Outputs      int      // number of outputs sent before the state, stored in Details
-	Details      string   // digest, or ""
+	Details      string   // digest of the artifact that holds the outputs, or ""
 	Uploads      []Upload // the uploads still allowed
 	Kept         *Kept    // set if the content is stored; otherwise the version is pending
 }
 
-// An Upload lets the bearer of its secret send one body of one version.
+// An Upload lets the bearer of its secret upload either the raw state or the JSON state of one state version.
 type Upload struct {
 	Digest  string // of the secret
 	Body    string // "state" or "json"
@@ -177,7 +177,7 @@ func (v *View) States(ctx context.Context, who identity.Principal, stack string,
 	return all, total, err
 }
 
-// ReadState returns a version if the principal may read its content.
+// ReadState returns a state version if the principal may read its content.
 func (v *View) ReadState(ctx context.Context, who identity.Principal, id string) (StateVersion, error) {
 	version, s, err := v.readStateVersion(ctx, id)
 	if err != nil {
@@ -220,7 +220,7 @@ func (v *View) CurrentOutputs(ctx context.Context, who identity.Principal, stack
 	return version, err
 }
 
-// stateCall describes a call on a state version.
+// stateCall describes an action on a state version, for the permission check and the audit log.
 func stateCall(who identity.Principal, action string, needs identity.Permission, s Stack, version string) call {
 	c := stackCall(who, action, needs, s)
 	c.detail["version"] = version

@@ -25,7 +25,7 @@ func ClientSession(ctx context.Context) string {
 	return session
 }
 
-// readMark is the value of [Lock.Seen] once this client has downloaded the version.
+// readMark returns the value that [Lock.Seen] has once this client has downloaded the state version.
 func readMark(ctx context.Context, version string) string { return version + ClientSession(ctx) }
 
 // admitsSession reports whether the lock is open to the requesting process. A lock taken without
@@ -39,8 +39,8 @@ func (l *Lock) TracksRead(ctx context.Context, who identity.Principal, version s
 	return l != nil && l.heldBy(who, l.Key()) && l.admitsSession(ctx) && l.mayInferForce() && l.Seen != readMark(ctx, version)
 }
 
-// mayInferForce reports whether the lock's holder could be forcing a write without saying so.
-// Reads through the http backend carry no lock ID, but its locks name the command.
+// mayInferForce reports whether the lock's holder could be forcing a state write without saying so. The http backend's
+// reads carry no lock ID, so for its locks the decision uses the command that the lock names.
 func (l *Lock) mayInferForce() bool {
 	if l.Key() == "" {
 		return l.Holder.Kind != identity.Runner
@@ -57,7 +57,8 @@ const sqlRememberBrokenLock = `
 	WITH pruned AS (DELETE FROM state_broken_locks WHERE stack = @stack AND broken_at <= @since)
 	INSERT INTO state_broken_locks (stack, id, holder_id, session, serial, broken_at) VALUES (@stack, @id, @holder, @session, @serial, @at)`
 
-// rememberBroken records a lock that is being broken, unless its key already fences its holder.
+// rememberBroken records a lock that is being broken, so that later writes by its holder can be recognised. A lock with
+// a lock ID needs no record, because that ID already identifies those writes.
 func (u *Update) rememberBroken(d writeContext) {
 	if d.lock.Key() != "" || d.lock.isReservation() {
 		return
@@ -70,8 +71,9 @@ func (u *Update) rememberBroken(d writeContext) {
 		"session": d.lock.Session, "serial": serial, "at": u.at, "since": u.at.Add(-brokenLockMemory)})
 }
 
-// sqlLostLock reports whether a writer may be a job whose lock was broken. Such a job counts up from the serial that it
-// knew, so without a session, a write with a lower serial must come from another job.
+// sqlLostLock reports whether a state write may come from a job whose lock was broken. Such a job writes serials above
+// the one at which the lock was broken. So if the client has no session to identify it, a write without a higher serial
+// must come from another job.
 const sqlLostLock = `
 	SELECT EXISTS (SELECT FROM state_broken_locks
 		WHERE stack = @stack AND holder_id = @holder AND session = @session AND (session <> '' OR serial < @serial) AND broken_at > @since)`

@@ -22,7 +22,7 @@ func (d writeContext) head() *state.Head {
 	return d.current.head()
 }
 
-// writeCall describes a call that creates a version.
+// writeCall describes the creation of a state version, for the permission check and the audit log.
 func (d writeContext) writeCall(who identity.Principal, action string, w state.Write, decision state.Decision, over state.Reason) call {
 	c := stackCall(who, action, identity.StateWrite, d.stack)
 	c.detail["serial"], c.detail["lineage"], c.detail["md5"] = strconv.FormatInt(w.Serial, 10), w.Lineage, w.MD5
@@ -96,8 +96,8 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 const sqlRunsRemotely = `
 	SELECT mode <> 'local' FROM stack_modes WHERE stack = @stack`
 
-// permitDirectWrite requires state:edit for a write outside a run on a remote stack, where
-// it would bypass policies and approvals.
+// permitDirectWrite requires state:edit to write the state of a remotely executed stack outside a run, because such a
+// write bypasses policies and approvals.
 func (u *Update) permitDirectWrite(ctx context.Context, c call) error {
 	if err := u.permitCall(ctx, c); err != nil || c.who.Kind == identity.Runner {
 		return err
@@ -173,7 +173,7 @@ func (u *Update) allowUploads(stack, version string, uploads []Upload) {
 const sqlDiscardPending = `
 	UPDATE state_versions SET status = 'discarded' WHERE stack = @stack AND status = 'pending'`
 
-// discardPending discards a stack's pending version, if any.
+// discardPending discards a stack's pending state version, if any.
 func (u *Update) discardPending(d writeContext) {
 	if !d.pending.IsZero() {
 		u.tx.queueStatement(sqlDiscardPending, pgx.NamedArgs{"stack": d.stack.ID})

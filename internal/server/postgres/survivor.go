@@ -26,19 +26,20 @@ type Survivor struct {
 	state.Stored
 	Readable  bool
 	Resources int
-	LaterName string // a name that the owner got after the backup and lacks now, or ""
+	LaterName string // a name that the state's stack got after the backup and lacks now, or ""
 
-	// Changed is the time of the lost rename or rollback for which the search offers the state, or nil.
+	// Changed is set if the state is offered because the restored database lacks a later rename or rollback of its
+	// stack. It is the time of that change.
 	Changed *time.Time `db:"-"`
 
-	Project         string // of the owner; "" if the database lacks that stack
-	HasOrganisation bool   // the database has the owner's organisation
+	Project         string // project of the stack that wrote the state; "" if the database lacks that stack
+	HasOrganisation bool   // the database has the organisation of the stack that wrote the state
 	Held            string // ID of the stack that waits for the decision, or ""
 	HeldProject     string
-	CurrentSerial   *int64 // of the held stack
+	CurrentSerial   *int64 // current state serial of the stack that Held names
 }
 
-// Name returns ORGANISATION/NAME of the state's owner, or else its ID.
+// Name returns ORGANISATION/NAME of the stack that wrote the state, or else that stack's ID.
 func (x Survivor) Name() string {
 	if x.StackName == "" {
 		return x.Owner
@@ -46,14 +47,15 @@ func (x Survivor) Name() string {
 	return x.OrganisationName + "/" + x.StackName
 }
 
-// covers reports whether a decision on x settles other too. After two restores, one stack's
-// history can have several owners of the same name.
+// covers reports whether adopting or discarding the surviving state x also settles other. It compares stacks by name,
+// because after two restores one stack's history can be spread over several stack IDs.
 func (x Survivor) covers(other Survivor) bool {
 	return x.Name() == other.Name() && (x.Artifact == other.Artifact || x.Supersedes(other.Stored))
 }
 
-// call describes an action on x. Creating a stack of the same name must not open a lost stack's
-// secrets, so those need an owner of the organisation or, if that is unknown, a site administrator.
+// call describes an action on the surviving state x, for the permission check and the audit log. Creating a stack of
+// the same name must not give access to a lost stack's secrets. So the state of a stack that the database lacks needs
+// an owner of its organisation or, if that is missing too, a site administrator.
 func (x Survivor) call(who identity.Principal, action string) call {
 	c := call{who: who, action: action, needs: identity.SiteAdmin, object: x.Owner}
 	c.detail = map[string]string{"name": cmp.Or(x.StackName, x.Owner), "artifact": x.Artifact, "serial": strconv.FormatInt(x.Serial, 10)}
@@ -146,7 +148,8 @@ func (u *Update) ReadSurvivor(ctx context.Context, who identity.Principal, id st
 	return found, err
 }
 
-// CheckName refuses to end a hold while the stack lacks the name that it got after the backup.
+// CheckName returns an error if the state's stack was renamed after the backup and does not have that name again yet.
+// The stack must be renamed before it is released.
 func (x Survivor) CheckName() error {
 	if x.LaterName == "" {
 		return nil
@@ -155,7 +158,7 @@ func (x Survivor) CheckName() error {
 		WithHint("delete any empty stack of that name, run `assize stack update %s --name %s`, and try again", x.Name(), x.LaterName)
 }
 
-// DiscardSurvivor decides against a state and those that it supersedes.
+// DiscardSurvivor discards a state that survived a database restore, and the surviving states that it supersedes.
 func (u *Update) DiscardSurvivor(ctx context.Context, who identity.Principal, id string) error {
 	return u.guardSurvivor(ctx, who, "state:discard_surviving", id, func(x Survivor) error {
 		if err := x.CheckName(); err != nil {
@@ -179,9 +182,9 @@ func (u *Update) decideSurvivors(ctx context.Context, chosen Survivor, include f
 	return err
 }
 
-// AdoptSurvivor makes a state, which the caller has stored for the stack, its current version. That
-// decides all the states of its owner. A run may keep its lock, since it cannot end while the stack
-// is held. The gate then refuses its outdated plan.
+// AdoptSurvivor makes a state that survived a database restore the stack's current version; the caller has already
+// stored its content. This settles all surviving states of the stack that wrote it. A run may keep its lock, since it
+// cannot end while the stack awaits this decision. The gate then refuses the run's outdated plan.
 func (u *Update) AdoptSurvivor(ctx context.Context, who identity.Principal, id, stack string, w state.Write, k Kept) (StateVersion, error) {
 	d, err := u.readWriteContext(ctx, who, stack)
 	if err != nil {

@@ -31,11 +31,12 @@ const sqlRefersToLabel = `
 	SELECT restore_paused() OR EXISTS (SELECT FROM stacks WHERE id = @owner)
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
-// A StateOwner is a stack as the search for surviving states needs it. Its JSON is the stored label.
+// A StateOwner describes a stack for the search for states that survived a database restore. Its JSON form is stored as
+// a label in the artifact store.
 type StateOwner struct {
 	StackLabel
 	Updated time.Time   `json:"updated"`           // orders the labels of a stack
-	Current *OwnedState `json:"current,omitempty"` // nil if it has no state; a label has it only after a rollback
+	Current *OwnedState `json:"current,omitempty"` // nil if the stack has no state; stored in a label only after a rollback
 }
 
 // An OwnedState is the current state of a [StateOwner].
@@ -60,7 +61,9 @@ func (s *Store) StateOwner(ctx context.Context, id string) (*StateOwner, error) 
 	return found[0], err
 }
 
-// A deleted version keeps its row. An unreadable state is tried again, because its key may be back.
+// sqlUnknownStates selects the state digests that the database has no record of. A deleted state version keeps its row,
+// and so counts as known. An undecided state that was unreadable counts as unknown, because its encryption key may be
+// back.
 const sqlUnknownStates = `
 	SELECT unnest(@digests::text[]) WHERE NOT EXISTS (SELECT FROM state_graves WHERE stack = @owner)
 	EXCEPT SELECT artifact FROM state_versions WHERE stack = @owner
@@ -81,7 +84,8 @@ const sqlInsertSurvivor = `
 		stack_name = excluded.stack_name, renamed = excluded.renamed, written_at = excluded.written_at, changed_at = excluded.changed_at,
 		decided_at = CASE WHEN excluded.changed_at > surviving_states.decided_at THEN NULL ELSE surviving_states.decided_at END`
 
-// RecordSurvivors stores states that the search has found, which holds their stacks.
+// RecordSurvivors stores the states found in the artifact store that a restored database lacks. Their stacks are then
+// blocked until each state is adopted or discarded.
 func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
 	rows := []map[string]any{}
 	for _, x := range found {

@@ -17,8 +17,9 @@ type Tag struct {
 	Key   string
 	Value string // "" for none
 
-	// The Terraform Cloud API has flat tags and tag bindings, and its provider removes from each
-	// list what it did not put there. A tag is in both unless it was added to only one.
+	// The Terraform Cloud API lists tags in two ways, as flat tags and as tag bindings, and the tfe provider removes
+	// from each list the tags that it did not put there. So a tag appears in both lists, unless it was added to only
+	// one.
 	OnlyFlat, OnlyBound bool
 }
 

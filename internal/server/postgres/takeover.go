@@ -15,7 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A request lapses once the stack has another project, belongs to a repository, or is linked to this one.
+// sqlTakeovers selects the pending takeover requests. A request lapses once the stack moves to another project, belongs
+// to a repository, or gets a VCS link to the requesting repository.
 const sqlTakeovers = `
 	SELECT s.id, s.name, r.name, t.key
 	FROM repositories r JOIN takeovers t ON t.repository = r.id JOIN stacks s ON s.id = t.stack AND s.project = r.project
@@ -75,7 +76,8 @@ const sqlTakeoverRepository = `
 	SELECT id FROM repositories r WHERE organisation = @organisation AND lower(name) = lower(@name)
 		AND (project = @project OR EXISTS (SELECT FROM takeovers WHERE stack = @stack AND origin = repository_origin(r.id)))`
 
-// guardTakeover passes decide the repository's ID. The stack's administrator needs no role in its project.
+// guardTakeover authorises a decision on a repository's takeover of a stack, and calls decide with the stack and the
+// repository's ID. The stack's administrator needs no role in the repository's project.
 func (u *Update) guardTakeover(ctx context.Context, who identity.Principal, action, stack, repository string, decide func(Stack, string) error) error {
 	s, err := u.readStack(ctx, stack)
 	if err != nil {
@@ -107,7 +109,8 @@ const sqlAllowTakeover = `
 	INSERT INTO takeovers VALUES (@stack, repository_origin(@repository), @repository, '', 'allowed')
 	ON CONFLICT (stack, origin) DO UPDATE SET repository = excluded.repository, status = excluded.status`
 
-// A leased subject may be about to save a rollout that waits.
+// sqlWakeTakeovers schedules the repository's rollouts that wait for permission to take over a stack. It also
+// reschedules every reconciliation in progress, which may be about to save such a rollout.
 const sqlWakeTakeovers = `
 	UPDATE rollout_subjects s SET hinted = true, due_at = least(due_at, now()) WHERE repository = @repository AND (lease IS NOT NULL
 		OR (SELECT members @> jsonb_build_array(jsonb_build_object('takeover', @name::text)) FROM rollouts WHERE id = s.rollout))`

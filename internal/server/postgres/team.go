@@ -14,14 +14,14 @@ type Team struct {
 	ID           string
 	Organisation string // id
 	Name         string
-	Settings     json.RawMessage // an object that only the caller interprets
+	Settings     json.RawMessage // a JSON object that the store does not interpret
 	Members      []Membership    // the invited ones too
 	Access       Access          // at organisation scope; the ID is empty if there is none
 }
 
 func (t Team) scope() identity.Scope { return identity.Scope{Organisation: t.Organisation} }
 
-// teamCall describes a call on a team.
+// teamCall describes an action on a team, for the permission check and the audit log.
 func teamCall(who identity.Principal, action string, needs identity.Permission, t Team) call {
 	return call{who: who, action: action, needs: needs, at: t.scope(), object: t.ID, detail: map[string]string{"name": t.Name}}
 }

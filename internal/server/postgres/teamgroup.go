@@ -95,7 +95,8 @@ func (u *Update) joinFromGroup(ctx context.Context, user string, t Team) (joined
 	return tag.RowsAffected() > 0, err
 }
 
-// leaveFromGroup keeps the last owner in their team, since otherwise no role could be granted again.
+// leaveFromGroup removes a user from a team that their identity provider group had put them in. The organisation's last
+// owner stays, since otherwise no role could be granted again.
 func (u *Update) leaveFromGroup(ctx context.Context, user string, t Team) error {
 	member, err := u.memberOf(ctx, t.Organisation, user)
 	if err != nil {

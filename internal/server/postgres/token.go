@@ -19,9 +19,10 @@ import (
 type TokenRequest struct {
 	Owner       string // id of the user, team or organisation
 	Description string
-	Expires     time.Time     // zero: never
-	Role        identity.Role // of an organisation's token, as for identity.ParseGrant; other tokens have their owner's
-	Single      bool          // unnamed; replaces the team's or organisation's previous unnamed token
+	Expires     time.Time // zero: never
+	// set for an organisation's token, in the syntax of identity.ParseGrant; other tokens have their owner's role
+	Role   identity.Role
+	Single bool // unnamed; replaces the team's or organisation's previous unnamed token
 
 	// DefaultExpiry says that the user did not choose Expires, so the maximum lifetime may shorten it.
 	DefaultExpiry bool
@@ -97,7 +98,7 @@ func (v *View) actsFor(ctx context.Context, who identity.Principal) (string, err
 	}
 	t, err := v.queryToken(ctx, sqlTokenByID, pgx.NamedArgs{"id": who.ID})
 	if errors.Is(err, pgx.ErrNoRows) {
-		return "", nil // no permissions; the guard reports that
+		return "", nil // a deleted token has no permissions, so the permission check refuses the call
 	}
 	return t.Owner, err
 }
@@ -178,7 +179,7 @@ func (v *View) tokenOwner(ctx context.Context, owner string) (identity.Credentia
 	return identity.Credential{}, notFound()
 }
 
-// tokenCall describes a call on a token.
+// tokenCall describes an action on a token, for the permission check and the audit log.
 func tokenCall(who identity.Principal, action string, t identity.Credential) call {
 	c := call{who: who, action: action, object: t.ID, detail: map[string]string{"owner": t.Owner, "description": t.Description}}
 	c.at.Organisation = t.Organisation
@@ -287,7 +288,7 @@ func (s *Store) Authenticate(ctx context.Context, shown identity.Token) (identit
 	if err != nil && !errors.Is(err, pgx.ErrNoRows) {
 		return identity.Principal{}, translateError(err)
 	}
-	if err := kept.Check(shown, at); err != nil { // without a row, the token is unknown
+	if err := kept.Check(shown, at); err != nil { // if no row was found, Check reports an unknown token
 		return identity.Principal{}, err
 	}
 	if at.Sub(kept.Used) >= lastUsedResolution {

@@ -27,7 +27,7 @@ type View struct {
 	replica *replicaFacts
 
 	grants    map[[2]string][]identity.Grant // cache, by principal kind and ID
-	unchanged *partialSetting                // read by the latest change, which affected only its lock
+	unchanged *partialSetting                // the stack as read by the latest change, if that change affected only its lock
 	changing  bool                           // a change is in progress, so reads may become stale
 
 	creating stackCreation
@@ -63,16 +63,17 @@ func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 func (s *Store) Lookup(ctx context.Context, fn func(*View) error) error {
 	return s.View(ctx, func(v *View) error {
 		if !s.pooled {
-			v.tx = &pipeline{conn: v.tx.conn, autocommit: true} // the view has sent nothing yet
+			v.tx = &pipeline{conn: v.tx.conn, autocommit: true} // safe to replace, since no statement has been sent yet
 		}
 		return fn(v)
 	})
 }
 
-// ViewByKey is View for reads by key, which cost less than planning them anew.
+// ViewByKey is like View, but uses generic query plans, because a lookup by key costs less to execute than to plan
+// anew.
 func (s *Store) ViewByKey(ctx context.Context, fn func(*View) error) error {
 	return s.View(ctx, func(v *View) error {
-		v.tx = &pipeline{conn: v.tx.conn, options: v.tx.options} // the view has sent nothing yet
+		v.tx = &pipeline{conn: v.tx.conn, options: v.tx.options} // safe to replace, since no statement has been sent yet
 		defer v.tx.rollback(ctx)
 		if s.pooled {
 			v.tx.queueStatement(sqlUpdateSettings, pgx.NamedArgs{"local": true})
@@ -81,8 +82,8 @@ func (s *Store) ViewByKey(ctx context.Context, fn func(*View) error) error {
 	})
 }
 
-// Lists are filtered in too many ways for one plan. The timeout frees the locks and the
-// snapshot of a process that hangs.
+// sqlViewSettings configures a read-only transaction. It allows custom query plans, because lists are filtered in too
+// many ways for one generic plan. The timeout frees the locks and the snapshot of a process that hangs.
 const sqlViewSettings = `
 	SELECT set_config('idle_in_transaction_session_timeout', '60s', true), set_config('jit', 'off', true),
 		set_config('plan_cache_mode', 'auto', true), set_config('enable_seqscan', 'on', true)`
@@ -171,13 +172,13 @@ func failOnce(fn func(*Update) error) func(*Update) error {
 	}
 }
 
-// updateWithRetry runs fn in the given queues until it commits, fails for good or runs out of
-// attempts. It returns the last attempt, if there was one.
+// updateWithRetry runs fn in a transaction until it commits, fails permanently or runs out of attempts. Each attempt
+// first waits its turn in the named in-process queues. It returns the last attempt's Update, if there was one.
 func (s *Store) updateWithRetry(ctx context.Context, level pgx.TxIsoLevel, queues []string, fn func(*Update) error) (last *Update, err error) {
 	if forcedRetries != "" {
 		fn = failOnce(fn)
 	}
-	var chains []string // whose locks earlier attempts needed
+	var chains []string // audit chains (organisations) whose locks earlier attempts needed
 	for try := 1; ; try++ {
 		err := s.queues.run(ctx, slices.Concat(queues, chains), func() (err error) {
 			last, err = s.attemptUpdate(ctx, level, chains, fn)
@@ -193,7 +194,7 @@ func (s *Store) updateWithRetry(ctx context.Context, level pgx.TxIsoLevel, queue
 		chains = slices.AppendSeq(chains, maps.Keys(last.locked))
 		slices.Sort(chains)
 		if chains = slices.Compact(chains); len(chains) > known {
-			continue // waiting for the lock replaces the backoff
+			continue // the retry waits for the newly found locks, so it needs no backoff
 		}
 		if err := sleep(ctx, rand.N(min(firstPause<<try, lastPause))); err != nil {
 			return last, err

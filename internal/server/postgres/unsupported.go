@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/unsupported"
 )
 
-// Each row is a resource with its attributes, named as in /api/v2.
+// sqlAllSettings returns one row for each resource, with its attributes named as in /api/v2.
 const sqlAllSettings = `
 	WITH access AS (
 		SELECT g.organisation, g.stack, g.role, g.flags, coalesce(s.name, p.name) || ' (team ' || t.name || ')' AS name

@@ -32,10 +32,10 @@ type Variable struct {
 	Description  string
 	HCL          bool   // the value is an expression, not a text
 	Sensitive    bool   // the value is never shown again
-	Value        []byte // sealed (docs/guides/secrets.md)
+	Value        []byte // encrypted (docs/guides/secrets.md)
 	Version      int64  // incremented on every change
 	Repository   string // ID, instead of a stack or set
-	Pattern      string // of the repository's stack keys; "" for all
+	Pattern      string // selects the repository's stacks by key; "" for all
 	ApplyOnly    bool   // plans do not get it
 	Missing      bool   // it awaits a value, and runs that would get it are refused
 }
@@ -57,7 +57,8 @@ func (v *View) variableOf(ctx context.Context, of string) (Variable, error) {
 	return Variable{Organisation: s.Organisation, Project: s.Project, Set: of}, err
 }
 
-// variableCall describes a call on a variable. The value is never logged.
+// variableCall describes an action on a variable, for the permission check and the audit log. The value is never
+// logged.
 func variableCall(who identity.Principal, action string, needs identity.Permission, x Variable) call {
 	detail := map[string]string{"key": x.Key, "category": x.Category, "set": x.Set}
 	if x.Repository != "" {
@@ -75,8 +76,8 @@ func variableCall(who identity.Principal, action string, needs identity.Permissi
 	return call{who: who, action: action, needs: needs, at: x.scope(), object: x.ID, detail: detail}
 }
 
-// Lengths are checked separately: compiling a pattern that repeats a large class hundreds of times
-// takes longer than evaluating a small plan.
+// variableKey has no length limit; the length is checked separately. Compiling a pattern that repeats a large character
+// class hundreds of times takes longer than evaluating a small plan.
 var variableKey = lazy.Regexp(`^[^\pC\s=]+$`)
 
 // validate validates the variable, with clearer errors than the table's constraints.
@@ -124,8 +125,8 @@ func (u *Update) CreateVariable(ctx context.Context, who identity.Principal, of 
 type VariableChange struct {
 	Category, Key, Description *string
 	HCL, Sensitive             *bool
-	Value                      []byte // sealed
-	Missing                    bool   // Value only erases the old one
+	Value                      []byte // encrypted
+	Missing                    bool   // marks the variable as awaiting a value; Value then only erases the old value
 }
 
 // applyTo returns x with the changes applied. A sensitive variable can never become readable again.

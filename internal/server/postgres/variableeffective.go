@@ -56,8 +56,9 @@ const sqlReachingVariables = `
 	WHERE k.id = @of
 	ORDER BY v.category, v.key, v.rank, array_position(@patterns, v.pattern), v.legacy_name NULLS LAST, v.set_name COLLATE "C", v.variable_set, v.apply_only DESC`
 
-// effectiveVariables matches patterns against key, or against the stack's own key if that
-// is "". They differ while a pull request moves the stack.
+// effectiveVariables returns the variables that a stack's runs receive. It matches the patterns of repository variables
+// against key, or against the stack's stored key if key is "". The two keys differ while a pull request moves the
+// stack.
 func (v *View) effectiveVariables(ctx context.Context, stack, key string) ([]Variable, error) {
 	var repository, ownKey string
 	var patterns []string
@@ -87,9 +88,9 @@ func rankPatterns(patterns []string, key string) []string {
 	return patterns
 }
 
-// dropOverridden keeps each key's first value for applies and its first for plans. An
-// apply-only value must not beat a nearer one, or a stack could be planned in one
-// account and applied in another.
+// dropOverridden takes variables in order of precedence, and keeps for each key the first value for applies and the
+// first for plans. An apply-only value must not override a value of higher precedence, or a stack could be planned in
+// one cloud account and applied in another.
 func dropOverridden(ranked []Variable) (effective []Variable) {
 	for _, x := range ranked {
 		if len(effective) > 0 {

@@ -11,7 +11,8 @@ import (
 const sqlChangedVariables = `
 	SELECT array(SELECT id FROM variables WHERE id = ANY (@ids) AND (version > 1 OR created_at > @since))`
 
-// LateSecrets returns the sensitive variables of a stack that may have been plain, or absent, at a time.
+// LateSecrets returns a stack's sensitive variables that may not have been sensitive, or may not have existed, at the
+// time since.
 func (s *Store) LateSecrets(ctx context.Context, stack string, since time.Time) (late []Variable, err error) {
 	err = s.Lookup(ctx, func(v *View) error {
 		all, err := v.effectiveVariables(ctx, stack, "")

@@ -25,7 +25,7 @@ type VariableSet struct {
 	Description  string
 	Global       bool // it reaches all stacks of its project or organisation
 	Priority     bool // its variables override stack variables
-	LegacyOrder  bool // it ranks without regard to its owner or the case of its name
+	LegacyOrder  bool // its precedence ignores its owner and the case of its name
 	Created      time.Time
 	Stacks       []string // ids of the stacks that the set was applied to, unless they have left its project
 	Projects     []string // ids of the projects that the set was applied to
@@ -154,8 +154,8 @@ const sqlDetachProjectSets = `
 	DELETE FROM variable_set_stacks a USING variable_sets s
 	WHERE a.stack = @stack AND s.id = a.variable_set AND s.project IS NOT NULL`
 
-// detachProjectSets takes the sets that projects own from a stack that moves, so that a move back
-// restores no secret that the set's page no longer lists.
+// detachProjectSets detaches project-owned variable sets from a stack that moves to another project. Otherwise moving
+// it back would silently restore secrets from a set whose page no longer lists the stack.
 func (u *Update) detachProjectSets(ctx context.Context, stack string) error {
 	_, err := u.tx.Exec(ctx, sqlDetachProjectSets, pgx.NamedArgs{"stack": stack})
 	return err
@@ -233,7 +233,7 @@ func (u *Update) ChangeVariableSet(ctx context.Context, who identity.Principal, 
 const sqlRemoveFromAllStacks = `
 	DELETE FROM variable_set_stacks WHERE variable_set = @set`
 
-// reachOnly replaces a set's targets with those in the change, if it has any.
+// reachOnly replaces a variable set's stacks and projects with those that the change lists, if it lists any.
 func (u *Update) reachOnly(ctx context.Context, s VariableSet, with VariableSetChange) error {
 	if with.Stacks != nil {
 		if _, err := u.tx.Exec(ctx, sqlRemoveFromAllStacks, pgx.NamedArgs{"set": s.ID}); err != nil {

@@ -18,7 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/vcslink"
 )
 
-// LinksSubject is the subject that follows a repository for its links.
+// LinksSubject is the name of the [Subject] whose reconciliation follows a repository's branches and tags for its VCS
+// links.
 const LinksSubject = "links"
 
 // A VCSLink is a stack, policy set or module that follows a repository (docs/reference/vcs.md).
@@ -37,16 +38,16 @@ type VCSLink struct {
 	Mode        string // of execution
 	Speculative bool
 	AutoApply   bool
-	TakesRuns   bool   // it has queue-all-runs, a state or an earlier run
+	TakesRuns   bool   // the stack has queue-all-runs set, a state or an earlier run
 	Rival       string // key of the repository's stack that already applies its directory
 
-	Inactive bool `db:"-"` // an earlier release stored its settings
+	Inactive bool `db:"-"` // the link has no effect, because an earlier release stored its settings
 }
 
 // Kind returns the type of the link's target.
 func (l VCSLink) Kind() vcslink.Kind { return linkKind(l.Target) }
 
-// linkKind returns "" for the ID of something that cannot follow a repository.
+// linkKind returns the kind of link target that an ID belongs to, or "" if it is not a stack, policy set or module.
 func linkKind(id string) vcslink.Kind {
 	return map[ResourceKind]vcslink.Kind{identity.StackID: vcslink.Stack, PolicySet: vcslink.PolicySet, publishedSetID: vcslink.PolicySet, Module: vcslink.Module}[kindOf(id)]
 }
@@ -96,8 +97,8 @@ func (l VCSLink) Notice() problem.Notice {
 	return n
 }
 
-// A rival is one of the repository's own stacks that already applies a link's directory. It counts while a pull request
-// holds it, or if it has been in use and the default branch still has it.
+// A VCS link's rival is one of the repository's own stacks that already applies the link's directory. It counts while a
+// pull request holds it, or if it has been in use and the default branch still has it.
 const sqlVCSLinks = `
 	SELECT l.target, l.organisation, coalesce(s.name, p.name, d.name), l.spec, coalesce(l.repository, ''), l.projects IS NOT NULL, l.progress, l.revision,
 		coalesce(s.project, ''), coalesce((SELECT mode FROM stack_modes WHERE stack = l.stack), ''),
@@ -145,8 +146,8 @@ func (l VCSLink) missingCommit() error {
 	return problem.New(api.Conflict, "stack %s has no commit of %s to plan: %s", l.Name, l.Spec.Repository, l.Problem()).WithHint("correct or remove the stack's link")
 }
 
-// replacesFiles reports whether runs plan the link's commit instead of files that were stored
-// earlier. An upload stays in use while the link has no effect.
+// replacesFiles reports whether runs plan the link's commit instead of files that were stored earlier. An uploaded
+// configuration stays in use while the link is inactive.
 func (l VCSLink) replacesFiles(fromLink bool) bool {
 	return l.Progress.Stored != "" || fromLink || l.Obstacle() == ""
 }
@@ -154,7 +155,8 @@ func (l VCSLink) replacesFiles(fromLink bool) bool {
 const sqlEarlierSource = `
 	SELECT creator_kind = 'server' FROM configurations WHERE id = @id AND stack = @stack AND earlier_source`
 
-// hasEarlierSource reports whether a stack's link has been pointed at other files since a configuration was stored.
+// hasEarlierSource reports whether a stack's VCS link has been pointed at other files since the given configuration was
+// stored.
 func (v *View) hasEarlierSource(ctx context.Context, stack, configuration string) (bool, error) {
 	var fromLink bool
 	err := v.tx.QueryRow(ctx, sqlEarlierSource, pgx.NamedArgs{"id": configuration, "stack": stack}).Scan(&fromLink)

@@ -57,20 +57,21 @@ func (u *Update) currentSpec(ctx context.Context, who identity.Principal, organi
 	return &found[0].Spec, nil
 }
 
-// unlinkedSpec returns the directory and triggers that a target has without a repository.
+// unlinkedSpec returns the directory and triggers in the settings of a stack, policy set or module that is not linked
+// to a repository.
 func unlinkedSpec(kind vcslink.Kind, settings json.RawMessage) *vcslink.Link {
 	all := map[string]any{}
-	_ = json.Unmarshal(settings, &all) // a published policy set has none
+	_ = json.Unmarshal(settings, &all) // a policy set of the native API has no settings
 	all["vcs-repo"] = struct{}{}
-	text, _ := json.Marshal(all) // it was JSON
+	text, _ := json.Marshal(all) // the map was decoded from JSON, so it encodes
 	if spec, _ := vcslink.FromSettings(kind, text); spec != nil {
 		return spec
 	}
 	return &vcslink.Link{Directory: "."}
 }
 
-// writeLinkSettings shows a link in the attributes of /api/v2, and returns the call that
-// may change it.
+// writeLinkSettings copies a VCS link into its target's settings, where /api/v2 shows it. It returns the call against
+// which the change is authorised.
 func (u *Update) writeLinkSettings(ctx context.Context, who identity.Principal, organisation, target string, spec *vcslink.Link) (call, error) {
 	switch kind := kindOf(target); kind {
 	case publishedSetID:
@@ -112,7 +113,8 @@ func (u *Update) findLinkTarget(ctx context.Context, who identity.Principal, org
 	return "", nil, problem.New(api.Invalid, "invalid kind %.40q: must be stack, policy-set or module", kind)
 }
 
-// findLinkedPolicySet looks among the sets of both APIs, which have separate names.
+// findLinkedPolicySet finds a policy set by name or ID. It searches the sets of both /api/v2 and the native API, which
+// have separate namespaces.
 func (u *Update) findLinkedPolicySet(ctx context.Context, who identity.Principal, organisation, name string, create bool) (id string, settings json.RawMessage, err error) {
 	sets, err := u.Resources(ctx, who, PolicySet, organisation)
 	if err != nil {

@@ -22,9 +22,9 @@ func linkJSON[T vcslink.Link | vcslink.Progress](value T) json.RawMessage {
 const sqlUpdateVCSLink = `
 	UPDATE vcs_links SET spec = @spec, progress = CASE WHEN @reset THEN '{}' ELSE progress END, revision = revision + @reset::boolean::int WHERE target = @target`
 
-// syncVCSLink updates a link after its target's settings have changed. It creates a link only if the repository or
-// branch is new. Clients also send unchanged values, and settings that an earlier release stored must not suddenly take
-// effect.
+// syncVCSLink updates the VCS link of a stack, policy set or module after its settings have changed. It creates a link
+// only if the repository or branch is new: clients also send unchanged values, and VCS settings that an earlier release
+// stored must not suddenly take effect.
 func (u *Update) syncVCSLink(ctx context.Context, who identity.Principal, organisation, target string, before, after json.RawMessage) error {
 	kind := linkKind(target)
 	if kind == "" {
@@ -54,14 +54,15 @@ func (u *Update) syncVCSLink(ctx context.Context, who identity.Principal, organi
 			u.markEarlierSource(target)
 		}
 	}
-	u.hintVCSLink(target) // other settings count too, such as the execution mode
+	u.hintVCSLink(target) // reconcile even if the link is unchanged: settings such as the execution mode affect it too
 	return nil
 }
 
 const sqlMarkEarlierSource = `
 	UPDATE configurations SET earlier_source = true WHERE stack = @target AND NOT speculative AND NOT earlier_source`
 
-// markEarlierSource keeps retries, run triggers and drift checks from reusing a stack's stored files.
+// markEarlierSource marks a stack's stored configurations as coming from an earlier VCS source, so that retries, run
+// triggers and drift checks do not reuse them.
 func (u *Update) markEarlierSource(target string) {
 	u.tx.queueStatement(sqlMarkEarlierSource, pgx.NamedArgs{"target": target})
 }

@@ -45,8 +45,8 @@ const sqlReleaseToLinks = `
 	DELETE FROM repository_stacks WHERE repository = @repository AND locked_by = 0
 		AND (stack = ANY (@stacks) OR split_part(key, ':', 1) = ANY (@directories)) RETURNING key`
 
-// ReleaseToLinks takes directories and stacks away from a repository's own stacks, which
-// makes their plans stale.
+// ReleaseToLinks removes from a repository's own stacks the directories and stacks that VCS links now use. The plans of
+// the removed stacks become stale.
 func (s *Store) ReleaseToLinks(ctx context.Context, repository forge.Repository, stacks, directories []string) error {
 	return s.inRepository(ctx, repository, func(u *Update) error {
 		rows, err := u.tx.Query(ctx, sqlReleaseToLinks, pgx.NamedArgs{"repository": repository.ID, "stacks": stacks, "directories": directories})
@@ -66,8 +66,8 @@ func (s *Store) ReleaseToLinks(ctx context.Context, repository forge.Repository,
 const sqlSaveLinkProgress = `
 	UPDATE vcs_links SET progress = @progress, revision = revision + 1 WHERE target = @target AND revision = @revision`
 
-// advanceLink stores a link's progress together with what add stores, so that a commit is
-// taken exactly once.
+// advanceLink stores a VCS link's progress in the same transaction as the changes of add, so that each Git commit is
+// handled exactly once.
 func (s *Store) advanceLink(ctx context.Context, l *VCSLink, next vcslink.Progress, add func(*Update) error) error {
 	changed := false
 	err := s.inRepository(ctx, forge.Repository{Organisation: l.Organisation}, func(u *Update) error {
@@ -96,7 +96,8 @@ func (s *Store) SaveLinkProgress(ctx context.Context, l *VCSLink, next vcslink.P
 const sqlIsPendingPush = `
 	SELECT EXISTS (SELECT FROM vcs_links WHERE target = @target AND progress->'pending'->>'configuration' = @configuration)`
 
-// checkPendingPush keeps a replica that has stalled from starting the run of an older push after a newer one's.
+// checkPendingPush returns an error unless the configuration is that of the stack's pending push. This keeps a stalled
+// replica from starting the run of an older push after the run of a newer push.
 func (u *Update) checkPendingPush(ctx context.Context, stack, configuration string) error {
 	var pending bool
 	err := u.tx.QueryRow(ctx, sqlIsPendingPush, pgx.NamedArgs{"target": stack, "configuration": configuration}).Scan(&pending)
@@ -111,8 +112,8 @@ func (u *Update) auditLinked(c call, l *VCSLink, next vcslink.Progress) {
 	u.entries = append(u.entries, c.auditEntry(done))
 }
 
-// AddLinkedConfiguration is [Store.SaveLinkProgress] that also makes an archive the current
-// configuration of the link's stack. It completes next.Pending, if that is set.
+// AddLinkedConfiguration is like [Store.SaveLinkProgress], but also makes an archive the current configuration of the
+// link's stack. It completes next.Pending, if that is set.
 func (s *Store) AddLinkedConfiguration(ctx context.Context, l *VCSLink, next vcslink.Progress, a Archive) error {
 	c := Configuration{ID: newID(configurationID), Digest: a.Digest, Stack: Stack{ID: l.Target, Organisation: l.Organisation, Project: l.Project}}
 	if next.Pending != nil {
@@ -129,8 +130,8 @@ func (s *Store) AddLinkedConfiguration(ctx context.Context, l *VCSLink, next vcs
 	})
 }
 
-// AddLinkedResource is [Store.SaveLinkProgress] that also adds a version, with its archive,
-// to a module or to a policy set of /api/v2.
+// AddLinkedResource is like [Store.SaveLinkProgress], but also adds a version, with its archive, to a module or to a
+// policy set of /api/v2.
 func (s *Store) AddLinkedResource(ctx context.Context, l *VCSLink, next vcslink.Progress, version Resource, a Archive) error {
 	version.Organisation = l.Organisation
 	return s.advanceLink(ctx, l, next, func(u *Update) error {
@@ -144,8 +145,7 @@ func (s *Store) AddLinkedResource(ctx context.Context, l *VCSLink, next vcslink.
 // IsPublishedSet reports whether the link's target is a policy set of the native API.
 func (l VCSLink) IsPublishedSet() bool { return kindOf(l.Target) == publishedSetID }
 
-// AddLinkedPolicyVersion is [Store.SaveLinkProgress] that also queues the build of a policy
-// set's next version.
+// AddLinkedPolicyVersion is like [Store.SaveLinkProgress], but also queues the build of a policy set's next version.
 func (s *Store) AddLinkedPolicyVersion(ctx context.Context, l *VCSLink, next vcslink.Progress, digest string) error {
 	id := newID("plv_")
 	return s.advanceLink(ctx, l, next, func(u *Update) error {

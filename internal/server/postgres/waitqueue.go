@@ -17,7 +17,7 @@ type waitQueue struct {
 	users int // holding or waiting
 }
 
-// run calls do at the front of each key's queue. Keys must be sorted.
+// run waits until the caller is first in the queue of every key, and then calls do. Keys must be sorted.
 func (qs *waitQueues) run(ctx context.Context, keys []string, do func() error) error {
 	for _, key := range keys {
 		slot := qs.adjustUsers(key, 1)

@@ -28,7 +28,7 @@ func (u *Update) readWriteContext(ctx context.Context, who identity.Principal, s
 func (u *Update) readWriteContextWith(ctx context.Context, who identity.Principal, stack string, more func(*pgx.Batch, *writeContext)) (d writeContext, err error) {
 	var b pgx.Batch
 	if last := u.tx.lastUnsent(); last != nil && last.SQL == sqlLockStackRow && stack == u.lockedStack {
-		last.Query(intoStack(&d.stack)) // a row lock returns the latest version of the row
+		last.Query(intoStack(&d.stack)) // reuse the queued row lock, whose result is the latest version of the stack's row
 	} else {
 		queueStackScope(&b, stack, &d.stack)
 	}

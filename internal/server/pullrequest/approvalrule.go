@@ -56,7 +56,7 @@ func (p *pass) findNewDependent(ctx context.Context, r *hosted.Rollout) (string,
 	}
 	var found commits.Result
 	merged, err := p.mergeEach(ctx, r.Head)
-	if merged != nil { // conflicts block the apply anyway
+	if merged != nil { // nil means a merge conflict, which blocks the apply anyway
 		found, err = p.compareCommits(ctx, tip, merged[0])
 	}
 	if isTemporary(ctx, err) {
@@ -67,7 +67,7 @@ func (p *pass) findNewDependent(ctx context.Context, r *hosted.Rollout) (string,
 	return r.FindUnplanned(found.Members), nil
 }
 
-// readCode stores in a rollout the edits that it makes to a commit of its base branch.
+// readCode stores in the rollout r the file edits that it makes relative to base, a commit of its base branch.
 func (p *pass) readCode(ctx context.Context, r *hosted.Rollout, base string) error {
 	files, err := p.readEditedFiles(ctx, r, base)
 	if isTemporary(ctx, err) {
@@ -97,7 +97,8 @@ func (p *pass) readEditedFiles(ctx context.Context, r *hosted.Rollout, base stri
 	return files, err
 }
 
-// readPushers never fails the pass for the forge's sake, because a person can still approve.
+// readPushers returns the users who pushed to the pull request's branch. An error from the forge is only logged,
+// because a person can still approve if the automatic approval rules cannot.
 func (p *pass) readPushers(ctx context.Context) (approvalrule.Pushers, error) {
 	pr := p.state.PullRequest
 	pushes, err := p.client.BranchPushes(ctx, pr)

@@ -47,7 +47,8 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 	return err
 }
 
-// compareApprovedPlans finds out which of the approved plans show all changes of the current ones.
+// compareApprovedPlans records, for each stack, which previously approved plans already contain every change of its
+// current plan.
 func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	for _, m := range p.state.Rollout.Members {
 		for _, earlier := range p.state.ListUncompared(m) {
@@ -66,7 +67,7 @@ func (p *pass) compareApprovedPlans(ctx context.Context) error {
 // plans, it also finds the stacks that the base branch has not changed since their code was announced.
 func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
 	for _, head := range p.state.Reviews.ListApprovedHeads(p.state.Rollout, p.state.PullRequest, p.state.PushedTip(), reviews) {
-		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
+		change, _ := p.compareWithHead(ctx, head) // ignore errors: after a force push, this replica may lack the approved commit
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -98,7 +99,8 @@ func (p *pass) compareWithAnnounced(ctx context.Context, earlier approval.Code) 
 	return p.compareCode(ctx, earlier.MergedWith, earlier.Commit, current)
 }
 
-// compareCode compares earlier, merged into base unless that is "", with current.
+// compareCode returns how the code of the commit current differs from that of the commit earlier. Unless base is "",
+// earlier is first merged into base.
 func (p *pass) compareCode(ctx context.Context, base, earlier, current string) (flow.CodeChange, error) {
 	aligned, err := p.source.AlignCode(ctx, base, earlier, current)
 	if aligned == "" || err != nil {
@@ -116,7 +118,8 @@ func (p *pass) compareCode(ctx context.Context, base, earlier, current string) (
 	if err != nil {
 		return flow.CodeChange{}, err
 	}
-	// A pull request that changes settings or policies could use them to hide a change.
+	// A pull request that changes settings or policies could use them to hide a code change, so its code never counts
+	// as unchanged.
 	trusted := !found.ChangesPolicies && p.state.Rollout.PolicyChange == nil
 	if !trusted || found.ChangesHooks || found.Graph == nil {
 		return flow.CodeChange{}, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// readBaseBranch reads what the pull request's base branch has pending.
+// readBaseBranch reads the changes on the pull request's base branch that have not been applied yet.
 func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 	branch, err := p.subjects.readRecord(ctx, flow.PushSubject(p.state.EnvBranch.Name))
 	if err == nil && forApply && branch.Push.Scanned != p.state.PushedTip() {
@@ -54,8 +54,8 @@ func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) 
 	return nil
 }
 
-// readNewCommits adds the changes of the commits that the base branch's subject has not scanned yet, as after a lost
-// webhook.
+// readNewCommits adds the changes of the base branch's commits that the branch's own reconciliation has not scanned
+// yet, as after a lost webhook.
 func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	repository, err := p.subjects.readRecord(ctx, "")
 	if err != nil {
@@ -63,7 +63,8 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	}
 	from := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.state.EnvBranch.Name))
 	to := p.state.PushedTip()
-	// The pull request's own merge commit is skipped, because its requirements are already known.
+	// If the base branch's tip is this pull request's own merge commit, stop at its parent, because the changes of that
+	// commit are already known.
 	if p.state.PullRequest.Merged && to == p.state.PullRequest.MergeCommit {
 		if to, err = p.source.Parent(ctx, to); err != nil {
 			return err
@@ -78,7 +79,8 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 		return err
 	}
 	branch.Push.AddUnreadChanges(flow.TipChanges{Unknown: err != nil, Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
-	if p.state.ReadsForRule && !p.state.PullRequest.Merged { // an approval rule would otherwise wait for the next poll
+	// have the base branch scanned now, or an approval rule would wait for the next poll
+	if p.state.ReadsForRule && !p.state.PullRequest.Merged {
 		return p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{OtherRef: p.state.EnvBranch.Name != ""})
 	}
 	return nil

@@ -22,7 +22,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	if scanned, err := p.Store.GraphCommit(ctx, p.state.Repository.ID); err != nil {
 		return err
 	} else if scanned != p.state.FetchedTip || len(p.state.Commands) > 0 {
-		// Allowing a takeover queues a command, which forces a new scan.
+		// A queued command forces a new scan even of an unchanged tip. Allowing the takeover of a stack queues one.
 		p.state.Consumed = len(p.state.Commands)
 		if broken = p.scanDefaultBranch(ctx); broken != nil && control.Retryable(broken) {
 			return broken
@@ -63,7 +63,7 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 	}
 
 	wanted := p.engine.workspaceNames(branch.States)
-	if branch.Missing != nil { // the next pass scans again
+	if branch.Missing != nil { // submodules or LFS files are missing, so return an error and let the next pass scan again
 		_, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted)
 		return cmp.Or(err, branch.Missing)
 	}

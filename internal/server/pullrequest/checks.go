@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// publishChecks writes the checks that have changed, as the commit's other pull requests allow.
+// publishChecks writes the changed checks to the forge. Checks belong to a commit, so it takes account of other pull
+// requests with the same head commit.
 func (p *publisher) publishChecks(ctx context.Context) (err error) {
 	checks := p.state.ListChecks()
 	if checks == nil {
@@ -23,7 +24,8 @@ func (p *publisher) publishChecks(ctx context.Context) (err error) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
 			return nil
 		} else if err != nil {
-			// Without the siblings' results, skip the checks that depend on them: only a wrong pass can do harm.
+			// The other pull requests with this head commit could not be read, so skip the checks that depend on their
+			// results. Only a check that wrongly passes can do harm.
 			checks = slices.DeleteFunc(checks, p.state.DependsOnSiblings)
 		}
 	}
@@ -37,8 +39,8 @@ func (p *publisher) publishChecks(ctx context.Context) (err error) {
 	return err
 }
 
-// readSiblings asks the forge, because the server may not have heard of a new pull request yet.
-// yield is as in [hosted.SelectSiblings].
+// readSiblings returns the other open pull requests with the same head commit. It asks the forge, because the server
+// may not have heard of a new pull request yet. yield is as in [hosted.SelectSiblings].
 func (p *publisher) readSiblings(ctx context.Context) (siblings []hosted.Sibling, yield bool, err error) {
 	open, err := p.client.OpenPullRequests(ctx)
 	if err != nil {
@@ -75,7 +77,7 @@ func (p *publisher) readCurrentRollout(ctx context.Context, pr forge.PullRequest
 // resetInheritedChecks makes the checks pending when a pull request is opened, reopened, retargeted or
 // pushed onto a commit that already has some. It precedes the scan, which takes time and can fail.
 func (p *publisher) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) error {
-	// First announce any reset that an interrupted pass has left unannounced.
+	// An interrupted pass may have reset the checks to pending without announcing it, so announce that first.
 	if err := p.announceReset(ctx, pr.Number); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ func (p *pass) readLinks(ctx context.Context) (_ []postgres.VCSLink, err error) 
 	return p.links, err
 }
 
-// linkedStacks must follow [pass.readLinks].
+// linkedStacks returns the repository's VCS links whose target is a stack. Call [pass.readLinks] first.
 func (p *pass) linkedStacks() []postgres.VCSLink {
 	return slices.DeleteFunc(slices.Clone(p.links), func(l postgres.VCSLink) bool { return l.Kind() != vcslink.Stack })
 }
@@ -39,7 +39,8 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 	return c, err
 }
 
-// reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/reference/vcs.md).
+// reconcileLinks handles pushes for the repository's VCS links: it starts runs of linked stacks, and publishes versions
+// of linked modules and policy sets (docs/reference/vcs.md).
 func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	s := &p.linked.Record
 	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.state.Repository, Source: p.source, Now: p.state.Now}
@@ -61,8 +62,8 @@ func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	return errors.Join(err, unpublished, p.saveSubject(ctx))
 }
 
-// settleClaims takes the linked stacks' directories from the repository's own stacks, and
-// has the open pull requests planned accordingly.
+// settleClaims excludes the directories of VCS-linked stacks from the repository's own stacks, and has the open pull
+// requests planned accordingly.
 func (p *pass) settleClaims(ctx context.Context) error {
 	if _, err := p.readLinks(ctx); err != nil {
 		return err

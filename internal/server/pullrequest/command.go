@@ -28,7 +28,8 @@ func (p *pass) fetchCommands(ctx context.Context, lastRead time.Time) ([]flow.Co
 	return commands, nil
 }
 
-// findAliases reads the default branch. A pull request's own aliases could point a reviewer's command at another stack.
+// findAliases resolves the stack aliases in commands, using the default branch's settings. A pull request's own aliases
+// could point a reviewer's command at another stack.
 func (p *pass) findAliases(ctx context.Context, commands []flow.Command) (err error) {
 	for i, c := range commands {
 		if c.Project.Name == "" {
@@ -139,8 +140,8 @@ func (p *pass) overrideRun(ctx context.Context, who identity.Principal, o flow.O
 	return p.readRuns(ctx, o.Member)
 }
 
-// acknowledgeCommand reacts to plans and applies. They may get no reply, and a change to the
-// sticky comment is easily missed. A failure is no reason to repeat the pass.
+// acknowledgeCommand adds a reaction to each comment with an accepted plan or apply command. Such a command may get no
+// reply, and a change to the sticky comment is easily missed. A failure is only logged.
 func (p *pass) acknowledgeCommand(ctx context.Context) {
 	reactions, ok := p.client.(forge.Reactions)
 	for i := 0; ok && i < len(p.state.Accepted); i++ {

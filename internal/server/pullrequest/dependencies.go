@@ -21,7 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// An engine reaches the outside only through the interfaces in this file, so that simtest can replace it.
+// An Engine uses the store, forges and system only through the interfaces in this file, so that package simtest can
+// replace them.
 
 // Store is the part of [postgres.Store] that an engine uses.
 type Store interface {

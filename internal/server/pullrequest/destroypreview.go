@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// addDestroyPreview gives a pull request's next rollout the deleted stacks whose destroys it previews.
+// addDestroyPreview adds the stacks that a pull request deletes to its next rollout, so that their destroy plans can be
+// previewed.
 func (p *pass) addDestroyPreview(ctx context.Context, next *hosted.Rollout) error {
 	s, needed := p.state.SelectDestroyPreview(next)
 	if !needed {
@@ -22,7 +23,7 @@ func (p *pass) addDestroyPreview(ctx context.Context, next *hosted.Rollout) erro
 	return err
 }
 
-// observeDestroyPreview reads the previews whose runs have changed.
+// observeDestroyPreview updates the destroy previews of deleted stacks from those of their runs that have changed.
 func (p *planReader) observeDestroyPreview(ctx context.Context, runs []hosted.RunProgress) error {
 	for _, m := range p.state.SelectChangedPreviews(runs) {
 		x, err := p.Control.Run(ctx, postgres.Server(), m.Run)

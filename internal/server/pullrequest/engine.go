@@ -20,7 +20,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/manual"
 )
 
-// An Engine is one replica's share of the work. Set the exported fields, then call Run.
+// An Engine reconciles the rollouts of connected repositories; each replica runs one. Set the exported fields, then
+// call Run.
 type Engine struct {
 	Control Control
 	Store   Store
@@ -30,8 +31,8 @@ type Engine struct {
 	Metrics *Metrics
 
 	Host   string        // of this server, as a cloud block names it
-	Poll   time.Duration // between searches for lost events
-	Manual manual.Site   // that comments and checks link to
+	Poll   time.Duration // interval between polls of the forge, which make up for lost webhooks
+	Manual manual.Site   // the documentation site that comments and checks link to
 
 	IssueReviewLink reviewLinker // nil unless the operator allows those links
 }
@@ -42,7 +43,7 @@ const (
 	passTimeout = 15 * time.Minute
 )
 
-// Run reconciles subjects until ctx ends.
+// Run reconciles repositories, pull requests and branches as they become due, until ctx ends.
 func (e *Engine) Run(ctx context.Context) {
 	wake, stop := e.Store.Listen(postgres.SubjectsTopic)
 	defer stop()
@@ -76,7 +77,7 @@ func (e *Engine) Run(ctx context.Context) {
 	e.Mirrors.Close()
 }
 
-// workOnSubject reconciles a subject under its lease, and schedules the next time.
+// workOnSubject reconciles a leased repository, pull request or branch, and schedules its next reconciliation.
 func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 	ctx, cancel := context.WithTimeout(running, passTimeout)
 	defer cancel()
@@ -111,7 +112,8 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 	}
 }
 
-// Reconcile makes one pass over a leased subject. It returns the time until the next one, or 0 to wait for an event.
+// Reconcile reconciles a leased repository, pull request or branch once. It returns the time until the next
+// reconciliation, or 0 to wait for an event.
 func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.Duration, err error) {
 	p := e.newPass(s)
 	if err = withRecovery(func() error { return p.reconcileSubject(ctx) }); err == nil {
@@ -134,7 +136,7 @@ func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.D
 	return min(time.Second<<min(s.Failures, 8), 4*e.Poll), err
 }
 
-// withRecovery keeps one bad commit from crashing every replica in turn.
+// withRecovery turns a panic into an error, so that one bad commit cannot crash every replica in turn.
 func withRecovery(fn func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

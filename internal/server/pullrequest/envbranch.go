@@ -27,8 +27,8 @@ func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b hosted.EnvBra
 	return hosted.EnvBranch{Name: name, Tip: tip, Base: tip}, nil
 }
 
-// selectEnvBranch directs the selection of a merge group or a drift check to its
-// environment branch. It reports false if there is nothing left to plan.
+// selectEnvBranch sets in s the environment branch that a merge group or a drift check is for. It reports false if
+// there is nothing left to plan.
 func (p *pass) selectEnvBranch(ctx context.Context, s *hosted.Selection, ref string) (ok bool, err error) {
 	switch {
 	case p.state.Kind == v1.RolloutMergeGroup:
@@ -47,8 +47,8 @@ func (p *pass) selectEnvBranch(ctx context.Context, s *hosted.Selection, ref str
 	return true, err
 }
 
-// startBranchDrift accompanies a drift check of the default branch with one for each
-// environment branch, whose stacks it leaves out.
+// startBranchDrift starts a drift check of each environment branch, because the default branch's drift check leaves out
+// their stacks.
 func (p *pass) startBranchDrift(ctx context.Context) error {
 	rules, err := p.readRules(ctx)
 	if err != nil {

@@ -53,7 +53,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	return nil
 }
 
-// awaitMergeable gives the forge three seconds to look for conflicts.
+// awaitMergeable waits up to three seconds for the forge to work out whether the pull request has merge conflicts.
 func (p *pass) awaitMergeable(ctx context.Context) {
 	for i := 0; i < 3 && p.state.PullRequest.Open && p.state.PullRequest.Mergeable == nil; i++ {
 		p.engine.System.Sleep(time.Second)
@@ -86,7 +86,7 @@ func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, review
 	return facts, nil
 }
 
-// evaluatePushGate checks an apply of a branch again, and carries out the requests.
+// evaluatePushGate re-evaluates the gate of a branch's apply in progress, and carries out the given commands.
 func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command) error {
 	if p.state.Rollout == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// offerPlans passes the plans that a push has not affected on to the next rollout.
+// offerPlans offers the next rollout the current plans that a push has not affected, so that it can reuse them.
 func (p *pass) offerPlans(ctx context.Context, next *hosted.Rollout) error {
 	last := p.state.Rollout
 	if last == nil || len(last.Reserved) == 0 {
@@ -17,7 +17,8 @@ func (p *pass) offerPlans(ctx context.Context, next *hosted.Rollout) error {
 	}
 	next.Previous = last.ID
 
-	// After a force push, this replica may be unable to get the earlier commit. In doubt, the stacks are planned.
+	// After a force push, this replica may be unable to fetch the earlier commit. If the commits cannot be compared, no
+	// plan is reused and the stacks are planned again.
 	planned, err := p.findPlannedCommit(ctx, next)
 	if err != nil {
 		return err
@@ -28,8 +29,8 @@ func (p *pass) offerPlans(ctx context.Context, next *hosted.Rollout) error {
 	return ctx.Err()
 }
 
-// keepPlan gives a stack the plan that an earlier rollout offered, instead of starting the new run n, if both have the
-// same inputs.
+// keepPlan reuses a stack's plan from an earlier rollout, instead of starting the new run n, if both have the same
+// inputs.
 func (p *pass) keepPlan(ctx context.Context, m *hosted.Member, n control.NewRun) (kept bool, _ error) {
 	if !p.state.WantsOffered(m) {
 		return false, nil

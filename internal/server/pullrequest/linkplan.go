@@ -85,7 +85,8 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *hosted.Rollout, links []
 	for _, l := range links {
 		directories = append(directories, l.Spec.Directory)
 	}
-	// These settings protect secrets from the pull request, whichever stack plans it.
+	// Read the base commit's settings for the linked directories: they protect secrets from the pull request, whichever
+	// stack plans it.
 	declared, err := p.source.Settings(ctx, r.BaseCommit, directories...)
 	if err != nil {
 		return err
@@ -112,7 +113,8 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *hosted.Rollout, links []
 	return nil
 }
 
-// storeArchiveOnce stores a link's files at a commit and sets digest, unless that is set.
+// storeArchiveOnce stores an archive of a VCS link's files at a commit, and sets *digest to its digest. It does nothing
+// if *digest is already set.
 func (p *pass) storeArchiveOnce(ctx context.Context, commit string, l vcslink.Link, digest *string) error {
 	if *digest != "" {
 		return nil

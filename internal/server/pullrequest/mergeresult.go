@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// resolveHead resolves a pull request as merged into its base. The merge that is already planned stays, until
-// the base changes the inputs of one of its stacks.
+// resolveHead returns a rollout for a pull request's head as merged into its base branch. It keeps the merge commit
+// that is already planned until the base changes the inputs of one of the rollout's stacks.
 func (p *pass) resolveHead(ctx context.Context) (*hosted.Rollout, error) {
 	s := p.state.SelectHead()
 	rules, err := p.readRules(ctx)
@@ -43,14 +43,15 @@ func (p *pass) resolveHead(ctx context.Context) (*hosted.Rollout, error) {
 	return p.resolveRollout(ctx, s)
 }
 
-// bringsSameChange reports whether the planned merge still stands for the head. It does not after a conflict, a
-// force push to the base, or the base's revert of a change that the head has too.
+// bringsSameChange reports whether the merge commit that was planned still represents the pull request's head. It does
+// not after a conflict, after a force push to the base branch, or if the base reverts a change that the head has too.
 func (p *pass) bringsSameChange(ctx context.Context) bool {
 	planned, err := p.findPlannedCommit(ctx, p.state.Rollout)
 	if err != nil {
 		return false
 	}
-	merged, _ := p.mergeEach(ctx, slices.Compact([]string{planned, p.state.Rollout.Head})...) // the new merge reports an error
+	// on an error the caller merges afresh, which reports it
+	merged, _ := p.mergeEach(ctx, slices.Compact([]string{planned, p.state.Rollout.Head})...)
 	if len(merged) < 2 {
 		return len(merged) == 1
 	}
@@ -70,14 +71,15 @@ func (p *pass) mergeEach(ctx context.Context, commits ...string) (merged []strin
 	return merged, nil
 }
 
-// mergeBase returns the commit that has the files of a selection, and notes in r how it was made.
+// mergeBase returns the commit to plan for s: its own commit, or the merge of that commit into s.MergeWith if that is
+// set. It records in r how the commit was made.
 func (p *pass) mergeBase(ctx context.Context, s hosted.Selection, r *hosted.Rollout) (string, error) {
 	if s.MergeWith == "" {
 		return s.Commit, nil
 	}
 	merge, err := p.source.Merge(ctx, s.MergeWith, s.Commit)
 	switch {
-	case err != nil && p.state.MayRetry(): // a forge can report a head before it serves the commit
+	case err != nil && p.state.MayRetry(): // retry: a forge can report a new head commit before it can be fetched
 		return "", problem.New(api.Unavailable, "cannot merge %.8s into its base: %w", s.Commit, err)
 	case err != nil:
 		return "", problem.New(api.Invalid, "cannot merge %.8s into its base: %w", s.Commit, err).WithHint("to try again, comment: assize plan")
@@ -96,7 +98,8 @@ func (p *pass) mergeBase(ctx context.Context, s hosted.Selection, r *hosted.Roll
 	return merge.Commit, nil
 }
 
-// findPlannedCommit returns the commit that has a rollout's files. Another replica may have made it.
+// findPlannedCommit returns the commit that a rollout planned. If that is a merge, it repeats the merge, because the
+// commit may exist only on another replica.
 func (p *pass) findPlannedCommit(ctx context.Context, r *hosted.Rollout) (string, error) {
 	if r.MergedWith == "" {
 		return r.Commit, nil
@@ -119,7 +122,8 @@ func (p *pass) compareWithPlanned(ctx context.Context, r *hosted.Rollout, commit
 // mergesBefore limits the search for earlier merges that are still to be applied.
 const mergesBefore = "~100"
 
-// readOtherMerges reads the pull requests that were merged around this one, while its merge's apply waits.
+// readOtherMerges reads the pull requests that were merged shortly before or after this one. It does so only while this
+// pull request waits to be applied after its merge.
 func (p *pass) readOtherMerges(ctx context.Context) error {
 	if !p.state.MergeApply || p.state.Rollout == nil || p.state.PullRequest.MergeCommit == "" {
 		p.state.ObserveOtherMerges(nil, nil)
@@ -151,7 +155,8 @@ func (p *pass) readOtherMerges(ctx context.Context) error {
 	return nil
 }
 
-// addUnreadMerges corrects the pull requests whose merge the server has not read yet, as after a late webhook.
+// addUnreadMerges updates those of the other pull requests that have been merged without the server having seen it yet,
+// as when a webhook is late.
 func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) error {
 	listOpen := sync.OnceValues(func() ([]forge.PullRequest, error) { return p.client.OpenPullRequests(ctx) })
 	for _, c := range others {
@@ -177,15 +182,17 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 	return nil
 }
 
-// resolveInTurn resolves a merge at its own commit instead of the tip, if the later commits keep its change
-// and are still to be applied. Its plans then have only the changes that its reviewers saw.
+// resolveInTurn returns a rollout that plans a merged pull request at its own merge commit instead of the branch's tip,
+// provided that the later commits keep its change and are still to be applied. Its plans then have only the changes
+// that its reviewers saw.
 func (p *pass) resolveInTurn(ctx context.Context, atTip hosted.Selection, parent string) (*hosted.Rollout, error) {
 	own := p.state.PullRequest.MergeCommit
 	if !p.state.IsInTurn() || parent == "" || atTip.Commit != p.state.PushedTip() {
 		return p.resolveRollout(ctx, atTip)
 	}
 	kept := false
-	fork, err := p.source.MergeBase(ctx, parent, p.state.PullRequest.Head) // after a rebase, the merge commit has only part of the change
+	// use the whole pull request: after a rebase merge, the merge commit has only part of the change
+	fork, err := p.source.MergeBase(ctx, parent, p.state.PullRequest.Head)
 	if err == nil {
 		kept, err = p.source.StillHas(ctx, p.state.PushedTip(), fork, p.state.PullRequest.Head)
 	}

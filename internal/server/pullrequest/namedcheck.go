@@ -4,7 +4,8 @@ import (
 	"context"
 )
 
-// observeNamedChecks reads the head's named checks, without the passes that a changed plan has ended.
+// observeNamedChecks reads the named checks of the head commit. It drops passed checks that a changed plan has
+// invalidated.
 func (p *planReader) observeNamedChecks(ctx context.Context) (err error) {
 	r := p.state.Rollout
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// observeSubject reads what has happened on the server since the last pass.
+// observeSubject reads what has happened on the server to a pull request or branch since its last reconciliation.
 func (p *pass) observeSubject(ctx context.Context) error {
 	if err := p.openLedger(ctx); err != nil {
 		return err
@@ -48,7 +48,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 	if err := p.plans.observeDestroyPreview(ctx, runs); err != nil {
 		return err
 	}
-	if applying { // an apply may have been granted since the stacks were read
+	if applying { // read the stacks again, since an apply may have been granted in the meantime
 		if err := p.stacks.readStacks(ctx); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (p *pass) readRuns(ctx context.Context, members ...*hosted.Member) error {
 	return nil
 }
 
-// observeWaits records why runs do not go on.
+// observeWaits records why each of the rollout's runs is waiting.
 func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err error) {
 	var waits map[string]wait.Wait
 	if len(p.state.Rollout.Keys(v1.StackPlanning, api.StackApplying)) > 0 {

@@ -35,14 +35,14 @@ type planReader struct {
 
 	compareRunInputs func(ctx context.Context, key, earlierRun, laterRun string) (sameConfiguration, sameFiles bool)
 
-	approved *hosted.Rollout // read on demand
+	approved *hosted.Rollout // the last approved rollout, cached by readApproved
 }
 
 // Limits of what a rollout stores of its plans, apart from the diffs.
 const (
-	changesMax  = 200 // per stack
-	findingsMin = 20  // per stack
-	findingsMax = 600 // shared by all stacks; more than a comment holds
+	changesMax  = 200 // resource changes per stack
+	findingsMin = 20  // policy findings that each stack may always keep
+	findingsMax = 600 // policy findings of all stacks together; more than a pull request comment can hold
 )
 
 // observePlan summarises a new plan and compares it with the reviewed one.
@@ -96,7 +96,8 @@ func (p *planReader) observePlan(ctx context.Context, m *hosted.Member, x *postg
 	return err
 }
 
-// inheritOverrides updates x if an overridden plan of its stack had the same changes.
+// inheritOverrides gives the run x the policy overrides of an earlier plan of the same stack, if that plan had the same
+// changes.
 func (p *planReader) inheritOverrides(ctx context.Context, m *hosted.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
 	id := p.state.SelectOverriddenRun(m, &x.Remote)
 	if id == "" {
@@ -136,7 +137,7 @@ func (p *planReader) storeReview(ctx context.Context, r *hosted.Rollout, m *host
 		m.Review = &v1.StackReview{}
 	} else {
 		m.Review = &v1.StackReview{SinceApproval: m.Review.SinceApproval}
-		trimDiffs(r) // otherwise the stack's earlier changes would count as repeated
+		trimDiffs(r) // drop the diffs of the stack's earlier plan, or its new changes would count as repetitions
 	}
 	if r.Diffs == nil {
 		r.Diffs = group.Diffs{}
@@ -156,7 +157,7 @@ func (p *planReader) storeReview(ctx context.Context, r *hosted.Rollout, m *host
 	if m.Review.ToolText, err = p.Control.ToolText(ctx, m.Run, room); err != nil && control.Retryable(err) {
 		return err
 	}
-	return nil // without the text, the comment links to it
+	return nil // not an error: without the tool's plan text, the comment links to it instead
 }
 
 // trimDiffs keeps the stored diffs within their limits.
@@ -197,8 +198,8 @@ func (p *planReader) readPlan(ctx context.Context, id string) (control.ForgePlan
 	return p.Control.ForgePlan(ctx, x)
 }
 
-// compareWithReviewed says why and where a plan exceeds that of the reviewed run. If it does not,
-// the reason is "". edited says that the plans are of different commits.
+// compareWithReviewed returns the reason why a plan goes beyond the reviewed run's plan, and the changes concerned. The
+// reason is "" if it does not. edited means that the two plans are of different commits.
 func (p *planReader) compareWithReviewed(ctx context.Context, m *hosted.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
 	reviewed, err := p.readPlan(ctx, reviewedRun)
 	if err != nil && problem.Code(err) == api.NotFound {
@@ -218,7 +219,7 @@ func (p *planReader) compareWithReviewed(ctx context.Context, m *hosted.Member, 
 	}
 	if differs != nil {
 		changes = group.Diffs(p.state.Rollout.Diffs).Add(planned.Since(reviewed, inputs), m.SummaryOnly)
-	} else if m.Replanned { // unknown values in the preview could hide this
+	} else if m.Replanned { // also compare state reads and variables, whose changes the preview's unknown values could hide
 		differs = cmp.Or(run.CompareStateReads(reviewed.Plan, planned.Plan, reviewed.UnusedOutputs),
 			run.CompareVariables(reviewed.Plan, planned.Plan, inputs.MayDiffer))
 	}

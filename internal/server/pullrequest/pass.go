@@ -15,10 +15,10 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// A pass is one reconciliation of a subject.
+// A pass is one reconciliation of a repository, pull request, branch or other [postgres.Subject].
 type pass struct {
 	state  flow.State
-	linked struct { // the record of the links' subject
+	linked struct { // the stored state when the pass follows the repository's VCS links
 		linkfollow.Record `json:"linked"`
 	}
 
@@ -29,13 +29,13 @@ type pass struct {
 	client  forge.Client
 	source  commits.Source
 
-	// Set by openRepository.
+	// openRepository sets the following helpers.
 	subjects  *subjectReader
 	plans     *planReader
 	stacks    *stackKeeper
 	publisher *publisher
 
-	// Read on demand.
+	// The following fields are read on first use.
 	links     []postgres.VCSLink
 	linksRead bool
 }
@@ -49,7 +49,7 @@ func (e *Engine) newPass(s postgres.Subject) *pass {
 // readClock updates the pass's current time. Call it after slow work, before the next decision.
 func (p *pass) readClock() { p.state.Now = p.engine.System.Now() }
 
-// storedRecord returns the part of p that is stored.
+// storedRecord returns the part of the pass's state that is saved in the database.
 func (p *pass) storedRecord() any {
 	if p.state.Subject == postgres.LinksSubject {
 		return &p.linked
@@ -92,14 +92,15 @@ func (p *pass) loadSubject(ctx context.Context) (err error) {
 	return nil
 }
 
-// reconcileSubject takes the steps of a pass (docs/architecture.md#decisions-about-pull-requests).
+// reconcileSubject runs the steps of one reconciliation of a repository, pull request or branch
+// (docs/architecture.md#decisions-about-pull-requests).
 func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 	if err := p.loadSubject(ctx); err != nil {
 		return err
 	}
 	kind, argument, _ := strings.Cut(p.state.Subject, "/")
 	p.state.Kind = kind
-	switch kind { // the subjects of the repository and of its links have no rollout
+	switch kind { // the passes over the repository itself and over its VCS links have no rollout
 	case "":
 		return p.reconcileRepository(ctx)
 	case postgres.LinksSubject:
@@ -156,7 +157,7 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	if r.Status == v1.RolloutPlanning || !r.Appliable() {
 		return nil
 	}
-	return p.Store.WakeRollouts(ctx, r) // the other rollouts' overlaps and locks have changed
+	return p.Store.WakeRollouts(ctx, r) // wake the other rollouts, because their overlaps and locks have changed
 }
 
 // retireRollout ends the current rollout, unless one of its applies is running.
@@ -173,7 +174,7 @@ func (p *pass) retireRollout(ctx context.Context, status string) (ended bool, er
 	return true, p.saveSubject(ctx)
 }
 
-// beginRollout makes r the subject's rollout.
+// beginRollout makes r the current rollout of the pull request or branch.
 func (p *pass) beginRollout(ctx context.Context, r *hosted.Rollout) error {
 	id := p.engine.System.NewRolloutID()
 	p.readClock()

@@ -16,7 +16,8 @@ type people struct {
 	err    error
 }
 
-// newPeople counts a trusted bot as a writer, and as the only member of a team with its name.
+// newPeople returns a cache of the forge's answers about write access and team membership. A trusted bot counts as
+// having write access, and as the only member of a team with its name.
 func (p *pass) newPeople(ctx context.Context) *people {
 	return &people{known: map[[2]string]bool{}, lookUp: func(team, login string) (yes bool, err error) {
 		if team == "" {

@@ -17,7 +17,8 @@ func (p *pass) queuePlans(ctx context.Context, next *hosted.Rollout) error {
 	return err
 }
 
-// observeQueue stops yielding to the pull requests that have had their turn.
+// observeQueue shortens the list of pull requests that this rollout waits for before it plans: it drops those at the
+// front that have had their turn.
 func (p *pass) observeQueue(ctx context.Context) error {
 	for r := p.state.Rollout; len(r.YieldsTo) > 0; {
 		first, err := p.subjects.readRecord(ctx, subjectOf(r.YieldsTo[0]))

@@ -25,7 +25,8 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 		err = cmp.Or(err, hintErr)
 	}
 	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.state.FetchedTip != "" {
-		if err := p.pollMergeQueue(ctx, queue); err != nil && ctx.Err() == nil { // must not hold up drift checks
+		// only log the error, so that it does not hold up drift checks
+		if err := p.pollMergeQueue(ctx, queue); err != nil && ctx.Err() == nil {
 			p.engine.Log.Warn("cannot poll the merge queue", "repository", p.state.Repository.Name, "error", err)
 		}
 	}
@@ -98,8 +99,9 @@ func (p *pass) findFootprintSince(ctx context.Context, earlier string) *stack.Fo
 	return p.addHistory(ctx, found.Footprint, earlier, p.state.FetchedTip)
 }
 
-// addHistory completes a scan's footprint with head's own commits and changes. A merge hides the changes
-// that the base has too, and the base may revert them.
+// addHistory adds head's own commits and changed paths to f, the record of what a pull request's scan depends on. A
+// scan of the merge result misses the changes that the base branch has too, and the base may later revert them. It
+// returns nil if the history cannot be read in full.
 func (p *pass) addHistory(ctx context.Context, f *stack.Footprint, base, head string) *stack.Footprint {
 	if f == nil {
 		return nil
@@ -123,7 +125,8 @@ func (p *pass) listOwnChanges(ctx context.Context, base, head string) ([]string,
 	return p.source.ChangedPaths(ctx, fork, head)
 }
 
-// hasAncestor is false if the mirror lacks one of the commits.
+// hasAncestor reports whether one commit is an ancestor of another. It is false if the local Git mirror lacks either
+// commit.
 func (p *pass) hasAncestor(ctx context.Context, commit, ancestor string) bool {
 	fork, err := p.source.MergeBase(ctx, commit, ancestor)
 	return err == nil && fork == ancestor

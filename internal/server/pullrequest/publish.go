@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
-// A publisher writes a subject's comments, checks and issues to the forge.
+// A publisher writes the comments, checks and issues of a pull request or branch to the forge.
 type publisher struct {
 	Store    Store
 	client   forge.Client
@@ -54,7 +54,7 @@ func (p *publisher) publishReplies(ctx context.Context) error {
 	return nil
 }
 
-// sendReply creates a comment, unless it is a notification that the pull request already has.
+// sendReply creates a pull request comment, unless the comment is a notification that has already been posted.
 func (p *publisher) sendReply(ctx context.Context, number int, text string) error {
 	if !flow.IsNotification(text) {
 		_, err := p.client.CreateComment(ctx, number, text)

@@ -27,7 +27,8 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	} else if err != nil {
 		return err
 	}
-	// Later pushes to its branch are not part of a merge, although Gitea reports them as the head.
+	// Keep the head commit that was merged. Gitea reports later pushes to a merged pull request's branch as its head,
+	// but they are not part of the merge.
 	if p.state.PullRequest.Merged {
 		pr.Head = p.state.PullRequest.Head
 	} else if pr.Merged && pr.Head != p.state.PullRequest.Head {
@@ -48,7 +49,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 		return err
 	}
 	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.state.RefuseUnevaluated(commands) {
-		if errSave := p.saveSubject(ctx); errSave != nil { // the replies would confirm commands that are not stored
+		if errSave := p.saveSubject(ctx); errSave != nil { // send no replies, which would confirm commands that are not stored
 			return errors.Join(err, errSave)
 		}
 		return errors.Join(err, p.publisher.publishReplies(ctx), p.saveSubject(ctx))
@@ -142,7 +143,8 @@ func (p *pass) confirmUnmerged(ctx context.Context) error {
 	return err
 }
 
-// findBaseTip fetches the head and the default branch, unless the tip that the repository's own pass saw is recent enough.
+// findBaseTip fetches the pull request's head and the default branch. It skips the fetch if the default branch's tip
+// from the repository's last reconciliation is recent enough.
 func (p *pass) findBaseTip(ctx context.Context, applies []flow.Command) (err error) {
 	if r := p.state.Rollout; p.state.OnlyDisplays(applies) {
 		p.state.FetchedTip, err = p.Store.GraphCommit(ctx, p.state.Repository.ID)
@@ -227,7 +229,8 @@ func (p *pass) close(ctx context.Context) error {
 	return cmp.Or(unlockErr, dropErr)
 }
 
-// autoMerge runs after the checks are published, because branch protection waits for assize/apply.
+// autoMerge merges the pull request if that is due. Call it after the checks are published, because branch protection
+// waits for the assize/apply check.
 func (p *pass) autoMerge(ctx context.Context) error {
 	due, refusals := p.state.DecideMerge()
 	if !due {

@@ -36,7 +36,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 	return p.evaluatePushGate(ctx, requests)
 }
 
-// followTip adds the stacks that have changed since the last tip.
+// followTip adds to a branch's pending stacks those that have changed since its last scanned commit.
 func (p *pass) followTip(ctx context.Context) error {
 	found, err := p.compareCommits(ctx, p.state.Push.Scanned, p.state.PushedTip())
 	changes := flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed}
@@ -71,7 +71,7 @@ func (p *pass) followSettings(ctx context.Context) error {
 	return err
 }
 
-// refreshPush replaces the rollout if it does not hold exactly the pending stacks.
+// refreshPush replaces a branch's rollout if its stacks are not exactly those that still have to be applied.
 func (p *pass) refreshPush(ctx context.Context) error {
 	if !p.state.Push.IsTipReadable(p.state.Rollout, p.state.PushedTip()) {
 		return nil
@@ -114,7 +114,8 @@ func (p *pass) retirePush(ctx context.Context) (ended bool, err error) {
 	return true, p.stacks.unlockStacks(ctx, p.state.HeldStacks())
 }
 
-// resolvePush returns a rollout of some stacks under the settings and policies of the tip.
+// resolvePush returns a rollout of some of a branch's stacks, which uses the settings and policies of the default
+// branch's tip.
 func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*hosted.Rollout, error) {
 	next, err := p.resolveRollout(ctx, hosted.Selection{Commit: commit, Trusted: p.state.FetchedTip, Tracked: keys, EnvBranch: p.state.EnvBranch})
 	if err != nil {
@@ -124,8 +125,8 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 	return next, p.plans.checkDestroys(ctx, next)
 }
 
-// reportUnreadableTip starts a failed rollout. The next tip is compared with the last readable
-// one, so no change is missed.
+// reportUnreadableTip starts a failed rollout to report that the branch's newest commit cannot be scanned. The next
+// commit is compared with the last readable one, so no change is missed.
 func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
 	head, err := p.source.Graft(ctx, p.state.PushedTip(), p.state.Push.Scanned)
 	chosen := p.state.SelectChanges(p.state.Push.Scanned, head)

@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// announceEnvPushes is [pass.announcePush] for the environment branches.
+// announceEnvPushes queues a push command for each environment branch whose tip has changed, as [pass.announcePush]
+// does for the default branch.
 func (p *pass) announceEnvPushes(ctx context.Context) error {
 	names := slices.Collect(maps.Keys(p.state.BranchTips))
 	if p.state.BranchesAt != p.state.FetchedTip {
@@ -56,7 +57,7 @@ func (p *pass) recordEnvStates(ctx context.Context) error {
 	recorded := map[string]string{}
 	for name, tip := range p.state.BranchTips {
 		if tip != p.state.StatesAt[name] {
-			// Other errors are ignored here, because the branch's rollouts report them.
+			// Only temporary errors are returned. The environment branch's own rollouts report the others.
 			if err := p.recordStatesOf(ctx, name); isTemporary(ctx, err) && p.state.MayRetry() {
 				return err
 			}
@@ -98,8 +99,8 @@ func (p *pass) wakePullRequests(ctx context.Context, base string) error {
 	return err
 }
 
-// fetchPushedBranch fetches the default branch and the subject's environment branch, if it has one. If the environment
-// branch has been deleted or is no longer listed, it ends the rollout and reports false.
+// fetchPushedBranch fetches the default branch and the environment branch that is being reconciled, if any. If the
+// environment branch has been deleted or is no longer listed, it ends the rollout and reports false.
 func (p *pass) fetchPushedBranch(ctx context.Context, name string) (found bool, err error) {
 	if _, err := p.fetchRefs(ctx); err != nil || name == "" {
 		return err == nil, err
@@ -118,8 +119,8 @@ func (p *pass) fetchPushedBranch(ctx context.Context, name string) (found bool, 
 	return false, err
 }
 
-// announcePush tells the default branch's subject of a new tip. The first tip that the server
-// sees is no push, so connecting a repository plans none of its history.
+// announcePush queues a push command for the default branch when it has a new tip. The first tip that the server sees
+// does not count as a push, so connecting a repository plans none of its history.
 func (p *pass) announcePush(ctx context.Context) error {
 	if p.state.Tip == "" || p.state.Tip == p.state.FetchedTip {
 		return nil

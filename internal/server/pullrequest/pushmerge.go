@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// readMerges tells the branch's subject what its pull requests have applied or left behind. It
+// readMerges updates a branch's pending stacks with what its merged pull requests have applied or left unapplied. It
 // reports false while a merge is still being handled.
 func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	contributors, settled, err := p.readContributors(ctx)
@@ -81,7 +81,7 @@ func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, sett
 	return found, !p.state.AwaitsMerges(found), nil
 }
 
-// unchangedSince returns the keys of a rollout's stacks that are the same at the tip.
+// unchangedSince returns the keys of a rollout's stacks that have not changed between its commit and the branch's tip.
 func (p *pass) unchangedSince(ctx context.Context, r *hosted.Rollout) ([]string, error) {
 	if err := p.ensureCommit(ctx, r); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (p *pass) unchangedSince(ctx context.Context, r *hosted.Rollout) ([]string,
 	if isTemporary(ctx, err) {
 		return nil, err
 	} else if err != nil {
-		return nil, nil // in doubt, they are planned
+		return nil, nil // if the commits cannot be compared, every stack counts as changed and is planned
 	}
 	changed := hosted.Rollout{Members: found.Members}
 	return slices.DeleteFunc(r.Keys(), func(key string) bool {

@@ -46,7 +46,8 @@ func (e *Engine) ReplayRules(ctx context.Context, r *hosted.Rollout, rules []set
 func (p *pass) readPastFacts(ctx context.Context, r *hosted.Rollout, pr forge.PullRequest) error {
 	base := cmp.Or(r.MergedWith, r.EnvBranch.Base, r.BaseCommit)
 	if _, absent := p.source.SameFiles(ctx, base, r.Commit); absent != nil {
-		_, _, _ = p.source.Fetch(ctx, p.client.HeadRef(pr), "refs/heads/"+pr.Base) // the decision says if the files are still missing
+		// if the fetch fails, the replayed decision reports the missing files
+		_, _, _ = p.source.Fetch(ctx, p.client.HeadRef(pr), "refs/heads/"+pr.Base)
 	}
 	if err := p.readCode(ctx, r, base); err != nil {
 		return err
@@ -59,7 +60,7 @@ func (p *pass) readPastFacts(ctx context.Context, r *hosted.Rollout, pr forge.Pu
 		case o == nil:
 		case o.Obstacle == approvalrule.NoPlan:
 			m.Outline = nil
-		case o.HiddenRead == approvalrule.Untraced: // earlier releases traced no plan
+		case o.HiddenRead == approvalrule.Untraced: // earlier releases did not trace plans for hidden reads and edits
 			o.HiddenEdit, o.HiddenRead = "", ""
 		}
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// resolveRollout returns a rollout that has not started. A fault of the commit is its Error.
+// resolveRollout builds a new, unstarted rollout for a commit. A problem with the commit itself is reported in the
+// rollout's Error field.
 func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.Rollout, error) {
 	claims, err := p.readClaims(ctx)
 	if err != nil {
@@ -24,7 +25,8 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 		Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
 		Link: func(r *hosted.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
 	for key, linked := range p.state.Stacks {
-		// A stack that a pull request has applied is expected to differ from the default branch.
+		// A drift check skips a stack that a pull request has applied and still holds, because it is expected to differ
+		// from the default branch.
 		if p.state.Kind == v1.RolloutDrift && linked.LockedBy != 0 {
 			request.Skip = append(request.Skip, key)
 		}
@@ -64,7 +66,7 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 	return r, err
 }
 
-// linkStacks gives the members and their dependencies stacks on the server.
+// linkStacks finds or creates a server stack for each stack of the rollout and for their dependencies.
 func (p *pass) linkStacks(ctx context.Context, r *hosted.Rollout, found commits.Result) (err error) {
 	wanted := p.engine.workspaceNames(found.States)
 	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted); err != nil {
@@ -116,7 +118,8 @@ func (e *Engine) workspaceNames(states map[string]stack.State) map[string]string
 	return names
 }
 
-// fetchRefs sets the default branch and its tip, and returns the commits of further refs.
+// fetchRefs fetches the default branch and records its name and tip in the pass's state. It also fetches refs, and
+// returns their commits.
 func (p *pass) fetchRefs(ctx context.Context, refs ...string) ([]string, error) {
 	branch, fetched, err := p.source.Fetch(ctx, refs...)
 	if err == nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// resolveWithOperations returns the pull request's next rollout, in which stacks have
-// their operations and the deleted ones that are to be destroyed are members.
+// resolveWithOperations returns the pull request's next rollout, with the special operations requested for its stacks.
+// The rollout includes the deleted stacks that are to be destroyed.
 func (p *pass) resolveWithOperations(ctx context.Context) (*hosted.Rollout, error) {
 	r, err := p.resolvePullRequest(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ func (p *pass) readMergeParent(ctx context.Context, next *hosted.Rollout, atMerg
 	return nil
 }
 
-// findReverts marks the stacks of a merge as behind if they have changed since.
+// findReverts marks the stacks of a merged pull request as behind the branch if later commits have changed them.
 func (p *pass) findReverts(ctx context.Context, next *hosted.Rollout) error {
 	if !p.state.MayHideRevert(next) {
 		return nil
@@ -115,7 +115,8 @@ func (p *pass) findReverts(ctx context.Context, next *hosted.Rollout) error {
 	if isTemporary(ctx, err) {
 		return err
 	} else if err != nil {
-		later.Members = next.Members // in doubt, the tip is planned
+		// if the comparison fails, treat every stack as changed since the merge, so the tip is planned
+		later.Members = next.Members
 	}
 	flow.MarkBehind(next, later.Members, later.Removed)
 	return nil

@@ -20,8 +20,9 @@ import (
 
 const compareTimeout = 20 * time.Second
 
-// ChangedRepositories compares the stored refs of all repositories, or of those with a name, with the refs on their
-// forges. No subject is reconciled during the pause after a restore, so the stored refs are still those of the backup.
+// ChangedRepositories compares the stored Git refs of all repositories, or of those with the given name, with the refs
+// on their forges. Nothing is reconciled while the server is paused after a restore, so the stored refs are still those
+// of the backup.
 func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.RestoredRepository, error) {
 	followed, err := e.Store.FollowedRepositories(ctx, name)
 	if err != nil {
@@ -53,7 +54,8 @@ func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.Res
 	return slices.DeleteFunc(all, func(r v1.RestoredRepository) bool { return len(r.Refs) == 0 && r.Error == "" }), nil
 }
 
-// readChangedRefs may return some changes together with an error.
+// readChangedRefs returns the differences between a repository's stored refs and the forge's. It may return some of
+// them together with an error.
 func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepository) (_ []v1.ChangedRef, err error) {
 	if err := p.Store.DecodeRecord(f.Record, &p.state.Record); err != nil {
 		return nil, err

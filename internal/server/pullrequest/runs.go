@@ -70,7 +70,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		return err
 	}
 	if err := p.stopRuns(ctx); err != nil || r.Busy() {
-		p.state.ScheduleAfter(p.state.Poll) // a deleted stack's runs end without an event
+		p.state.ScheduleAfter(p.state.Poll) // poll, because the runs of a deleted stack end without an event
 		return err
 	}
 	unlockErr := p.stacks.releaseStacks(ctx, p.state.FinishedLocks())
@@ -81,7 +81,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 // startRuns returns the refusals of the stacks whose runs are paused, by key. A later pass tries them again.
 func (p *pass) startRuns(ctx context.Context, members []*hosted.Member) (map[string]error, error) {
 	paused := map[string]error{}
-	outputs := preview.Pending{} // shared, because many stacks read the same few
+	outputs := preview.Pending{} // one cache for all stacks, because many of them read the same few upstream outputs
 	for _, m := range members {
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
@@ -97,7 +97,7 @@ func (p *pass) startRuns(ctx context.Context, members []*hosted.Member) (map[str
 			m.Status = api.StackFailed
 			m.Error = control.Describe(err)
 			m.Run = ""
-			p.state.ScheduleAfter(1) // its dependents are now blocked
+			p.state.ScheduleAfter(1) // reconcile again at once, because the failed stack's dependents are now blocked
 		}
 	}
 	return paused, nil
@@ -136,7 +136,7 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 	}
 	applyOperation(&n, m)
 	addCheckInputs(&n, r, m)
-	if m.Linked { // a linked stack is planned where its other runs execute
+	if m.Linked { // a stack with a VCS link is planned where its other runs execute
 		n.Rollout.Linked = true
 		n.Rollout.Executor = forge.Sandbox
 	}
@@ -164,7 +164,7 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 		}
 	}
 	if x.NeedsAttempt() == "" {
-		p.state.ScheduleAfter(1) // an earlier pass created it
+		p.state.ScheduleAfter(1) // an earlier pass created the run and it has no work pending, so read its result at once
 	}
 	return nil
 }
@@ -210,7 +210,8 @@ func (p *pass) reviewedVariables(ctx context.Context, m *hosted.Member) (map[str
 	defer release()
 
 	reviewed, err := p.plans.readPlan(ctx, m.Run)
-	if err != nil && problem.Code(err) == api.NotFound { // the later comparison of the plans reports a missing plan
+	// no error here: the later comparison of the two plans reports that this one is missing
+	if err != nil && problem.Code(err) == api.NotFound {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
@@ -222,7 +223,8 @@ func (p *pass) reviewedVariables(ctx context.Context, m *hosted.Member) (map[str
 	return values, nil
 }
 
-// stopRuns races with the grant of an apply, which wins or loses atomically.
+// stopRuns stops the runs of a rollout that is ending. An apply may be granted at the same moment; either the stop or
+// the grant wins, atomically.
 func (p *pass) stopRuns(ctx context.Context) error {
 	r := p.state.Rollout
 	if r.Previous != "" {
@@ -275,10 +277,12 @@ func (p *pass) applyRequester() identity.Principal {
 	return who
 }
 
-// applyOperation makes a new run carry out its stack's operation, for the users who asked for its plan.
+// applyOperation sets on a new run the special operation, if any, that was requested for its stack, and records the
+// users who asked for the plan.
 func applyOperation(n *control.NewRun, m *hosted.Member) {
 	n.Rollout.Starters = m.Starters
-	if m.Operation == nil || m.AppliedAt > 0 { // the plan that releases moved objects must not repeat it
+	// after an apply, the follow-up plan that releases moved objects must not repeat the operation
+	if m.Operation == nil || m.AppliedAt > 0 {
 		return
 	}
 	o := *m.Operation
@@ -293,7 +297,7 @@ func applyOperation(n *control.NewRun, m *hosted.Member) {
 	}
 }
 
-// addCheckInputs tells a new run and its checks how its code differs from the base.
+// addCheckInputs gives a new run the facts that its checks need about how its code differs from the base branch.
 func addCheckInputs(n *control.NewRun, r *hosted.Rollout, m *hosted.Member) {
 	n.Changed = r.Changed
 	n.Ignores = r.Ignores

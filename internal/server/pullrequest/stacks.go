@@ -11,21 +11,22 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A stackKeeper reads, locks and renames the server's stacks for a subject.
+// A stackKeeper reads, locks and renames the server's stacks on behalf of one pull request or branch.
 type stackKeeper struct {
 	Store   Store
 	subject *postgres.Subject
 	state   *flow.State
 }
 
-// dropLinks unlinks the server's stacks whose directories existed only in a retired rollout.
+// dropLinks unlinks from the repository the server stacks whose directories existed only in a pull request's rollout
+// that has ended unmerged.
 func (k *stackKeeper) dropLinks(ctx context.Context) error {
 	if k.state.Rollout == nil || k.state.PullRequest.Merged {
 		return nil
 	}
 	var keys []string
 	for _, m := range k.state.Rollout.Members {
-		if !m.HasHistory { // a deleted stack's link ties its state to its requirements
+		if !m.HasHistory { // keep a deleted stack's link, which ties its state to its requirements
 			keys = append(keys, m.Key)
 		}
 	}
@@ -60,7 +61,8 @@ func (k *stackKeeper) lockAndApply(ctx context.Context, a *flow.Apply) error {
 }
 
 func (k *stackKeeper) lockStacks(ctx context.Context, a *flow.Apply) (locked bool, err error) {
-	if len(k.state.Rollout.Members.Lockable(a.Selected)) == 0 { // the apply only plans unchanged readers again
+	// nothing to lock: the apply only replans unchanged stacks that read others' outputs
+	if len(k.state.Rollout.Members.Lockable(a.Selected)) == 0 {
 		return true, nil
 	}
 	if err := k.recordStates(ctx, k.state.SelectLockedStates(a)); err != nil {
@@ -69,7 +71,7 @@ func (k *stackKeeper) lockStacks(ctx context.Context, a *flow.Apply) (locked boo
 	if locked, err = k.Store.LockStacks(ctx, k.state.Repository, *k.subject, k.state.Rollout, a.Selected); !locked || err != nil {
 		return false, err
 	}
-	return true, k.readStacks(ctx) // the apply may end, and unlock, in this pass
+	return true, k.readStacks(ctx) // read the new locks, because the apply may end and release them in this same pass
 }
 
 func (k *stackKeeper) recordStates(ctx context.Context, states map[string]stack.State) error {
@@ -87,21 +89,21 @@ func (k *stackKeeper) readStacks(ctx context.Context) (err error) {
 	return err
 }
 
-// completeRenames gives the renamed stacks of a merged pull request their states.
+// completeRenames moves the states of the stacks that a merged pull request has renamed to their new keys.
 func (k *stackKeeper) completeRenames(ctx context.Context) error {
 	for _, m := range k.state.SelectRenames() {
 		if moved, err := k.Store.RenameRepositoryStack(ctx, k.state.Repository, *k.subject, m.MovedFrom, m.Key); err != nil {
 			return err
 		} else if !moved && !m.DeclaresRename() {
-			// The branch's subject may have completed the rename first.
+			// The state did not move. The reconciliation of the base branch may have completed the rename first.
 			k.state.ReportUnmoved(m)
 		}
 	}
 	return k.readStacks(ctx)
 }
 
-// completeLateRenames gives the renamed stacks of a branch's commit the states that are still under their former keys.
-// It reports whether it moved any state.
+// completeLateRenames handles the stacks that a branch's commit has renamed but whose states are still under the former
+// keys: it moves those states to the new keys. It reports whether it moved any state.
 func (k *stackKeeper) completeLateRenames(ctx context.Context, commit string, members []*hosted.Member) (renamed bool, _ error) {
 	late := k.state.SelectLateRenames(commit, members)
 	if len(late) == 0 {
@@ -127,7 +129,7 @@ func (k *stackKeeper) completeLateRenames(ctx context.Context, commit string, me
 	return renamed, k.readStacks(ctx)
 }
 
-// releaseStacks unlocks the stacks of a subject that has finished with them.
+// releaseStacks unlocks the stacks that a pull request or branch has finished with.
 func (k *stackKeeper) releaseStacks(ctx context.Context, keys []string) error {
 	if rechecks := k.state.SelectRechecks(keys); len(rechecks) > 0 {
 		if err := k.Store.QueueSubject(ctx, k.state.Repository.ID, k.state.MergedSubject(), rechecks...); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A subjectReader reads the records and rollouts that a repository's subjects have stored.
+// A subjectReader reads the stored reconciliation state and rollouts of a repository's pull requests and branches.
 type subjectReader struct {
 	Store      Store
 	repository string // ID
@@ -46,7 +46,7 @@ func (sr *subjectReader) readRolloutOrEmpty(ctx context.Context, id string) (*ho
 	return &hosted.Rollout{}, nil
 }
 
-// readRecord returns another subject's record, which may be empty.
+// readRecord returns the stored reconciliation state of another pull request or branch. It may be empty.
 func (sr *subjectReader) readRecord(ctx context.Context, subject string) (*flow.Record, error) {
 	record := &flow.Record{}
 	stored, err := sr.Store.SubjectRecords(ctx, sr.repository, subject)

@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-// failTakeovers fails, without a run, the members that name a stack which the repository may
-// not use (docs/reference/forges.md#existing-stacks). The other members go on.
+// failTakeovers marks a rollout's stacks as failed, without a run, if they name an existing server stack that the
+// repository may not use (docs/reference/forges.md#existing-stacks). The rollout's other stacks continue.
 func (k *stackKeeper) failTakeovers(ctx context.Context, r *hosted.Rollout, wanted map[string]string) error {
 	missing := map[string]string{}
 	for _, m := range r.Members {

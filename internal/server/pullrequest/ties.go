@@ -14,9 +14,10 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file gathers the facts of the rollout check (docs/reference/rollouts.md#the-rollout-check).
+// This file gathers the facts that the rollout check evaluates (docs/reference/rollouts.md#the-rollout-check).
 
-// checkDestroys orders a new rollout's destroys, if it has any.
+// checkDestroys orders the stacks that a new rollout destroys by their dependents, and fails those that cannot be
+// destroyed.
 func (p *planReader) checkDestroys(ctx context.Context, r *hosted.Rollout) error {
 	if !slices.ContainsFunc(r.Members, (*hosted.Member).Destroys) {
 		return nil
@@ -29,7 +30,8 @@ func (p *planReader) checkDestroys(ctx context.Context, r *hosted.Rollout) error
 	return nil
 }
 
-// observeTies reads the facts that can change between a plan and its apply.
+// observeTies reads the facts about other stacks that can change between a plan and its apply, such as which of them
+// manage the objects that the plan destroys.
 func (p *planReader) observeTies(ctx context.Context) error {
 	r := p.state.Rollout
 	if !r.Appliable() || r.Stale {
@@ -59,7 +61,7 @@ func (p *planReader) observeDependents(ctx context.Context, r *hosted.Rollout) e
 		}
 
 		for i, d := range m.Ties.Dependents {
-			if r.Member(d.Key) != nil { // the dependent's own plan decides
+			if r.Member(d.Key) != nil { // the dependent stack is in this rollout, so its own plan decides
 				continue
 			}
 			empty, err := p.isEmpty(ctx, d)
@@ -78,12 +80,14 @@ func (p *planReader) isEmpty(ctx context.Context, d hosted.Dependent) (bool, err
 		return empty || (!seen && d.OnlyServer), err
 	}
 
-	// The dependent's state may be in a stack that the repository has not been allowed to take over.
+	// The dependent stack's state may be in an existing server stack that the repository has not been allowed to take
+	// over. In that case it does not count as empty.
 	withheld, err := p.Store.WithheldStacks(ctx, p.state.Repository, map[string]string{d.Key: ""})
 	return d.OnlyServer && len(withheld) == 0, err
 }
 
-// observeObjects reads a new plan again only if objects enter or leave its state.
+// observeObjects records the cloud objects that a stack's new plan destroys, imports or forgets. It reads the plan only
+// if the summary shows any.
 func (p *planReader) observeObjects(ctx context.Context, m *hosted.Member) error {
 	t := &m.Ties
 	planned := m.HasPlan() || m.Is(api.StackRefused, api.StackUnchanged)
@@ -101,12 +105,12 @@ func (p *planReader) observeObjects(ctx context.Context, m *hosted.Member) error
 
 		if planned, err := p.readPlan(ctx, m.Run); err == nil {
 			objects = inventory.ObjectsOfPlan(planned.Plan)
-		} else if problem.Code(err) != api.NotFound { // an expired plan cannot be applied
+		} else if problem.Code(err) != api.NotFound { // a missing plan has expired and cannot be applied, so it can be ignored
 			return err
 		}
 	}
 
-	if m.SummaryOnly { // instance keys are values
+	if m.SummaryOnly { // instance keys can reveal values, which a summary must not show
 		for object, address := range objects.Destroyed {
 			objects.Destroyed[object] = rollout.WithoutKeys(address)
 		}
@@ -122,8 +126,9 @@ func (p *planReader) observeObjects(ctx context.Context, m *hosted.Member) error
 	return nil
 }
 
-// suggestMoves reads the plans again, because their values may be secret, and a rollout must not store them.
-// It warns even if it fails, because a new rollout is saved regardless.
+// suggestMoves adds warnings about resources that appear to move between stacks. It reads the plans again, because
+// their values may be secret and a rollout must not store them. It adds the warnings even if it returns an error,
+// because a new rollout is saved regardless.
 func (p *planReader) suggestMoves(ctx context.Context) (failed error) {
 	var stacks []statemove.Turnover
 	for _, m := range p.state.SelectMoveCandidates() {
@@ -137,7 +142,8 @@ func (p *planReader) suggestMoves(ctx context.Context) (failed error) {
 	return failed
 }
 
-// readTurnover returns the stored addresses together with any error.
+// readTurnover returns the resources that a stack's plan creates and destroys. If the plan cannot be read, it returns
+// the addresses stored in the rollout together with the error.
 func (p *planReader) readTurnover(ctx context.Context, m *hosted.Member) (statemove.Turnover, error) {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
@@ -148,7 +154,7 @@ func (p *planReader) readTurnover(ctx context.Context, m *hosted.Member) (statem
 	return m.Turnover(planned.Plan), err
 }
 
-// observeKeepers looks the objects up in the Explorer's index.
+// observeKeepers records which stacks manage the given cloud objects, according to the Explorer's index.
 func (p *planReader) observeKeepers(ctx context.Context, objects []string) error {
 	r := p.state.Rollout
 	if len(objects) == 0 {
@@ -180,11 +186,12 @@ func (p *planReader) observeKeepers(ctx context.Context, objects []string) error
 	return nil
 }
 
-// keysByStack maps the IDs of the repository's stacks to their keys, or to "" for those that were
-// renamed or deleted. The index still has their last objects.
+// keysByStack maps the IDs of the repository's stacks to their keys, or to "" for those that were renamed or deleted.
+// The Explorer's index still lists the objects that those stacks last managed.
 func (p *planReader) keysByStack(ctx context.Context) (map[string]string, error) {
 	present := map[string]bool{}
-	for _, commit := range []string{p.state.Rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
+	// also read the default branch's graph, since the rollout's commit may lack its newest stacks
+	for _, commit := range []string{p.state.Rollout.Commit, ""} {
 		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.state.Repository.ID, commit)
 		if err != nil && problem.Code(err) != api.NotFound {
 			return nil, err
@@ -197,7 +204,8 @@ func (p *planReader) keysByStack(ctx context.Context) (map[string]string, error)
 	keys := map[string]string{}
 	for key, s := range p.state.Stacks {
 		keys[s.Stack] = ""
-		// A stack that the branch lacks still counts if it was applied, by the pull request that adds it.
+		// A stack that is missing from the branch keeps its key if it has been applied, as by an unmerged pull request
+		// that adds it.
 		if present[key] || s.Applied {
 			keys[s.Stack] = key
 		}

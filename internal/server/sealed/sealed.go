@@ -26,7 +26,7 @@ type Location struct {
 	Field string // the table and the column, such as "variables.value"
 }
 
-// encode includes the ID's length, so that the encoding is unambiguous.
+// encode returns the location as bytes. They include the ID's length, so that the encoding is unambiguous.
 func (p Location) encode() []byte { return fmt.Appendf(nil, "%d:%s/%s", len(p.ID), p.ID, p.Field) }
 
 // Encrypt encrypts a secret for a place (docs/reference/secrets.md#encryption). An oversized secret is a

@@ -93,7 +93,8 @@ func (s Settings) identifyUser(token claims, userinfo func() (claims, error)) (p
 		info, err = nil, problem.New(api.Forbidden, "the identity provider's userinfo response does not match the ID token")
 	}
 	if verified, stated := info.emailVerified(); stated && !hasEmail {
-		v.Email, v.Verified = info.stringClaim("email"), verified // always from the same source
+		// the address and its verified flag must come from the same response
+		v.Email, v.Verified = info.stringClaim("email"), verified
 	}
 	if !hasGroups {
 		v.Groups, v.GroupsErr = info.readGroups(name)

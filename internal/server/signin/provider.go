@@ -70,7 +70,7 @@ type visit struct {
 	Next   string // for a web UI sign-in instead, the page to return to
 }
 
-// deriveValue returns a value unique to this visit and purpose.
+// deriveValue derives a value for one purpose from the secret of this sign-in attempt.
 func (v visit) deriveValue(purpose string) string {
 	mac := hmac.New(sha256.New, v.Secret[:])
 	mac.Write([]byte(purpose))

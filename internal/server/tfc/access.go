@@ -51,10 +51,12 @@ func levelOf(levels []level, a postgres.Access) string {
 	return customLevel
 }
 
-// hasAdditions reports whether a is a role with further permissions, which no level names.
+// hasAdditions reports whether a is a role plus extra permissions, a combination that matches no Terraform Cloud access
+// level.
 func hasAdditions(a postgres.Access) bool { return a.Level == "" && a.Exact != 0 }
 
-// nativeGrant returns a as "assize grant give" takes it, or "" if its flags describe it exactly.
+// nativeGrant returns the access a in the syntax of "assize grant give", or "" if its Terraform Cloud flags describe it
+// exactly.
 func nativeGrant(a postgres.Access) string {
 	if a.Exact != 0 && !hasAdditions(a) {
 		return ""
@@ -62,7 +64,8 @@ func nativeGrant(a postgres.Access) string {
 	return string(a.Role) + strings.ReplaceAll(a.Differences(), " ", "")
 }
 
-// heldWord returns the last of words whose permission is held. The first word needs none.
+// heldWord returns the highest value of an enumerated access flag whose permission is held. words lists the values in
+// ascending order; the first needs no permission.
 func heldWord(held identity.Set, words []string, permissions ...identity.Permission) string {
 	word := words[0]
 	for i, p := range permissions {
@@ -73,8 +76,8 @@ func heldWord(held identity.Set, words []string, permissions ...identity.Permiss
 	return word
 }
 
-// grantAt returns the access that a level and flags give a team at a scope. allowed lists the
-// permissions, which the role only names.
+// grantAt returns the access that a level and flags give a team at a scope. allowed lists the exact permissions; the
+// access's role is only a name for them.
 func grantAt(levels []level, name string, flags any, allowed []identity.Permission, team string, at identity.Scope) (postgres.Access, error) {
 	a := postgres.Access{Level: name, Holding: postgres.Holding{Holder: team, Grant: identity.Grant{Scope: at, Exact: identity.SetOf(allowed...)}}}
 	if name == customLevel {
@@ -145,7 +148,7 @@ func noWork() workFlags {
 	return workFlags{Runs: "read", Variables: "none", StateVersions: "none", SentinelMocks: "none"}
 }
 
-// workOf returns the flags of a level.
+// workOf returns the workspace permission flags that a predefined access level implies.
 func workOf(level string) workFlags {
 	switch level {
 	case readLevel:
@@ -227,7 +230,8 @@ func (f workFlags) permissions(locking bool) []identity.Permission {
 	)
 }
 
-// adminPermissions returns what a level allows on workspaces beyond any flag.
+// adminPermissions returns the workspace permissions that the maintain and admin levels give and that no flag
+// represents.
 func adminPermissions(level string) []identity.Permission {
 	return permitIf(level == maintainLevel || level == adminLevel, identity.StackAdmin, identity.StackDelete, identity.StateRecover, identity.StateForceUnlock)
 }
@@ -239,7 +243,8 @@ func permitIf(condition bool, permissions ...identity.Permission) []identity.Per
 	return permissions
 }
 
-// Withheld returns the permissions that an access reports and does not give.
+// Withheld returns the permissions that a team access's level and flags claim to give, but that its grant does not
+// give.
 func Withheld(a postgres.Access) (identity.Set, error) {
 	var reported []identity.Permission
 	var err error
@@ -256,7 +261,7 @@ func Withheld(a postgres.Access) (identity.Set, error) {
 	return identity.SetOf(reported...).Without(a.Permissions()), err
 }
 
-// isAtLeast reports whether value is least or a word after it.
+// isAtLeast reports whether a flag's value is least, or comes after least in the ordered list of values.
 func isAtLeast(words []string, value, least string) bool {
 	return slices.Index(words, value) >= slices.Index(words, least)
 }

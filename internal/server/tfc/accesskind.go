@@ -22,8 +22,8 @@ type accessKind[D, W, F any] struct {
 	// toRequest extracts the requested access.
 	toRequest func(*W) accessRequest
 
-	// flags returns an access's flags, which a predefined level implies. check validates flags, and
-	// allow returns their permissions.
+	// flags returns the permission flags of a team's access, including those that a predefined level implies. check
+	// validates flags, and allow returns the permissions that they grant.
 	flags func(postgres.Access) (F, error)
 	check func(F) error
 	allow func(F) []identity.Permission

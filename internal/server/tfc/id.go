@@ -31,7 +31,7 @@ func (r *request) queryID(name string) string { return r.control.StoredID(r.URL.
 
 var publicIDMember = lazy.Regexp(`"id"\s*:\s*"[a-z]+-[0-9A-Za-z]{16}"`)
 
-// identifierDepth reaches the items of data.relationships.NAME.data.
+// identifierDepth is the JSON nesting depth of the items of data.relationships.NAME.data.
 const identifierDepth = 5
 
 // resolveBodyIDs replaces the public IDs in a request body. It leaves a malformed body for

@@ -84,14 +84,14 @@ func lockWorkspace(r *request) (apiResponse, error) {
 		return apiResponse{}, err
 	}
 	wanted := postgres.LockRequest{Reason: reason}
-	// The cloud and remote backends do not name their command.
+	// The cloud and remote backends do not say which command takes the lock, so assume that it may write state.
 	if postgres.ClientSession(r.Context()) != "" || r.Header.Get("Terraform-Version") != "" {
 		wanted.Purpose = postgres.LockForAnyCommand
 	}
 	return r.changeLock(func(u *postgres.Update, stack string) error {
 		_, err := u.LockStack(r.Context(), r.who, stack, wanted)
 		if p, ok := errors.AsType[*problem.Error](err); ok && errors.Is(err, postgres.ErrRunsPaused) {
-			// Clients would report a 409 as "already locked", without its text.
+			// Report a pause as 412, because clients would show a 409 as "already locked" and drop its message.
 			return verbatimError{title: "held", status: http.StatusPreconditionFailed, problem: p}
 		}
 		return err

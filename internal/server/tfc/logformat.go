@@ -19,7 +19,7 @@ const (
 	formatText     logFormat = ""         // as stored
 	formatTags     logFormat = "tags"     // colours as [red], which the remote backend applies or removes
 	formatJSON     logFormat = "json"     // structured run output
-	formatRendered logFormat = "rendered" // the same, without the plan if the client will render that
+	formatRendered logFormat = "rendered" // like formatJSON, but without the plan if the client renders it itself
 )
 
 const (
@@ -121,7 +121,8 @@ type logMessage struct {
 	Diagnostic *logDiagnostic `json:"diagnostic,omitempty"`
 }
 
-// A logDiagnostic has its source excerpt in Detail. Clients do not wrap indented lines.
+// A logDiagnostic is a diagnostic in structured run output. Its source excerpt is part of Detail, where it stays intact
+// because clients do not wrap indented lines.
 type logDiagnostic struct {
 	Severity string `json:"severity"`
 	Summary  string `json:"summary"`
@@ -133,8 +134,8 @@ func (m logMessage) encode() []byte {
 	return append(text, '\n')
 }
 
-// cutDiagnostic reads the framed diagnostic at the start of text. It returns nil if the
-// frame holds anything else, and is not decided while the frame is open.
+// cutDiagnostic parses the diagnostic, in the box that tofu and terraform draw, at the start of text. It returns nil if
+// the box holds anything else. decided is false until the end of the box has arrived.
 func cutDiagnostic(text []byte, final bool) (m *logMessage, used int, decided bool) {
 	var lines []string
 	for used = len(cutLine(text, final)); used <= diagnosticMax; {

@@ -79,7 +79,7 @@ type conversion struct {
 	convertedLog
 	query   control.LogQuery
 	at      logCursor
-	pending []byte // the stored text that follows at
+	pending []byte // the stored log text after the cursor, not yet converted
 	final   bool   // nothing follows pending
 }
 

@@ -90,7 +90,7 @@ func putModule(_ *request, d *postgres.Resource, s *moduleSettings, was moduleSe
 	if err := s.completeVCSRepo(was); err != nil {
 		return err
 	}
-	if d.Name != "" { // an existing module keeps its name and all settings but these two
+	if d.Name != "" { // on an existing module, only NoCode and VCSRepo can change
 		was.NoCode, was.VCSRepo = s.NoCode, s.VCSRepo
 		*s = was
 		return nil

@@ -199,7 +199,7 @@ func (r *request) organisationChange() (organisationChange, error) {
 	return c, err
 }
 
-// applyTo changes an organisation, and returns how its runs are executed then.
+// applyTo changes an organisation, and returns its resulting execution mode and agent pool.
 func (c organisationChange) applyTo(o *postgres.Organisation) (execution, error) {
 	if c.Name != nil {
 		o.Name = *c.Name
@@ -226,7 +226,7 @@ func (c organisationChange) applyTo(o *postgres.Organisation) (execution, error)
 // An execution is an execution mode and its agent pool.
 type execution struct{ mode, pool string }
 
-// keepPool returns e with the previous pool if it needs a pool and has none.
+// keepPool returns e with the previous agent pool, had, if e selects agent mode but names no pool.
 func (e execution) keepPool(had string) execution {
 	if e.mode == run.ModeAgent && e.pool == "" {
 		e.pool = had

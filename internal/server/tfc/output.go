@@ -82,7 +82,8 @@ func (r *request) outputDocs(version string, hide bool) ([]*outputDoc, error) {
 	docs := []*outputDoc{}
 	for i, o := range found {
 		doc := newOutputDoc(version, i, o, hide && o.Sensitive)
-		// The CLIs decode values as float64, but read the state itself if a type is missing.
+		// tofu and terraform decode numbers as float64, which would lose precision here. Omitting the output's type
+		// makes them read the state itself instead.
 		if r.cliName() != "" && exceedsFloat64(o.Value) && r.mayReadState(version) {
 			doc.DetailedType = nil
 		}
@@ -136,7 +137,8 @@ func currentOutputs(r *request) (apiResponse, error) {
 		return okResponse([]*outputDoc{}), err
 	}
 	docs, err := r.outputDocs(v.ID, true)
-	// The CLIs fetch every sensitive output of this list, and print nothing if one is refused.
+	// Omit the sensitive outputs if the caller may not read them. tofu and terraform fetch every sensitive output in
+	// this list, and print nothing if one is refused.
 	if r.cliName() != "" && !r.mayReadState(v.ID) {
 		docs = slices.DeleteFunc(docs, func(d *outputDoc) bool { return d.Sensitive })
 	}

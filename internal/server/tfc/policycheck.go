@@ -25,7 +25,7 @@ func policyChecks() []route {
 	}
 }
 
-// The views of a run's policy results have the run's ID with another prefix.
+// The API shows a run's policy results as several resource types. Each has the run's ID with one of these prefixes.
 const (
 	policyCheckID      = "polchk"
 	taskStageID        = "ts"
@@ -33,7 +33,8 @@ const (
 	policyOutcomeID    = "psout"
 )
 
-// policyRun returns the run behind an ID. Without policies, only the run itself exists.
+// policyRun returns the run that a policy check, task stage or similar ID belongs to. If the run has no policies, only
+// its own ID is found.
 func (r *request) policyRun(prefix, id string) (*postgres.Run, error) {
 	found, err := r.control.Run(r.Context(), r.who, storedRunID(prefix, id))
 	if err == nil && prefix != "run" && len(found.Policies) == 0 {
@@ -113,8 +114,9 @@ type policyCheckDoc struct {
 	Run         *policyRunRef   `jsonapi:"relation,run"`
 }
 
-// policyCheckStatus is unreachable if the run stopped before its policies. The CLIs then skip the
-// check; for errored, they would blame the policies for a failed plan.
+// policyCheckStatus returns the status of a run's policy check. It is "unreachable" if the run stopped before its
+// policies were evaluated. The CLIs then skip the check, whereas "errored" would make them blame the policies for a
+// failed plan.
 func policyCheckStatus(r *run.Remote) string {
 	if len(r.Policies) > 0 && r.Composition == nil && r.Stage.In(run.StageFailed, run.StageCanceled) {
 		return "unreachable"

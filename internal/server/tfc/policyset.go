@@ -103,7 +103,7 @@ func putPolicySet(r *request, d *postgres.Resource, s *policySetSettings, was po
 
 func showPolicySet(r *request, v *postgres.View, d postgres.Resource, s policySetSettings) (*policySetDoc, error) {
 	switch {
-	case s.Kind == "sentinel" && !s.AgentEnabled: // these settings do not apply
+	case s.Kind == "sentinel" && !s.AgentEnabled: // such a set has no overridable flag or tool version
 		s.Overridable, s.ToolVersion = nil, ""
 	case s.Overridable == nil:
 		s.Overridable = new(bool)

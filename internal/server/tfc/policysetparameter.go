@@ -53,7 +53,7 @@ func putPolicySetParameter(r *request, d *postgres.Resource, s *policySetParamet
 	case !s.Sensitive || s.Value == nil:
 		return nil
 	}
-	value := *s.Value // sent now, or stored unencrypted until now
+	value := *s.Value // the value was sent in this request, or was stored unencrypted while not sensitive
 	s.Value = nil
 	return r.control.EncryptSecret(r.Context(), d, "value", value)
 }

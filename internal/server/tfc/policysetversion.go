@@ -52,7 +52,7 @@ func policySetVersionNoun() resourceType[policySetVersionDoc, struct{}] {
 		show: showPolicySetVersion}
 }
 
-// createPolicySetVersion needs no request body.
+// createPolicySetVersion creates a policy set version that awaits its upload. The request needs no body.
 func createPolicySetVersion(r *request) (apiResponse, error) {
 	doc, err := policySetVersionNoun().createResource(r, parentFromPath("in"), &policySetVersionDoc{}, change{})
 	return createdResponse(doc), err

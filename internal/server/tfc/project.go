@@ -140,7 +140,7 @@ func (r *request) projectChange() (projectChange, error) {
 	return c, err
 }
 
-// applyTo changes a project, and returns how runs in it are executed then.
+// applyTo changes a project, and returns its resulting execution mode and agent pool.
 func (c projectChange) applyTo(p *postgres.Project) (execution, error) {
 	if c.Name != nil {
 		p.Name = *c.Name

@@ -106,8 +106,8 @@ func typeOf(doc reflect.Type) string {
 	return ""
 }
 
-// A change is a document whose attributes include a resource's settings. Those present replace the
-// stored ones.
+// A change is a request document whose attributes include a resource's settings. The settings that are present replace
+// the stored ones.
 type change struct {
 	attributes json.RawMessage
 	relations  map[string]json.RawMessage // nil for none
@@ -146,15 +146,16 @@ func (c change) applyTo(settings any) error {
 	return nil
 }
 
-// notJSONAPI never quotes the request, which may contain a secret. Decoder errors do quote it and
-// causes are logged, so only the cause's type is kept.
+// notJSONAPI returns the error for a malformed request document. It never quotes the request, which may contain a
+// secret. Decoder errors do quote it and causes are logged, so only the cause's type is kept.
 func notJSONAPI(cause error) *problem.Error {
 	p := problem.New(api.Invalid, "invalid request: must be a JSON:API document of the expected type")
 	p.Cause = fmt.Errorf("decoder error: %T", cause)
 	return p
 }
 
-// notOfType names the expected type, which the author of a hand-written request cannot guess.
+// notOfType returns the error for a document of the wrong JSON:API type. It names the expected type, which the author
+// of a hand-written request cannot guess.
 func notOfType(cause error, kind string) error {
 	return notJSONAPI(cause).WithHint("data.type must be %s, and each attribute must have its documented type", kind)
 }

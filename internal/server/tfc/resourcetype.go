@@ -27,7 +27,7 @@ type resourceType[D, S any] struct {
 	// fits reports whether a document matches a list query. Nil matches all.
 	fits func(q url.Values, doc *D) bool
 
-	// whole makes lists unpaginated unless a page is requested.
+	// If whole is set, lists are not paginated unless the client requests a page.
 	whole bool
 }
 
@@ -235,7 +235,7 @@ func (n resourceType[D, S]) unlinkHandler(relation, kind string) func(*request) 
 	}
 }
 
-// refsTo are references to ids, in their order.
+// refsTo returns a reference for each of the IDs, in order.
 func refsTo[T any](ids []string, ref func(id string) *T) []*T {
 	all := make([]*T, 0, len(ids))
 	for _, id := range ids {

@@ -74,7 +74,8 @@ type runOptions struct {
 	ToolVersion     string        `json:"terraform-version"`
 	Variables       []runVariable `json:"variables"`
 
-	// Rejected, because ignoring them would plan something other than what the client asked for.
+	// Requests that set the following attributes are rejected, because ignoring them would plan something other than
+	// what the client asked for.
 	Invoke      []string `json:"invoke-action-addrs,omitempty"`
 	PolicyPaths []string `json:"policy-paths,omitempty"`
 }
@@ -127,7 +128,8 @@ func createRun(r *request) (apiResponse, error) {
 		n.Configuration = wanted.Configuration.ID
 	}
 	if n.CLI = r.cliName(); n.CLI != "" {
-		// The CLIs upload a configuration for each run, and repeat a request whose response is lost.
+		// Use the configuration's ID as the idempotency key: tofu and terraform upload a new configuration for each
+		// run, and repeat a request whose response is lost.
 		n.Source, n.Key = run.FromCLI, n.Configuration
 	}
 	if n.Renderer, err = r.planRenderer(wanted.Workspace.ID, n.Request); err != nil {

@@ -127,7 +127,8 @@ func (r *request) runDoc(x *postgres.Run) (d *runDoc, err error) {
 		})
 	}
 	if err == nil && r.includesRelation("workspace") && r.cliName() != "" {
-		// With this attribute the CLIs render the plan, which the log must then omit.
+		// If structured run output is enabled, tofu and terraform render the plan themselves, so the log must then omit
+		// it.
 		d.Workspace.Settings.StructuredRunOutputEnabled = r.usesCloudBlock() && clientRendersPlan(x)
 	}
 	if err == nil && r.includesRelation("configuration_version") {

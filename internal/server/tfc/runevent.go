@@ -87,7 +87,8 @@ func listRunEvents(r *request) (apiResponse, error) {
 	}
 	events := newRunEventDocs(x)
 	if x.Stage == run.StageQueued && x.Wait.Cause != "" && r.cliName() != "" {
-		// The CLIs read no log of a pending run, but print the description of an event with this action.
+		// Report why the run waits through a made-up event: tofu and terraform read no log of a pending run, but they
+		// print the description of an event with this action.
 		events = append(events, &runEventDoc{ID: publicID("event", x.ID+"-wait"), Action: "changed_task_enforcements",
 			Description: describeWait(x.Wait), CreatedAt: x.Time("created")})
 	}

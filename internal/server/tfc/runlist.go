@@ -20,7 +20,7 @@ func runLists() []route {
 	}
 }
 
-// runScanMax limits the runs that are read for a filter or order that the store does not have.
+// runScanMax limits how many runs are read when the database cannot apply the requested filter or order itself.
 const runScanMax = 1000
 
 var (

@@ -35,8 +35,9 @@ const (
 	logWait = 20 * time.Second
 )
 
-// logViews hold the text that precedes a log. The URL names the view and carries the cause of
-// a wait, which keeps a reader's offsets stable.
+// logViews lists the views of a run's log, each with its phase and the text that precedes the log. A log URL names its
+// view and includes the reason why the run waits, so the preceding text never changes and a reader's offsets stay
+// valid.
 var logViews = map[string]struct {
 	phase  run.Phase
 	prefix string

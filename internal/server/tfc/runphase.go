@@ -84,7 +84,8 @@ func readApply(kind string) func(*request) (apiResponse, error) {
 			return apiResponse{}, err
 		}
 		if r.cliName() != "" && x.Request.SavePlan && x.Stage.Reviewable() && !r.hasConfirmed(x) {
-			// With -auto-approve tofu skips the confirmation, and would wait forever.
+			// Return an error, because with -auto-approve tofu never confirms a saved plan, and would wait forever for
+			// its apply.
 			return apiResponse{}, problem.New(api.Conflict, "the saved plan has not been confirmed").WithHint("apply it without -auto-approve")
 		}
 		d := newApplyDoc(x)

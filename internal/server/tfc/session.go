@@ -63,16 +63,16 @@ func (r *request) apiBase() string {
 
 const inlineMarker = " (param is missing or the value is empty: state)"
 
-// requestInline makes a tool repeat a rejected write with the state inline, so that it can be
-// quarantined: go-tfe does that when it finds this phrase. Larger states would get a
-// misleading 413, so they stay only in the tool's errored.tfstate.
+// requestInline makes tofu or terraform repeat a rejected state write with the state in the request body, so that the
+// server can quarantine it. go-tfe does that when the error contains a certain phrase. A state too large for the body
+// would get a misleading 413, so it stays only in the tool's errored.tfstate.
 func (r *request) requestInline(stack string, rejection error) error {
 	p, ok := errors.AsType[*problem.Error](rejection)
 	if _, refused := errors.AsType[*state.Refused](rejection); !ok || !refused || r.Header.Get("Terraform-Version") == "" {
 		return rejection
 	}
 	var current postgres.StateVersion
-	_ = r.view(func(v *postgres.View) (err error) { // there may be none
+	_ = r.view(func(v *postgres.View) (err error) { // ignore the error: the stack may have no state yet
 		current, err = v.CurrentState(r.Context(), r.who, stack)
 		return err
 	})

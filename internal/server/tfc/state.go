@@ -162,7 +162,7 @@ func createStateVersion(r *request) (apiResponse, error) {
 
 func (r *request) writeStateVersion(stack string) (apiResponse, error) {
 	if r.ContentLength < 0 || r.ContentLength > lightMax {
-		// Authorize first, so that unauthorized callers cannot block the others.
+		// Authorize before queueing for a large upload, so that unauthorized callers cannot block other uploads.
 		err := r.view(func(v *postgres.View) error { return v.MayWriteState(r.Context(), r.who, stack) })
 		if err != nil {
 			return apiResponse{}, err
@@ -200,7 +200,7 @@ func (r *request) writeStateVersion(stack string) (apiResponse, error) {
 	return createdResponse(created), nil
 }
 
-// The minimum transfer rate for a large document, which keeps others waiting.
+// The minimum transfer rate for a large state document, since other large uploads wait while it is read.
 const (
 	bodyGrace   = 10 * time.Second // initial allowance
 	bodyMinRate = 256 << 10        // minimum bytes per second after that

@@ -57,7 +57,8 @@ func clientRendersPlan(x *postgres.Run) bool {
 		firstEntered(x, run.StageNeedsOverride, run.StageNeedsApproval, run.StageFinished).IsZero() {
 		return false
 	}
-	// Other plans have no "Plan:" line to end their text, and the redacted JSON has no actions.
+	// The client renders only plans that change resources and invoke no actions. A plan without such changes has no
+	// "Plan:" line to mark the end of its text, and the redacted plan JSON omits actions.
 	s := x.Warrant.Summary
 	return s.Create+s.Update+s.Destroy+s.Import > 0 && s.Invoke == 0
 }

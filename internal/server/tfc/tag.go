@@ -69,8 +69,9 @@ func listFlatTags(tags []postgres.Tag) []postgres.Tag {
 	return slices.DeleteFunc(slices.Clone(tags), func(t postgres.Tag) bool { return t.OnlyBound })
 }
 
-// newBindingDocs includes flat tags. The CLI would otherwise bind those of its cloud block, which
-// takes the admin role. The provider reads only the effective bindings.
+// newBindingDocs returns tag binding documents for all tags, including flat ones. Otherwise the CLI would try to bind
+// the tags of its cloud block, which needs the admin role. The tfe provider is unaffected, since it reads only the
+// effective bindings.
 func newBindingDocs(tags []postgres.Tag, on string) []*bindingDoc {
 	docs := []*bindingDoc{}
 	for _, t := range tags {

@@ -23,12 +23,13 @@ func teamRoutes() []route {
 
 // A teamDoc is a team.
 type teamDoc struct {
-	ID          string           `jsonapi:"primary,teams"`
-	Name        string           `jsonapi:"attr,name"`
-	Unified     bool             `jsonapi:"attr,is-unified"`
-	Count       int              `jsonapi:"attr,users-count"`
-	Access      teamFlags        `jsonapi:"attr,organization-access"`
-	Role        string           `jsonapi:"attr,assize-role,omitempty"` // several roles show as the same flags
+	ID      string    `jsonapi:"primary,teams"`
+	Name    string    `jsonapi:"attr,name"`
+	Unified bool      `jsonapi:"attr,is-unified"`
+	Count   int       `jsonapi:"attr,users-count"`
+	Access  teamFlags `jsonapi:"attr,organization-access"`
+	// the exact role, since several roles map to the same flags
+	Role        string           `jsonapi:"attr,assize-role,omitempty"`
 	Grant       string           `jsonapi:"attr,assize-grant,omitempty"`
 	Permissions teamPermissions  `jsonapi:"attr,permissions"`
 	Settings    teamSettings     `jsonapi:"attr,*"`
@@ -253,7 +254,8 @@ func (r *request) applyTeam(u *postgres.Update, t postgres.Team, c teamChange) (
 	if err := c.settings.applyTo(&sent); err != nil {
 		return nil, err
 	}
-	// Sending unchanged flags grants them again, unless they only describe a role that was granted another way.
+	// Grant the flags if they changed. Unchanged flags that the client sends are granted again too, unless they only
+	// describe a role that was granted outside this API.
 	if wanted.Access != was || sent.Access != nil && t.Access.Level != "" && t.Access.Exact == 0 {
 		at := identity.Scope{Organisation: t.Organisation}
 		a, err := grantAt(nil, customLevel, wanted.Access, wanted.Access.permissions(), t.ID, at)

@@ -25,7 +25,7 @@ var stackLevels = []level{{readLevel, identity.StateReader}, {planLevel, identit
 type teamAccessDoc struct {
 	ID        string     `jsonapi:"primary,team-workspaces"`
 	Access    string     `jsonapi:"attr,access"`
-	Role      string     `jsonapi:"attr,assize-role,omitempty"` // several roles show as one level
+	Role      string     `jsonapi:"attr,assize-role,omitempty"` // the exact role, since several roles map to one access level
 	Grant     string     `jsonapi:"attr,assize-grant,omitempty"`
 	Flags     stackFlags `jsonapi:"attr,*"`
 	Team      *teamRef   `jsonapi:"relation,team"`

@@ -24,9 +24,10 @@ var projectLevels = []level{{readLevel, identity.StateReader}, {writeLevel, iden
 
 // A teamProjectAccessDoc is a team's access to a project and all its workspaces.
 type teamProjectAccessDoc struct {
-	ID        string            `jsonapi:"primary,team-projects"`
-	Access    string            `jsonapi:"attr,access"`
-	Role      string            `jsonapi:"attr,assize-role,omitempty"` // several roles show as one level
+	ID     string `jsonapi:"primary,team-projects"`
+	Access string `jsonapi:"attr,access"`
+	// the exact role, since several roles map to one access level
+	Role      string            `jsonapi:"attr,assize-role,omitempty"`
 	Grant     string            `jsonapi:"attr,assize-grant,omitempty"`
 	Project   projectFlags      `jsonapi:"attr,project-access"`
 	Workspace projectStackFlags `jsonapi:"attr,workspace-access"`

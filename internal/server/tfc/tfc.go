@@ -92,7 +92,8 @@ func (h handler) handleRequest(r *request) (apiResponse, error) {
 // outageWait covers a database's failover, within the minute that proxies usually allow.
 const outageWait = 50 * time.Second
 
-// awaitDatabase repeats a read during an outage, because the tools stop following a run at the first error.
+// awaitDatabase repeats a read during a database outage, because tofu and terraform stop following a run at the first
+// error.
 func awaitDatabase[T any](r *request, read func() (T, error)) (T, error) {
 	result, err := read()
 	for end := time.Now().Add(outageWait); errors.Is(err, postgres.ErrUnreachable) && time.Now().Before(end); {

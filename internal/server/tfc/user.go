@@ -91,7 +91,7 @@ func updateAccount(r *request) (apiResponse, error) {
 			email = *wanted.Email
 		}
 		if email == user.Email {
-			email = "" // nothing to confirm
+			email = "" // the address is unchanged, so it needs no confirmation
 		}
 		if err := u.ChangeUser(r.Context(), r.who, name, email); err != nil {
 			return err

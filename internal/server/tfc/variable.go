@@ -70,7 +70,7 @@ func newVariableDoc(x control.Variable) *variableDoc {
 func newVariableDocs(all []control.Variable) []*variableDoc {
 	docs := []*variableDoc{}
 	for _, x := range all {
-		if !x.ApplyOnly { // the protocol has one value for each key
+		if !x.ApplyOnly { // omit apply-only variables, because this API allows only one value per key
 			docs = append(docs, newVariableDoc(x))
 		}
 	}
@@ -86,7 +86,7 @@ type variableChange struct {
 	Category    *string `jsonapi:"attr,category"`
 	HCL         *bool   `jsonapi:"attr,hcl"`
 	Sensitive   *bool   `jsonapi:"attr,sensitive"`
-	Missing     bool    `jsonapi:"attr,value-missing"` // only without a value
+	Missing     bool    `jsonapi:"attr,value-missing"` // the variable awaits a value; ignored if a value is sent
 }
 
 func (c variableChange) toVariable() postgres.Variable {

@@ -37,7 +37,8 @@ type variableSetDoc struct {
 	Description string `jsonapi:"attr,description"`
 	Global      bool   `jsonapi:"attr,global"`
 	Priority    bool   `jsonapi:"attr,priority"`
-	// Earlier releases omit HCPOrder, and rank variable sets in another order.
+	// HCPOrder tells clients that this server ranks variable sets as HCP Terraform does. Earlier releases omit the
+	// attribute, and use another order.
 	HCPOrder     bool             `jsonapi:"attr,assize-hcp-order"`
 	Organisation *organisationRef `jsonapi:"relation,organization"`
 	Parent       *parentRef       `jsonapi:"polyrelation,parent"`
@@ -60,7 +61,7 @@ func newVariableSetDoc(s postgres.VariableSet, o postgres.Organisation) *variabl
 		d.Parent = &parentRef{Organisation: d.Organisation}
 	}
 	for _, id := range s.Variables {
-		d.Variables = append(d.Variables, &variableDoc{ID: id}) // a reference; see includeSetVariables
+		d.Variables = append(d.Variables, &variableDoc{ID: id}) // only a reference; includeSetVariables adds the attributes
 	}
 	return d
 }

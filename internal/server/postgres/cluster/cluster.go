@@ -60,7 +60,7 @@ func Start(ctx context.Context, programs Programs, dir string) (*Cluster, error)
 	if err != nil {
 		return nil, err
 	}
-	defer lock.Close() // the supervisor has its own
+	defer lock.Close() // the supervisor process keeps its own copy of the lock file open
 	data := filepath.Join(dir, "data")
 	if err := ensureCluster(ctx, programs, as, data); err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ const superuser = "postgres"
 // machine's C library.
 var initdbOptions = []string{"-U", superuser, "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8"}
 
-// ensureCluster creates a cluster's files in data, unless they exist.
+// ensureCluster creates a Postgres cluster's files in the directory data, unless they exist.
 func ensureCluster(ctx context.Context, programs Programs, as user, data string) error {
 	have, err := os.ReadFile(filepath.Join(data, "PG_VERSION"))
 	switch {

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 )
 
-// [Find] refuses Windows, so no command gets this far.
+// [Find] returns an error on Windows, so the functions in this file are never called.
 
 func (user) impersonate(cmd *exec.Cmd) { cmd.Err = errors.ErrUnsupported }
 

@@ -73,7 +73,8 @@ func installedBinDirs(root string) (dirs []string) {
 		dirs = append(dirs, found...)
 	}
 	major := func(dir string) int {
-		n, _ := strconv.Atoi(strings.TrimFunc(dir[len(root):], func(r rune) bool { return r < '0' || r > '9' })) // unnumbered comes last
+		// a directory without a version number sorts last
+		n, _ := strconv.Atoi(strings.TrimFunc(dir[len(root):], func(r rune) bool { return r < '0' || r > '9' }))
 		return n
 	}
 	slices.SortStableFunc(dirs, func(a, b string) int { return major(b) - major(a) })

@@ -17,7 +17,7 @@ func RunningURL(dir, database string) string {
 	if err != nil || len(lines) < 8 || !strings.HasPrefix(lines[7], "ready") {
 		return ""
 	}
-	// The file also survives a crash or a copy of the directory. The lock does not.
+	// postmaster.pid also survives a crash or a copy of the directory, so check the directory's lock, which does not.
 	lock, err := os.Open(filepath.Join(dir, "lock"))
 	if err != nil {
 		return ""
