@@ -10,7 +10,7 @@ import (
 // A Connection is one organisation's GitHub App, or its account on another forge.
 type Connection struct {
 	ID           string
-	Organisation string // ID
+	Organisation string // the organisation's ID
 	Name         string
 	Kind         string
 	URL          string // the address of the web interface, without a trailing slash

@@ -12,15 +12,15 @@ import (
 // A Repository is a repository that is connected to a project.
 type Repository struct {
 	ID           string
-	Organisation string // ID
+	Organisation string // the organisation's ID
 	Project      string // ID of the project that gets its stacks
-	Connection   string // ID
+	Connection   string // the ID of the forge connection
 	Name         string // owner/name, where the owner can be a nested group
-	URL          string // of its web page
+	URL          string // URL of the repository's web page
 	Executor     string // Sandbox or Actions
-	RemoteID     int64  // on the forge; it survives a rename
-	Installation int64  // of the GitHub App
-	Inaccessible bool   // the last sync did not find it
+	RemoteID     int64  // the repository's ID on the forge; it survives a rename
+	Installation int64  // the ID of the GitHub App's installation
+	Inaccessible bool   // the last sync with the forge did not find the repository
 
 	WithholdsSecrets bool // secrets are withheld from pull requests that are not approved
 	PlanOnly         bool // Assize only plans, while it is tried out beside another tool that applies
@@ -109,9 +109,9 @@ type PullRequest struct {
 	Number      int
 	Title, URL  string
 	Author      string
-	Head        string // commit
+	Head        string // the head commit
 	Branch      string // the head branch
-	Base        string // branch
+	Base        string // the base branch
 	Open, Draft bool
 	Fork        bool  // the head is in another repository, or that repository is gone
 	Mergeable   *bool // false for a conflict; nil while the forge is computing it
@@ -134,7 +134,8 @@ const (
 	Commented        ReviewState = "commented" // no decision
 )
 
-// Decisions returns the reviews that are more than comments. Stored counts of reviews refer to these.
+// Decisions returns the reviews that are more than comments. Wherever a number of reviews is stored, it counts only
+// these reviews.
 func Decisions(reviews []Review) []Review {
 	return slices.DeleteFunc(slices.Clone(reviews), func(r Review) bool { return r.State == Commented })
 }

@@ -17,7 +17,7 @@ type Kind struct {
 	Name       string
 	Product    string // for display
 	DefaultURL string
-	App        bool // its credentials are an App's, not an account's token
+	App        bool // the forge is accessed as an App, not with an account's token
 
 	// NewHost does not contact the forge.
 	NewHost   func(Connection, Credentials, http.RoundTripper) (Host, error)

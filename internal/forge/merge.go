@@ -53,6 +53,6 @@ func (s *MergeStatus) Require(name string, match func(index int) bool) {
 // protection, * also matches slashes.
 func MatchCheck(pattern, name string) bool {
 	flatten := strings.NewReplacer("/", "\x00").Replace
-	matched, _ := doublestar.Match(flatten(pattern), flatten(name)) // an invalid glob is only a name
+	matched, _ := doublestar.Match(flatten(pattern), flatten(name)) // an invalid glob can still match as a literal name
 	return matched || pattern == name
 }

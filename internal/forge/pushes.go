@@ -8,7 +8,7 @@ const PushPagesMax = 20
 // A Push is one update of a branch, as the forge has recorded it. Unlike a commit's author, its login is authenticated.
 type Push struct {
 	Login         string
-	Before, After string // commits
+	Before, After string // the branch's commit before and after the push
 	Created       bool   // the push created the branch
 }
 

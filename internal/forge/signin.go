@@ -5,7 +5,7 @@ import "context"
 // A SignInFlow is one browser's OAuth flow with a forge.
 type SignInFlow struct {
 	Callback string // URL on this server
-	Verifier string // PKCE
+	Verifier string // the PKCE code verifier
 }
 
 // An IdentityProvider signs users in with a connection's OAuth client.

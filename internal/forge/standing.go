@@ -55,7 +55,8 @@ func TrackReviews(known, listed []Review) []Review {
 	return all
 }
 
-// isSame goes by the account's ID too, so that a rename does not make an approval new.
+// isSame reports whether two reviews have the same time and author. It also compares account IDs, so that an approval
+// does not look new after its author is renamed.
 func (r Review) isSame(other Review) bool {
 	return r.Submitted.Equal(other.Submitted) && (r.Author == other.Author || r.AuthorID != 0 && r.AuthorID == other.AuthorID)
 }

@@ -63,19 +63,19 @@ const (
 
 // WebhookStatus is what the server has observed of one repository's webhooks.
 type WebhookStatus struct {
-	Repository string // ID
+	Repository string // the repository's ID
 	Server     string // the address with which the webhook was last set up; "" if it never was
 	SetupError string // why the last attempt to set it up has failed
 	Disabled   bool
 	Received   *time.Time      // when the last event arrived at Server
-	Failure    DeliveryFailure // the last one since Received
+	Failure    DeliveryFailure // the last failed delivery since the time in Received
 }
 
-// WebhookFacts decide why a repository's webhooks do not arrive.
+// WebhookFacts holds the facts needed to diagnose why a repository's webhooks do not arrive.
 type WebhookFacts struct {
 	WebhookStatus
 	Forge     Connection
-	Name      string // of the repository
+	Name      string // the repository's name
 	ServerURL string
 	Authority string // the file of the server's own certificate authority, if that has issued the certificate
 }

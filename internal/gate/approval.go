@@ -51,7 +51,7 @@ type Review struct {
 	Approvals []Approval   `json:"approvals"`
 	// Approvers maps the ID of each approver who may still apply to their current teams.
 	Approvers map[string][]string `json:"approvers"`
-	// Held is set for a pull request's run until the pull request passes its own gate.
+	// Held is set for a pull request's run until the pull request meets its own requirements for an apply.
 	Held bool `json:"held,omitempty"`
 }
 

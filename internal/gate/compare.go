@@ -37,7 +37,8 @@ func Compare(was, now api.Binding) []problem.Notice {
 // one state, so its lineage and serial do not tell them apart.
 func CompareBackend(was, now api.Binding) []problem.Notice {
 	changed := DescribeDifferences(was.Address, now.Address)
-	if len(was.Address) == 0 && hasChanged(was.Backend, now.Backend) { // a plan of an earlier release
+	// Plans made by earlier Assize releases record only a digest of the backend, not its address.
+	if len(was.Address) == 0 && hasChanged(was.Backend, now.Backend) {
 		changed = "its settings or environment variables differ"
 	}
 	if changed == "" {
@@ -87,8 +88,8 @@ func CompareOutputs(was, now map[string]string) []problem.Notice {
 	return nil
 }
 
-// CompareConfiguration is the part of [Compare] that is valid only after init, which finds the local
-// modules.
+// CompareConfiguration refuses a plan if the configuration has changed since it was made. This part of [Compare] is
+// valid only after init, which finds the local modules.
 func CompareConfiguration(was, now api.Binding) []problem.Notice {
 	if !hasChanged(was.Configuration, now.Configuration) {
 		return nil
@@ -169,8 +170,9 @@ func CompareWithoutTool(was, now api.Binding) []problem.Notice {
 	return append(refusals, compareProvenance(was.Provenance, now.Provenance)...)
 }
 
-// variablesHint names the file of a variable that has lost its value. A job may have generated it.
-// Planning again does not help if only the apply gets a value.
+// variablesHint returns the next step after a plan's variables have changed. If a variable has lost its value, the hint
+// names the file that set it, which a CI job may have generated. If only the apply gets a value, the hint says how to
+// give it to the plan too, since planning again would not help.
 func variablesHint(was, now api.Binding) problem.Action {
 	for _, name := range slices.Sorted(maps.Keys(was.Values)) {
 		if _, set := now.Values[name]; !set && was.Values[name].File != "" {
@@ -262,7 +264,8 @@ func deref(text *string) string {
 	return *text
 }
 
-// compareState quotes the lineage, which is arbitrary text from the state.
+// compareState refuses a plan if the state has changed since it was made. It quotes the lineage in its message, because
+// that is arbitrary text from the state.
 func compareState(was, now api.State) []problem.Notice {
 	const what = "state"
 	switch {

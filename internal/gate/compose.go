@@ -64,7 +64,8 @@ func ResultDigest(v api.Verdict) (string, error) {
 	for _, f := range v.Findings {
 		f.Plan = ""
 		if f.RuleID != "" && len(f.Positions) > 0 {
-			// The policy's digest fixes its definitions. Without them, the overrides of earlier releases still match.
+			// Leave the rule's ID and the position of its definition out of the digest, so that overrides from earlier
+			// releases still match. The policy's digest already determines both.
 			f.RuleID, f.Positions = "", f.Positions[:len(f.Positions)-1]
 		}
 		details, err := json.Marshal(f.Details)
@@ -76,8 +77,8 @@ func ResultDigest(v api.Verdict) (string, error) {
 	return canonicalDigest(r)
 }
 
-// A finding has its details as text. RFC 8785 reads every number as a float64, in which
-// 9007199254740993 and 9007199254740992 are equal; as text, with its keys sorted, nothing is lost.
+// A finding is an api.Finding prepared for hashing, with its details as a JSON string. RFC 8785 reads every number as a
+// float64, in which 9007199254740993 and 9007199254740992 are equal. A string, with its keys sorted, loses nothing.
 type finding struct {
 	api.Finding
 	Details string `json:"details"`

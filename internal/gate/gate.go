@@ -15,8 +15,8 @@ import (
 
 // Facts is everything a decision depends on.
 type Facts struct {
-	Warrant  api.Warrant   `json:"Sealed"` // the runner protocol keeps the JSON names
-	Now      api.Binding   // observed now; Document is that of the evaluated plan
+	Warrant  api.Warrant   `json:"Sealed"` // the runner protocol still uses this older JSON name
+	Now      api.Binding   // the plan's inputs as observed now; Now.Document is the evaluated plan's
 	Policies int           // how many policies the applier named
 	Verdicts []api.Verdict // the applier's verdicts on the plan about to be applied
 	StackDir string        `json:"Place"` // the stack's path, relative to the base directory of policy paths
@@ -55,8 +55,8 @@ func (d Decision) Refusals() []problem.Notice {
 // Overrides lists the overrides that waived soft failures, in the order of the verdicts.
 func (d Decision) Overrides() []api.Override { return d.overrides }
 
-// Violation distinguishes a denial from staleness: it reports whether policies and missing
-// overrides are the only reasons to refuse.
+// Violation reports whether failed policies and missing overrides are the only reasons to refuse the apply. This
+// distinguishes a policy denial from a stale plan.
 func (d Decision) Violation() bool {
 	for _, r := range d.Refusals() {
 		if r.What != "policy" && r.What != "override" {
@@ -83,7 +83,8 @@ func Decide(f Facts) Decision {
 	if err := verifyChecksum(f.Warrant); err != nil {
 		refusals = append(refusals, newRefusal("warrant", err.Error(), replan()))
 	}
-	if up := f.Warrant.Upstream; len(up) > 0 { // a preview rests on outputs that do not exist yet
+	// A plan made against upstream stacks' planned outputs cannot be applied, because those outputs do not exist yet.
+	if up := f.Warrant.Upstream; len(up) > 0 {
 		refusals = append(refusals, newRefusal("upstream",
 			"the plan is conditional on the planned outputs of "+strings.Join(up, " and "), replan()))
 	}

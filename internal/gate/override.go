@@ -19,7 +19,7 @@ import (
 const OverrideMax = 24 * time.Hour
 
 const (
-	justificationMax = 2_000 // characters
+	justificationMax = 2_000 // in characters
 	actorMax         = 200
 )
 
@@ -52,7 +52,7 @@ func Override(w api.Warrant, g Grant, now time.Time) (api.Overrides, error) {
 	if err != nil {
 		return api.Overrides{}, err
 	}
-	now = now.UTC().Truncate(time.Second) // as it is written
+	now = now.UTC().Truncate(time.Second) // the precision with which an override stores times
 	doc := api.Overrides{Format: api.OverrideFormat}
 	for _, r := range soft {
 		o := api.Override{
@@ -70,7 +70,8 @@ func Override(w api.Warrant, g Grant, now time.Time) (api.Overrides, error) {
 	return doc, err
 }
 
-// selectSoftResults returns the soft results of these digests, or all of them.
+// selectSoftResults returns the failed soft-mandatory results that have the given digests, or all of them if digests is
+// empty.
 func selectSoftResults(soft []api.Result, digests []string) ([]api.Result, error) {
 	if len(soft) == 0 {
 		return nil, problem.New(api.Refused, "the plan needs no override: no soft-mandatory policy failed").WithAction(problem.Apply.Action())
@@ -126,7 +127,7 @@ func OpenOverrides(data []byte) ([]api.Override, error) {
 func overridesChecksum(doc api.Overrides) (string, error) {
 	return canonicalDigest(struct {
 		api.Overrides
-		Seal string `json:"seal,omitempty"` // hides the document's own
+		Seal string `json:"seal,omitempty"` // shadows the embedded Seal field, so that the checksum omits it
 	}{Overrides: doc})
 }
 
@@ -153,7 +154,7 @@ func (f Facts) findOverride(i int) (api.Override, []problem.Notice) {
 		return api.Override{}, []problem.Notice{newRefusal("policy", err.Error(), replan())}
 	}
 	if c := f.Warrant.Composition; f.Review != nil && c != nil && i < len(c.Results) {
-		digest = c.Results[i].Digest // a stored warrant has no findings to hash
+		digest = c.Results[i].Digest // use the recorded digest: a stored warrant has no findings to hash
 	}
 	r := verdictResult(v, digest)
 	why := "there is none"
@@ -174,8 +175,8 @@ func (f Facts) findOverride(i int) (api.Override, []problem.Notice) {
 	return api.Override{}, []problem.Notice{missing}
 }
 
-// overrideHint returns the hint for a result without an override: override it if it is in the warrant,
-// and otherwise replan first.
+// overrideHint returns the next step for a failed policy result without an override: override the result if the warrant
+// records it, and otherwise plan again first.
 func (f Facts) overrideHint(r api.Result) problem.Action {
 	for _, recorded := range Soft(f.Warrant) {
 		if recorded == r {

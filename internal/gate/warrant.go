@@ -177,7 +177,7 @@ func isPlainName(name string) bool {
 func warrantDigest(w api.Warrant) (string, error) {
 	return canonicalDigest(struct {
 		api.Warrant
-		Seal string `json:"seal,omitempty"` // hides the warrant's own
+		Seal string `json:"seal,omitempty"` // shadows the embedded Seal field, so that the digest omits it
 	}{Warrant: w})
 }
 

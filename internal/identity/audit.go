@@ -70,10 +70,10 @@ func sanitizeText(text string) string {
 // computeDigest hashes e without its own digest. It returns "", which no entry may have, if e cannot be
 // encoded as JSON, as with a five-digit year.
 func (e Entry) computeDigest() string {
-	e.At = e.At.UTC() // the database returns it in its own time zone
+	e.At = e.At.UTC() // the database returns the time in its own time zone
 	body, err := canonicalJSON(struct {
 		Entry
-		Digest string `json:"digest,omitempty"` // hides the entry's own
+		Digest string `json:"digest,omitempty"` // shadows Entry.Digest, so that the hash omits it
 	}{Entry: e})
 	if err != nil {
 		return ""

@@ -23,7 +23,8 @@ func (e Entry) Template() (Template, error) {
 	if err != nil {
 		return Template{}, err
 	}
-	// Keys are sorted, so the last matches come after any detail of the same name.
+	// Search from the end. Keys are sorted, so the entry's own "digest" and "previous" come after any keys of the same
+	// name in its details.
 	const digest, previous = `"digest":"",`, `"previous":"`
 	body, last := bytes.CutSuffix(body, []byte(`0}`))
 	i, j := bytes.LastIndex(body, []byte(digest)), bytes.LastIndex(body, []byte(previous))

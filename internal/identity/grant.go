@@ -12,7 +12,7 @@ import (
 type Grant struct {
 	Role  Role  `json:"role"`
 	Scope Scope `json:"scope"`
-	// Exact, unless empty, replaces the permissions of the role, which then only names the grant.
+	// Exact, unless empty, replaces the permissions of Role. Role then serves only as the grant's name.
 	Exact Set `json:"-"`
 }
 

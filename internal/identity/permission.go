@@ -102,7 +102,7 @@ func Roles() []Role { return slices.Clone(roles) }
 type Meaning struct {
 	Permission Permission
 	Deepest    Level  // the deepest scope it applies to: a stack has no teams
-	Least      Role   // the lowest role that has it
+	Least      Role   // the lowest role that has this permission
 	Lets       string // description of the permitted actions
 }
 

@@ -76,7 +76,7 @@ func ParseToken(text string) (Token, error) {
 	if crcChecksum(body) != text[len(body):] {
 		return Token{}, noToken("checksum mismatch")
 	}
-	text = strings.Clone(text) // it must not keep a whole request alive
+	text = strings.Clone(text) // copy it, or the substring would keep a whole request in memory
 	return Token{kind: kind, text: &text}, nil
 }
 
@@ -178,7 +178,7 @@ type Credential struct {
 	CreatedBy    string    `json:"created_by,omitempty"` // id of a user, or of the team or organisation whose token created this one
 	Used         time.Time `json:"used,omitzero"`        // time of the last use, to the minute; zero: never
 	Single       bool      `json:"single,omitempty"`     // the owner's one unnamed token; creating it again replaces it
-	Digest       string    `json:"-"`                    // of the token; never exposed
+	Digest       string    `json:"-"`                    // the token's digest; never exposed
 }
 
 // Check rejects a token that does not match c or is not valid at the given time. Distinguishing the

@@ -59,7 +59,8 @@ func digestOf(text string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// A Name is an object with a plain name that a plan imports or destroys.
+// A Name describes an object that a plan imports or destroys, and whose ID is only a name, which other accounts can
+// also have.
 type Name struct {
 	Key      string            `json:"key"`               // a digest of its type and ID
 	Address  string            `json:"address,omitempty"` // masked; only if it is destroyed
@@ -88,7 +89,7 @@ func listNames(p *plan.Plan) (names []Name) {
 		}
 		id := textAt(c.Before, "id")
 		if id == "" && c.Identity != nil {
-			id = fmt.Sprint(c.Identity) // in the order of its keys
+			id = fmt.Sprint(c.Identity) // fmt sorts map keys, so the text is stable
 		}
 		if id == "" || (Resource{Type: c.Type, ID: id}).Object() != "" {
 			continue
@@ -108,7 +109,7 @@ func listMarks(c *plan.Change) map[string]string {
 	marks := map[string]string{}
 	for _, name := range append([]string{"arn", "location", "namespace", "region", "zone"}, accountAttributes...) {
 		if text := cmp.Or(textAt(c.Identity, name), textAt(before, name)); text != "" {
-			marks[name] = digestOf(strings.ToLower(text)) // an import may normalise it
+			marks[name] = digestOf(strings.ToLower(text)) // an import may change the value's case
 		}
 	}
 	if uid := findUID(c.Type, before); uid != "" {

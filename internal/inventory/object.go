@@ -51,7 +51,8 @@ func objectKey(kind string, attributes map[string]any, identity any) string {
 	return Resource{Type: kind, ID: textAt(attributes, "id"), ARN: textAt(attributes, "arn"), UniqueKey: findUniqueKey(kind, attributes, identity)}.Object()
 }
 
-// Objects sorts the identifiable cloud objects of a plan by their fate. Each is named by [Resource.Object].
+// Objects groups the identifiable cloud objects of a plan by what the plan does to them. Each is named by
+// [Resource.Object].
 type Objects struct {
 	Kept      []string          `json:"kept,omitempty"`
 	Imported  []string          `json:"imported,omitempty"`

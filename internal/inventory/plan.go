@@ -65,7 +65,7 @@ func (a Apply) resultOf(c *plan.Change) string {
 	case a.Result == nil:
 		return Unknown
 	}
-	// A note can follow an address, such as that its replacement is tainted.
+	// In the apply's result, an address can be followed by a remark, for example that its replacement is tainted.
 	entry := c.Address
 	if c.Deposed != "" {
 		entry += " (deposed object " + c.Deposed + ")"
@@ -82,7 +82,7 @@ func (a Apply) resultOf(c *plan.Change) string {
 	case slices.Contains(a.Result.NotStarted.Addresses, entry):
 		return ""
 	}
-	return Unknown // the lists are cut, and hide secret keys
+	return Unknown // the result's address lists may be truncated, and mask secret keys
 }
 
 // actionOf names a change, or returns "" if it leaves the resource as it is.
@@ -120,7 +120,7 @@ func (a Apply) objectAfter(c *plan.Change) object {
 	return o
 }
 
-// Changes returns what the apply of p did. f must know p.
+// Changes returns what the apply of p did. f must include the secrets of p.
 func (a Apply) Changes(p *plan.Plan, f Filter) []Change {
 	var changes []Change
 	for i := range p.Changes {
@@ -160,7 +160,7 @@ func StateOfPlan(p *plan.Plan, a *Apply) (State, error) {
 	}
 	s := newState()
 	s.addModule(doc.Prior.Values.Root)
-	// The prior state already has the imports and moves that only an apply stores.
+	// The plan's prior state already shows its imports and moves, although only an apply stores them in the real state.
 	unmoved := map[string]object{}
 	for i := range p.Changes {
 		c := &p.Changes[i]

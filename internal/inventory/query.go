@@ -84,8 +84,8 @@ type Query struct {
 	// each as a whole tag, or in its address, ID, ARN or name. KEY= stands for any value.
 	Tags []string
 
-	// Phrase is all terms in the form of Tags, each between spaces. A key with spaces starts in the
-	// terms before its KEY=VALUE term.
+	// Phrase is all the query's terms, normalised like Tags, with a space on both sides of each. It is needed for a tag
+	// key that contains spaces, since such a key is split over the terms before its KEY=VALUE term.
 	Phrase string
 }
 
@@ -135,8 +135,8 @@ func ParsePeriod(since, until string, now time.Time) (from, to time.Time, err er
 	return from, to, err
 }
 
-// parseBound parses one end of a period: a date, an RFC 3339 time, or an age before now. It adds intoDay only to a
-// date.
+// parseBound parses one end of a period: a date, an RFC 3339 time, or an age before now. For a date, it returns the
+// start of that day plus intoDay.
 func parseBound(name, text string, now time.Time, intoDay time.Duration) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil

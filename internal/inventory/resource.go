@@ -11,7 +11,7 @@ import (
 
 const (
 	valueMax = 2048 // bytes; a longer value is omitted, and a longer address is cut
-	tagsMax  = 64   // of one resource
+	tagsMax  = 64   // the most tags indexed for one resource
 )
 
 // nameAttributes can hold a resource's name. Only these attributes, those in tagPaths, id and arn are ever indexed.
@@ -33,7 +33,7 @@ type Resource struct {
 type object struct {
 	address, kind string
 	attributes    map[string]any
-	secrets       secret.Collector // of its own attributes
+	secrets       secret.Collector // the secrets in this object's own attributes
 }
 
 // describeResource returns the allowed attributes of o that hold no secret.
@@ -49,13 +49,14 @@ func (f Filter) describeResource(o object) Resource {
 	ownSet := own.Index()
 	public := func(name string, v any) string {
 		text, _ := v.(string)
-		isOwn := ownSet.In(text) || own.IsPlain(text) // even the plain members of a sensitive map are omitted
+		isOwn := ownSet.In(text) || own.IsPlain(text) // Omit even the harmless members of a sensitive map, such as a host.
 		if len(text) > valueMax || isOwn || f.copies.Holds(text) || secret.LooksLikeCredential(name, text) {
 			return ""
 		}
 		return sanitizeText(text)
 	}
-	// The ID of a random value is that value, which often serves as a password without a mark.
+	// Omit the ID of a random_* resource other than random_pet. The ID is the random value itself, which often serves
+	// as a password although it is not marked sensitive.
 	if !strings.HasPrefix(o.kind, "random_") || o.kind == "random_pet" {
 		r.ID = public("id", o.attributes["id"])
 	}

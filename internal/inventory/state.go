@@ -17,7 +17,7 @@ import (
 // A State holds the managed objects of a state, with their secrets. The zero value is empty.
 type State struct {
 	objects map[string]object // by address
-	secrets secret.Collector  // also of data sources and outputs
+	secrets secret.Collector  // the state's secrets, including those of data sources and outputs
 }
 
 func newState() State { return State{objects: map[string]object{}, secrets: secret.Collector{}} }

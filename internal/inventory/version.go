@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	versionsMax = 1000    // of one stack
+	versionsMax = 1000    // the most versions recorded for one stack
 	nameMax     = 500     // bytes of a name or a version
 	manifestMax = 8 << 20 // bytes
 )

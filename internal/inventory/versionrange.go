@@ -43,7 +43,7 @@ func ParseVersionFilter(text string) (VersionFilter, error) {
 	return f, nil
 }
 
-// constraintRange returns nil for an open end.
+// constraintRange returns the range of versions that one constraint, such as ">= 1.2", allows. An unbounded end is nil.
 func constraintRange(operator string, components []string) (from, to []int32) {
 	v := make([]int32, 3)
 	for i, component := range components {

@@ -33,7 +33,7 @@ func (p *Plan) ShownReplacePaths(c *Change) []string {
 func upToSecret(text string, c *Change) string {
 	path, err := ParsePath(text)
 	if err != nil {
-		return text // an empty one: the resource as a whole
+		return text // only an empty path fails to parse; it means the whole resource
 	}
 	before, after := c.BeforeSensitive, c.AfterSensitive
 	for i, step := range path {
@@ -49,7 +49,7 @@ func upToSecret(text string, c *Change) string {
 // it is escaped or encoded (see [secret.Set.Redact]).
 func (p *Plan) Redact(text string) string { return p.secrets.Redact(text) }
 
-// RedactEncoded replaces only the encoded copies, which a [Plan.Redactor] leaves.
+// RedactEncoded masks only the encoded copies of the plan's secrets, which a [Plan.Redactor] does not mask.
 func (p *Plan) RedactEncoded(text string) string { return p.secrets.RedactEncoded(text) }
 
 // Redactor returns a [Plan.Redact] that leaves the given texts intact, such as the

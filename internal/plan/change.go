@@ -42,7 +42,7 @@ func decodeChange(e *planjson.Change) (Change, error) {
 	}
 	c.fillIn()
 	if !slices.Contains([]string{"managed", "data", "ephemeral"}, c.Mode) {
-		// A rule that selects by mode would skip this change.
+		// Reject an unknown mode, because a rule that selects by mode would silently skip this change.
 		return Change{}, problem.New(api.Invalid, "%s has invalid mode %q: must be managed, data or ephemeral", nameOf(c.Address, c.Deposed), c.Mode).
 			WithHint(planjson.Hint)
 	}

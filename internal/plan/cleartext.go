@@ -16,8 +16,9 @@ import (
 // This file decides which parts of sensitive values stand in clear in the configuration,
 // as far as a plan shows it (docs/reference/plans.md#sensitive-values).
 
-// exemptClearText sets the secrets that output masks. unmarked says that a variable holds
-// a secret that the tool does not know to be one, and therefore does not track.
+// exemptClearText sets the secrets that output masks, leaving out those that the configuration has in clear text.
+// unmarked is true if a variable holds a secret without being declared sensitive, so that the tool does not track its
+// copies.
 func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 	p.secrets, p.clear = p.allSecrets, nil
 	if len(collected)+len(p.guessed) == 0 {
@@ -88,7 +89,8 @@ func (p *Plan) Names() []string {
 
 var (
 	moduleName = lazy.Regexp(`module\.[^.]+`)
-	// The tool tracks sensitivity through these references. It loses sensitivity through a resource's attributes.
+	// trackedReference matches the references through which OpenTofu and Terraform keep a value marked as sensitive.
+	// The mark is lost through a resource's attributes.
 	trackedReference = lazy.Regexp(`^(var|local|each|count|path|terraform)\.`)
 )
 
@@ -133,7 +135,8 @@ func (s clearSearch) searchChange(c *Change) {
 	s.searchValues(b, expressions, c.Before, c.BeforeSensitive, false)
 }
 
-// searchValues looks at one side of a change. Only planned values come from the expressions.
+// searchValues searches the values before or after a change for texts that the configuration has in clear. Only the
+// planned values come from the configuration's expressions.
 func (s clearSearch) searchValues(b block, expressions, values, marks any, planned bool) {
 	attributes, _ := values.(map[string]any)
 	for name, value := range attributes {

@@ -41,7 +41,8 @@ func (f *CopyFinder) Matcher(c *Change, attribute string) func(any) bool {
 	b, _ := f.blocks.blockOf(c)
 	expression, configured := b.findExpression(attribute)
 	if !configured {
-		// Computed attributes mirror their resource's own secrets, even common ones.
+		// An attribute that the configuration does not set is computed, and may copy the resource's own secrets. Match
+		// those secrets even if they are common values.
 		own := c.markedSecrets()
 		return func(v any) bool { return f.distinctive.In(v) || own.In(v) }
 	}
@@ -80,7 +81,8 @@ func collectWritten(into map[any]bool, expression, value any, public map[string]
 				v, _ := stepInto(value, Step{Key: name})
 				collectWritten(into, inner, v, public)
 			}
-		} else if _, isObject := value.(map[string]any); (len(e) > 0 || !isObject) && isPublic(e, public) { // {} is a call, or an empty block
+		} else if _, isObject := value.(map[string]any); (len(e) > 0 || !isObject) && isPublic(e, public) {
+			// A plan shows both a function call and an empty block as {}, so skip {} if the value is an object.
 			collectScalars(into, value)
 		}
 	}
@@ -106,7 +108,7 @@ func collectScalars(into map[any]bool, v any) {
 // plan does not show what locals hold.
 func isPublic(expression any, public map[string]bool) bool {
 	switch e := expression.(type) {
-	case string: // a reference
+	case string: // a string in an expression is a reference
 		name := variableName().FindStringSubmatch(e)
 		return name != nil && public[name[1]] || strings.HasPrefix(e, "count.")
 	case []any:

@@ -99,7 +99,8 @@ func (p *Plan) buildDocument(labels Labels, see view) api.Document {
 	return d
 }
 
-// documentEntries is never nil: the document of an empty plan has [] for changes.
+// documentEntries converts changes to entries of the plan document. It never returns nil, so that an empty plan has []
+// for changes.
 func (p *Plan) documentEntries(changes []Change, see view) []api.Change {
 	out := make([]api.Change, len(changes))
 	for i := range changes {
@@ -116,7 +117,9 @@ func (p *Plan) documentEntry(c *Change, see view) api.Change {
 		Importing: see(c.Importing, nil), ReplacePaths: c.ReplacePaths,
 	}
 	if c.Action == NoOp {
-		return out // a policy evaluates changes, not existing objects (docs/concepts/policy.md#missing-and-unknown-values)
+		// A no-op has no values in the document, because a policy evaluates changes, not existing objects
+		// (docs/concepts/policy.md#missing-and-unknown-values).
+		return out
 	}
 	side, marks := c.After, c.AfterSensitive
 	if c.Action == Delete || c.Action == Forget {
@@ -254,7 +257,9 @@ func (p *Plan) coverageHints() []string {
 	add(p.Flags.RefreshOnly, "made with -refresh-only: it changes records, not objects")
 	add(p.Complete != nil && !*p.Complete, "the tool says that the plan is not complete: applying it leaves something to do")
 	add(len(p.Deferred) > 0, "changes that are left for a later plan: %d", len(p.Deferred))
-	drifted := len(p.RefreshedChanges()) // policies must get the same document with and without a supplement
+	// Count read-only attributes too, so that policies get the same document whether or not provider schemas were
+	// loaded.
+	drifted := len(p.RefreshedChanges())
 	add(drifted > 0, "objects that have changed since the last apply: %d", drifted)
 	add(p.FormatVersion == "0.1", "this plan's format marks no sensitive values of resources (Terraform before 0.15)")
 	return append(hints, p.Flags.Warnings...)

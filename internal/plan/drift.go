@@ -40,7 +40,7 @@ func (p *Plan) listDrifted(narrow func(*Change) *Change) (out []api.Drift) {
 		planned[p.Changes[i].Address] = &p.Changes[i]
 	}
 	resources := p.Changes
-	if len(resources) == 0 { // as in a refresh-only plan
+	if len(resources) == 0 { // a refresh-only plan has no resource changes
 		resources = p.listRefreshed()
 	}
 	for i := range resources {
@@ -112,7 +112,8 @@ func (p *Plan) Drift() []api.Drift {
 		out = append(out, d)
 	}
 	for _, o := range p.Outputs {
-		// An unknown output follows from a resource change that is listed already.
+		// Skip an output with an unknown value if anything is listed already, because a listed resource change is its
+		// cause.
 		if o.Action != NoOp && (len(out) == 0 || !mark.Any(o.AfterUnknown)) {
 			out = append(out, api.Drift{Address: "output." + o.Name, Cause: api.DriftConfiguration, Action: string(o.Action)})
 		}
@@ -221,7 +222,8 @@ func sideEffect(c *Change, name string, holders map[string][]*Change, compared b
 	if name == "attachment_count" {
 		return after == json.Number(fmt.Sprint(countAttachments(attached)))
 	}
-	if c.Type == "aws_eip" && (name == "network_interface" || name == "instance") { // a NAT gateway or an association fills these in
+	// A NAT gateway or an EIP association sets these attributes when it takes the address.
+	if c.Type == "aws_eip" && (name == "network_interface" || name == "instance") {
 		allocates := func(other *Change) bool {
 			return objectField(other.Before, "allocation_id") == objectField(c.After, "id")
 		}
@@ -239,8 +241,8 @@ func sideEffect(c *Change, name string, holders map[string][]*Change, compared b
 		return !slices.ContainsFunc(elements, func(element any) bool { return isEquivalent(old, element) })
 	}
 	if !compared && slices.ContainsFunc(previous, isGone) {
-		// An element is gone, which the resource itself may configure. That is a side effect only if attached resources
-		// explain all the remaining elements.
+		// An element has disappeared from the attribute, and the resource itself may have configured that element. The
+		// change counts as a side effect only if other, attached resources explain all the remaining elements.
 		return len(elements) > 0 && !slices.ContainsFunc(elements, func(element any) bool { return !mirrorsAttached(element, name, attached) })
 	}
 
@@ -285,8 +287,9 @@ func mirrorsAttached(element any, attribute string, attached []*Change) bool {
 	for _, other := range attached {
 		values, missing := scalarSet(other.Before), scalarSet(own)
 		has := func(value string, _ bool) bool { return values[value] }
-		// An element with only boolean flags has no values to match. It counts only if the attached resource's type
-		// contains the attribute's name, as aws_s3_bucket_versioning does.
+		// A block that holds only boolean flags has no values to match with an attached resource. It counts as
+		// mirroring that resource only if the resource's type contains the attribute's name, as
+		// aws_s3_bucket_versioning contains versioning.
 		maps.DeleteFunc(missing, has)
 		if len(missing) == 0 && (len(rest) > 0 || strings.Contains(other.Type, attribute)) {
 			maps.DeleteFunc(rest, has)

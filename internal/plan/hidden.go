@@ -5,10 +5,11 @@ import "strings"
 // HiddenCode names the code whose effects a plan does not show, such as a provisioner and the variables that feed it.
 // Blocks and arguments are named as in package tfconfig, without their module.
 type HiddenCode struct {
-	// Effects describes an effect of each argument, by block and argument. The argument * stands for all arguments.
+	// Effects describes what each argument influences that a plan does not show, by block and argument. The argument *
+	// stands for all arguments.
 	Effects map[string]map[string]string `json:"effects,omitempty"`
-	// Providers has the users of each provider that the root module does not declare. A user lists the blocks that bring it into
-	// the configuration: a resource or data source, if any, and the calls that lead to its module.
+	// Providers lists, for each provider that the root module does not declare, the places that use it. Each place is a
+	// list of blocks: the resource or data source, if any, and the module calls that lead to its module.
 	Providers map[string][][]string `json:"providers,omitempty"`
 }
 

@@ -19,7 +19,7 @@ type Invocation struct {
 
 func decodeInvocations(all []planjson.Invocation) (out []Invocation, err error) {
 	for _, e := range all {
-		if e.Address == "" || e.Type == "" { // a rule that selects by either would miss it
+		if e.Address == "" || e.Type == "" { // a rule that selects by address or type would miss it
 			return nil, problem.New(api.Invalid, "the plan is malformed: an action invocation has no address or no type").WithHint(planjson.Hint)
 		}
 		c := Change{

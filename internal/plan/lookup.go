@@ -22,10 +22,10 @@ const (
 
 // A Found is the value at one concrete path.
 type Found struct {
-	Path      string // [*] replaced by the index or the key, unless the key is secret
+	Path      string // the path with each [*] replaced by its index or key, unless the key is secret
 	State     State
 	Value     any    // set if State is Present
-	Sensitive bool   // by the plan's maps, or because a secret of the plan is in the value
+	Sensitive bool   // the plan marks the value as sensitive, or the value contains one of its secrets
 	Partial   bool   // Present, but Value lacks an unknown part, so comparisons prove nothing
 	Reason    string // why it is Unknown or Partial, unless simply "known after apply"
 	Mismatch  string // with Missing: why the path does not fit the value, such as a key asked of a list
@@ -55,7 +55,7 @@ type node struct {
 // with unknown marks below it is unknown only at the end of a path.
 func (p *Plan) unknownReason(n node, last bool) (reason string, hidden bool) {
 	switch {
-	case !mark.Fits(n.unknown, n.value): // an undetermined part is unknown
+	case !mark.Fits(n.unknown, n.value): // the marks do not show which part is unknown, so treat all as unknown
 		return "inconsistent with its after_unknown marks", true
 	case n.unknown == true, last && n.value == nil && mark.Any(n.unknown):
 		return "", true
@@ -117,7 +117,7 @@ func (n node) childNode(s Step) (child node, ok bool) {
 // a container.
 func (n node) wildcardSteps() (steps []Step, ok bool) {
 	if n.value == nil && !mark.Any(n.unknown) {
-		return nil, false // empty marks imply nothing about an absent value
+		return nil, false // without a value or an unknown mark, there are no elements to visit
 	}
 	list, isList := n.value.([]any)
 	hidden, hiddenList := n.unknown.([]any)
@@ -149,7 +149,7 @@ func (n node) wildcardSteps() (steps []Step, ok bool) {
 func stepInto(v any, s Step) (any, bool) {
 	switch v := v.(type) {
 	case map[string]any:
-		if s.Kind == Key { // the key of an index is "", which an object may have
+		if s.Kind == Key { // an index step has the key "", which must not match an object's "" key
 			e, ok := v[s.Key]
 			return e, ok
 		}
@@ -191,7 +191,7 @@ func unwrapJSON(n node) (in node, ok bool) {
 	}
 	n.value = v
 	if n.sensitive != true {
-		n.sensitive = nil // a map of marks describes the plan's own values only
+		n.sensitive = nil // nested marks describe the plan's structure, not JSON inside a string
 	}
 	return n, true
 }

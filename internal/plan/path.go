@@ -27,7 +27,7 @@ type StepKind int
 // The kinds of step. A bare number, as in disk.0.size, is a key that also indexes lists.
 const (
 	Key   StepKind = iota
-	Index          // [0]
+	Index          // a list index, such as [0]
 	Each           // [*]: every element of a list, every value of a map
 )
 
@@ -109,7 +109,7 @@ const wordBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012345678
 // isBare reports whether key can appear in a path without quotes.
 func isBare(key string) bool {
 	if key != "" && strings.Trim(key, wordBytes) == "" {
-		return true // nearly every key; a policy looks up millions
+		return true // fast path for nearly every key, since a policy looks up millions
 	}
 	form := stepForm().FindStringSubmatch(key)
 	return form != nil && form[4] == key && key != "*" && utf8.ValidString(key)

@@ -33,9 +33,9 @@ type Plan struct {
 	Checks        []Check
 	Modules       []ModuleCall
 	Complete      *bool      // nil if the tool does not report it (OpenTofu, Terraform before 1.8)
-	Flags         Flags      // the caller fills it in
-	Cost          *api.Cost  // the caller fills it in from a check; nil without an estimate
-	Supplement    Supplement // the caller fills it in, as far as it is needed
+	Flags         Flags      // not in the plan's JSON; the caller sets it
+	Cost          *api.Cost  // the caller sets it from a check's cost estimate; nil without an estimate
+	Supplement    Supplement // facts that the JSON lacks; the caller sets those that it needs
 
 	untouched []Output          // state outputs that the plan does not mention
 	providers map[string]string // full name to version constraint, or ""
@@ -44,10 +44,10 @@ type Plan struct {
 
 	given      secret.Catalog
 	collected  secret.Collector
-	guessed    secret.Collector // not marked anywhere; only output masks them
+	guessed    secret.Collector // values that look like secrets but have no mark; masked only in output
 	allSecrets secret.Set       // all collected secrets; they are removed from a policy's input
-	clear      map[string]bool  // the collected texts that also stand in clear in the configuration
-	secrets    secret.Set       // the secrets that are not in clear, which output masks
+	clear      map[string]bool  // the collected secrets that the configuration also has in clear text
+	secrets    secret.Set       // the secrets that output masks: those not in the configuration in clear text
 }
 
 // Flags are a plan's command-line flags, as far as the caller knows. OpenTofu's JSON does not show
@@ -64,7 +64,7 @@ type Flags struct {
 	MinimalRefresh bool // a minimal refresh was requested
 	Unrefreshed    int  // number of objects that the minimal refresh did not read
 
-	Moves []api.StateMove // between stacks
+	Moves []api.StateMove // moves of resources between stacks
 
 	// Specification is true if the configuration comes from a CUE specification. The document then
 	// uses the specification's names (docs/reference/spec.md#resource-addresses).
@@ -73,7 +73,7 @@ type Flags struct {
 	Stack *api.InputSubject // as policies see it; package policy sets it
 
 	Labels   Labels
-	Warnings []string // added to the hints of the document
+	Warnings []string // added to the hints in the document that policies see
 }
 
 // DescribeUnrefreshed says how many objects a minimal refresh did not read.
@@ -99,13 +99,13 @@ const (
 	Forget       Action = "forget"
 	CreateForget Action = "create,forget"
 	ForgetCreate Action = "forget,create"
-	Invoke       Action = "invoke" // only of an [Invocation]
+	Invoke       Action = "invoke" // used only for an [Invocation]
 )
 
 // A Change is one resource instance in a plan.
 type Change struct {
 	Address         string // byte for byte as in the plan
-	PreviousAddress string // where a moved block took it from
+	PreviousAddress string // the address before a moved block took effect
 	Deposed         string // key of a deposed object; "" for the current one
 	Module          string // address of its module instance; "" for the root
 	Mode            string // managed or data; ephemeral in OpenTofu before 1.12
@@ -114,7 +114,7 @@ type Change struct {
 	Index           any // nil, a string or a number
 	Provider        string
 	Action          Action
-	Actions         []string // the tool's tuple
+	Actions         []string // the actions as the plan lists them, such as ["delete", "create"]
 	Reason          string   // action_reason
 	ReplacePaths    []string // in the syntax of [ParsePath]
 	Importing       any      // nil, or the import details; an identity may replace the id
@@ -127,8 +127,8 @@ type Change struct {
 	AfterSensitive  any
 }
 
-// Has reports whether word (create, delete, ...) is in the tool's tuple, so
-// that a replacement has both.
+// Has reports whether word (create, delete, ...) is among the change's actions. A replacement has both create and
+// delete.
 func (c *Change) Has(word string) bool { return slices.Contains(c.Actions, word) }
 
 // Label returns the action's display name, which distinguishes the two replacement orders.
@@ -155,8 +155,8 @@ type Output struct {
 	BeforeSensitive any
 	AfterSensitive  any
 
-	// Public says that the configuration has the output and does not declare it sensitive.
-	// The marks cannot tell, because the tools set both if either side is sensitive.
+	// Public is true if the configuration has the output and does not declare it sensitive. The plan's marks cannot
+	// show this, because OpenTofu and Terraform mark both the old and the new value if either is sensitive.
 	Public bool
 }
 

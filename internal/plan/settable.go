@@ -20,7 +20,7 @@ type Supplement struct {
 
 // A TracedBlock describes the code of a resource or an output.
 type TracedBlock struct {
-	Arguments map[string]Trace `json:"arguments,omitempty"` // the arguments and nested blocks that it sets
+	Arguments map[string]Trace `json:"arguments,omitempty"` // the arguments and nested blocks set in the block
 	Ignored   []string         `json:"ignored,omitempty"`   // the attributes in ignore_changes, or "*"
 }
 
@@ -69,7 +69,8 @@ func (c *Change) HelperTriggers() []string {
 // Settable returns c without the attributes that no configuration can set. It keeps the id.
 func (p *Plan) Settable(c *Change) *Change {
 	paths := p.Supplement.ReadOnly[c.Type]
-	if c.Type == "terraform_data" { // built into the tools
+	// Terraform_data is built into OpenTofu and Terraform, so its read-only attribute is listed here.
+	if c.Type == "terraform_data" {
 		paths = []string{"output"}
 	}
 	if len(paths) == 0 {

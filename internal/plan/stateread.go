@@ -19,14 +19,14 @@ import (
 // values may be sensitive.
 type StateRead struct {
 	Address    string
-	Module     string // its key, such as a.b; "" for the root
+	Module     string // the module's key, such as a.b; "" for the root module
 	Type, Name string
-	Key        any // of count or for_each
+	Key        any // the instance key from count or for_each
 
 	Backend, Workspace string
 	Config             map[string]any
 	Defaults           any
-	Outputs            map[string]any // only those that are fully known; nil if it is read during the apply
+	Outputs            map[string]any // the fully known outputs; nil if the state is read during the apply
 }
 
 type stateResource struct {
@@ -73,7 +73,8 @@ func StateReads(raw []byte) ([]StateRead, error) {
 		return nil, err
 	}
 	reads := map[string]StateRead{}
-	for _, r := range append(resources, changes...) { // a pending read replaces the prior value
+	// A data source that is read during the apply replaces its entry from the prior state.
+	for _, r := range append(resources, changes...) {
 		if r.Mode == "data" && (r.Type == "terraform_remote_state" || r.Type == "tfe_outputs") {
 			if read, ok := r.stateRead(); ok {
 				reads[r.Address] = read

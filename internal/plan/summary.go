@@ -43,7 +43,8 @@ func (p *Plan) Summary() api.Summary {
 	return s
 }
 
-// isMoved leaves deposed objects out: they move along with the current one.
+// isMoved reports whether the change moves an object to another address. Deposed objects do not count, because they
+// move along with the current object.
 func (c *Change) isMoved() bool {
 	return c.PreviousAddress != "" && c.PreviousAddress != c.Address && c.Deposed == ""
 }

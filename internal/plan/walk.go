@@ -70,7 +70,7 @@ func Shape(v any) string {
 
 type walk struct {
 	plan  *Plan
-	steps int // in the whole path
+	steps int // the number of steps in the whole path
 	enter func(int, Cursor) bool
 	found func(int, Found)
 }
@@ -93,7 +93,7 @@ func (w *walk) visitPath(n node, at, rest Path) {
 	text, _ := n.value.(string)
 	n, ok := unwrapJSON(n)
 	if text != "" && w.plan.HasSecret(text) {
-		n.sensitive = true // every part of a secret text is secret, however short
+		n.sensitive = true // every value in a JSON string that holds a secret is sensitive, however short
 	}
 	if !ok {
 		w.reportFound(n, at, rest, Found{State: Unknown, Reason: "a string with invalid JSON"})
@@ -153,7 +153,7 @@ func (w *walk) visitElements(n node, at, rest Path) {
 	for _, s := range steps {
 		child, _ := n.childNode(s)
 		if s.Kind == Key && n.sensitive == true {
-			s = Step{Kind: Each} // the keys of a secret are part of it
+			s = Step{Kind: Each} // hide the key in the path, because a secret's keys are secret too
 		}
 		w.visitPath(child, append(slices.Clip(at), s), rest[1:])
 	}

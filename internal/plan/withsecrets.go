@@ -8,9 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
-// WithSecrets returns a copy of p that also treats the given values as sensitive, and
-// the variables that hold them: a [CopyFinder] keeps whatever a public variable sets.
-// Output does not mask a value that [Plan.WithVariables] found in clear.
+// WithSecrets returns a copy of p that also treats the given values as sensitive. The variables that hold them become
+// sensitive too, because a [CopyFinder] does not redact a value that a public variable sets. Output does not mask a
+// value that [Plan.WithVariables] found in clear text.
 func (p *Plan) WithSecrets(given secret.Catalog) *Plan {
 	collected := given.Collect()
 	out, extra := *p, collected.Index()
@@ -28,7 +28,8 @@ func (p *Plan) WithSecrets(given secret.Catalog) *Plan {
 	return &out
 }
 
-// WithReplaced returns a copy of p whose output also masks the values that its secrets replace.
+// WithReplaced returns a copy of p whose output also masks values, the old values that the plan overwrites with
+// secrets.
 func (p *Plan) WithReplaced(values []string) *Plan {
 	collected := secret.Collector{}
 	for _, v := range values {
@@ -80,8 +81,9 @@ func (p *Plan) IsPublic(text string) bool {
 // Given returns the secrets of [Plan.WithSecrets].
 func (p *Plan) Given() secret.Catalog { return p.given }
 
-// Scrubber returns the mask of given secrets for the values of plans. It spares the plans' names, and
-// the texts that all their configurations have in clear (docs/reference/plans.md#sensitive-values).
+// Scrubber returns a function that masks the given secrets in the values of the plans. It leaves the names of their
+// resources and modules readable, and the texts that all their configurations have in clear
+// (docs/reference/plans.md#sensitive-values).
 func Scrubber(given secret.Catalog, plans ...*Plan) func(string) string {
 	var names []string
 	for _, p := range plans {

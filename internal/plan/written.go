@@ -7,9 +7,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// ExceptWritten returns p for showing c: it does not mask the texts in c that equal a secret
-// by coincidence, such as "set -e" in a script that shares this line with a sensitive one. The
-// values that a secret replaces in c itself are no coincidence.
+// ExceptWritten returns a plan for displaying the change c. That plan does not mask the texts in c that equal a secret
+// by coincidence, such as "set -e" in a script that shares this line with a sensitive script. The replaced values,
+// which a secret overwrites in c itself, stay masked.
 func (p *Plan) ExceptWritten(blocks Configuration, c *Change, replaced ...string) *Plan {
 	if !p.HasSecret([]any{c.Before, c.After}) {
 		return p
@@ -26,7 +26,8 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change, replaced ...string
 		}
 		origin := originOf(objectField(expressions, name))
 		search(objectField(c.After, name), objectField(c.AfterSensitive, name), origin)
-		// The earlier value may come from another expression, and a destroy can lack its marks.
+		// The value before the change may have come from another expression, and a destroy can lack its sensitive
+		// marks. It therefore never counts as a literal.
 		if objectField(c.After, name) == nil || mark.Any(objectField(c.AfterSensitive, name)) {
 			origin = secret.FromState
 		}
@@ -45,7 +46,7 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change, replaced ...string
 
 func originOf(expression any) secret.Origin {
 	switch {
-	case expression == nil: // computed, or in a dynamic block, which the plan omits
+	case expression == nil: // The attribute is computed or set in a dynamic block; the plan has no expression for either.
 	case isConstant(expression):
 		return secret.FromLiteral
 	case isTracked(expression):
@@ -73,7 +74,7 @@ func isConstant(expression any) bool {
 			return false
 		}
 	}
-	return len(parts) > 0 // {} is a function call
+	return len(parts) > 0 // a plan shows a function call as {}, which is not a constant
 }
 
 // plainParameters returns the values of [secret.PlainParameter] that nothing else makes a secret.

@@ -8,7 +8,7 @@ import (
 
 // An EvaluatedPlan is one plan with its verdicts, or the error from reading it.
 type EvaluatedPlan struct {
-	Plan     api.PlanCheck // Outcome is derived; the rest is as given
+	Plan     api.PlanCheck // Collect derives Plan.Outcome, and copies the other fields
 	Verdicts []api.Verdict
 }
 
@@ -35,7 +35,7 @@ func Collect(plans []EvaluatedPlan) api.Check {
 			out.Findings = append(out.Findings, v.Findings...)
 		}
 	}
-	// Stable: within a level the order stays that of plans, policies and rules.
+	// The sort is stable, so findings of one level stay in the order of plans, policies and rules.
 	slices.SortStableFunc(out.Findings, func(a, b api.Finding) int { return Rank(a) - Rank(b) })
 	out.Counts = countFindings(out.Findings)
 	return out

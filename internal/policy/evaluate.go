@@ -181,7 +181,7 @@ func policyTexts(v api.Verdict) []byte {
 	for i, f := range v.Findings {
 		findings[i] = []any{f.Rule, f.Title, f.Address, f.Deposed, f.Path, f.Message, f.Positions, f.Details, f.Exception}
 	}
-	// If encoding fails the text cannot be searched, and Refuse rejects it.
+	// If encoding fails, text is empty and cannot be searched for secrets, so [input.Canaries.Refuse] rejects it.
 	text, _ := json.Marshal(map[string]any{"findings": findings, "notes": v.Notes, "rules": v.Rules, "error": []string{v.Error, v.Hint}})
 	return text
 }

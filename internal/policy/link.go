@@ -16,7 +16,7 @@ type Linker interface {
 // A Linkage is the result of [Linker.Link].
 type Linkage struct {
 	Together []int  `json:"together,omitempty"` // ascending indexes of the policies to merge
-	Conflict string `json:"conflict,omitempty"` // why they cannot be merged
+	Conflict string `json:"conflict,omitempty"` // why the policies cannot be merged
 }
 
 // Link decides which of the policies, all in one language, to compile together.

@@ -23,7 +23,8 @@ func Overflow(rule string, counts map[string]int) api.Finding {
 	return f
 }
 
-// expandOverflow unpacks each [Overflow]. No other CUE finding has details.
+// expandOverflow replaces each [Overflow] finding, which counts violations by address in its Details, with one finding
+// per violation. No other CUE finding has Details.
 func expandOverflow(findings []api.Finding) (out []api.Finding) {
 	for _, f := range findings {
 		counts := f.Details

@@ -54,8 +54,8 @@ const BuiltinErrorsWarn = "warn"
 
 func (o RunOptions) isZero() bool { return len(o.Facts) == 0 && o.BuiltinErrors == "" && !o.Combine }
 
-// wrapperKey returns the configured input key of the plan. An explicit root only
-// turns detection off, so it has the digest of the default.
+// wrapperKey returns the configured key of the input that holds the plan, or "". The shape "root" only turns off
+// detection of that key, so it gives "" and the same policy digest as the default.
 func (o RegoOptions) wrapperKey() string {
 	if o.InputShape == "root" {
 		return ""

@@ -46,8 +46,8 @@ func (r Run) describeStack(p *plan.Plan) *plan.Plan {
 	return &described
 }
 
-// Of returns the provenance of p. A manual evaluation has no upload ID, so the plan's digest, which
-// is equally immutable, replaces it. No commit is invented.
+// Of returns the provenance of p. A manual evaluation has no uploaded configuration whose ID could name the source, so
+// the plan's digest, which is equally immutable, replaces that ID. No commit is invented.
 func (r Run) Of(p *plan.Plan) input.Provenance {
 	from := r.From
 	from.Subject = r.subject()

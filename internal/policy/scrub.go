@@ -76,7 +76,8 @@ func (s scrubber) scrubVerdict(v *api.Verdict) {
 			declared[r.Rule] = true
 		}
 	}
-	// Most verdicts hold no secret, and then the policy need not be read.
+	// Read the policy's literals lazily. They are needed only if the verdict holds a secret, and most verdicts hold
+	// none.
 	redactor := sync.OnceValue(func() func(string) string { return s.plan.Redactor(s.policyLiterals(declared)) })
 	verbatim := sync.OnceValue(func() []string { return s.verbatimLiterals(v.Contract != nil) })
 	redactVerdict(v, s.plan, func(text string) string {
@@ -87,7 +88,8 @@ func (s scrubber) scrubVerdict(v *api.Verdict) {
 	}, declared)
 }
 
-// scrubEncoded removes the encoded copies. It follows [Withhold], which must still find them.
+// scrubEncoded masks the encoded copies of secrets in a verdict. It must run after [Withhold], which needs to see those
+// copies.
 func scrubEncoded(v *api.Verdict, p *plan.Plan) { redactVerdict(v, p, p.RedactEncoded, nil) }
 
 // verbatimLiterals returns the Rego literals that may be a whole field of a finding even if
@@ -194,7 +196,7 @@ func redactVerdict(v *api.Verdict, p *plan.Plan, redact func(string) string, dec
 			}
 		}
 		if f.Exception != nil {
-			e := *f.Exception // shared by every finding that it covers
+			e := *f.Exception // copy the exception, because all findings that it covers share it
 			e.Reason, e.Owner = distinctive()(e.Reason), distinctive()(e.Owner)
 			f.Exception = &e
 		}

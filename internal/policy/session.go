@@ -35,7 +35,7 @@ func (PreparedFunc) Close() {}
 type Session struct {
 	engine     Engine
 	src        Source
-	digest     string // of src; a policy may be large, and so may be the number of plans
+	digest     string // src's digest, cached because a large policy may evaluate many plans
 	exceptions []ExceptionMatcher
 	prepared   Prepared
 	err        error // why the policy is unusable

@@ -43,7 +43,8 @@ func findException(f api.Finding, exceptions []ExceptionMatcher) *api.Exception 
 	return nil
 }
 
-// matchDefinitions notes, for each of a verdict's rules with a shared name, the entries that would cover its findings on the plan p.
+// matchDefinitions records, for each rule definition that shares its name with others, the exception entries that would
+// cover its findings on the plan p by that name.
 func matchDefinitions(v *api.Verdict, p *plan.Plan, exceptions []ExceptionMatcher) {
 	if len(exceptions) == 0 {
 		return
@@ -88,8 +89,8 @@ func typesByEntry(sample api.Finding, found []api.Finding, p *plan.Plan, excepti
 	return types
 }
 
-// A ruleSet maps the position of an exception entry to the identities of the rules that it matches by their shared
-// name.
+// A ruleSet maps the source position of an exception to the IDs of the rules that it matches by a name that they share,
+// such as "deny".
 type ruleSet map[string][]string
 
 func (s ruleSet) add(at, ruleID string) {
@@ -98,7 +99,8 @@ func (s ruleSet) add(at, ruleID string) {
 	}
 }
 
-// firedByEntry returns the rules whose findings each entry with a shared name matches.
+// firedByEntry returns, for each exception that uses a shared rule name such as "deny", the rules whose findings it
+// matches.
 func firedByEntry(verdicts []api.Verdict) ruleSet {
 	rules := ruleSet{}
 	for _, v := range verdicts {
@@ -109,7 +111,8 @@ func firedByEntry(verdicts []api.Verdict) ruleSet {
 	return rules
 }
 
-// rulesByEntry returns all the rules that each entry with a shared name matches, whether or not they have findings.
+// rulesByEntry returns, for each exception that uses a shared rule name such as "deny", all the rules that it matches,
+// whether or not they have findings.
 func rulesByEntry(verdicts []api.Verdict) ruleSet {
 	rules := firedByEntry(verdicts)
 	for _, v := range verdicts {
@@ -122,7 +125,7 @@ func rulesByEntry(verdicts []api.Verdict) ruleSet {
 	return rules
 }
 
-// revokeAmbiguous takes back the exceptions of entries that match several rules.
+// revokeAmbiguous removes the exception from a finding if that exception matches several rules.
 func revokeAmbiguous(findings []api.Finding, rules ruleSet) {
 	for i, f := range findings {
 		if f.Exception != nil && f.Exception.At == f.MatchedByName && len(rules[f.MatchedByName]) > 1 {
@@ -131,8 +134,9 @@ func revokeAmbiguous(findings []api.Finding, rules ruleSet) {
 	}
 }
 
-// SettleSharedNames updates the verdicts of all policies on one plan. It takes back the exceptions that match several
-// rules, and notes what each entry with a shared name should say instead.
+// SettleSharedNames updates the verdicts of all policies on one plan. If an exception uses a name that several rules
+// share, such as "deny", and matches more than one of them, it is revoked. A note says which rule ID each exception
+// with a shared name should use instead.
 func SettleSharedNames(verdicts []api.Verdict) {
 	rules := rulesByEntry(verdicts)
 	fired := firedByEntry(verdicts)

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// maxGroupSize bounds the entries of after that one order group adds to a stack.
+// maxGroupSize limits how many stacks one execution order group may add to a stack's `after` list.
 const maxGroupSize = 500
 
 // convertOrder turns dependencies into depends_on, and order groups into after.
@@ -32,7 +32,8 @@ func (d *draft) convertOrder(projects []*project) {
 	}
 }
 
-// findUpstreamKeys returns the stacks of upstream, without those that p's dependency blocks name.
+// findUpstreamKeys returns the stack keys of the upstream projects. It omits the projects that p's Terragrunt
+// dependency blocks already name.
 func (d *draft) findUpstreamKeys(p *project, upstream []*project) (keys []literal) {
 	for _, other := range upstream {
 		if other.key == "" {
@@ -60,8 +61,8 @@ func (d *draft) orderGroups(s *source) {
 		return nil
 	}
 
-	// A generated file derives its groups from the units' dependency blocks, which are more precise. Ignore the groups
-	// if those blocks explain them all.
+	// A generated project file derives its order groups from the Terragrunt units' dependency blocks, which are more
+	// precise. Ignore the groups if the dependency blocks explain them all.
 	unexplained := func(p *project) bool {
 		return previous(p) != nil && !slices.ContainsFunc(previous(p), func(other *project) bool { return d.unitDependsOn(p, other) })
 	}

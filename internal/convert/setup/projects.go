@@ -54,7 +54,8 @@ func (d *draft) convertProjects() error {
 	return err
 }
 
-// allProjects includes those that become no stack.
+// allProjects returns the projects of all configuration files, including the projects that are not converted to a
+// stack.
 func (d *draft) allProjects() (all []*project) {
 	for _, s := range d.projectFiles {
 		all = append(all, s.projects...)
@@ -62,7 +63,8 @@ func (d *draft) allProjects() (all []*project) {
 	return all
 }
 
-// mayBeModule reports whether a directory that the other tool only discovers shows no sign of being deployed.
+// mayBeModule reports whether a directory shows no sign of being deployed, and the tool being migrated from only
+// auto-discovers it.
 func (d *draft) mayBeModule(p *project) bool {
 	isSample := slices.ContainsFunc(strings.Split(p.Dir, "/"), isSampleDir)
 	return p.discovered && !d.isStack(p.Dir) && (isSample || !d.readLayout(p.Dir).HasProvider)
@@ -81,7 +83,8 @@ func (d *draft) addProjectNotes(p *project, subject string) {
 	}
 }
 
-// accountForOtherStacks excludes or names the stacks that no project describes.
+// accountForOtherStacks handles the stacks for which the tool being migrated from has no project. It either excludes
+// them or lists them for the user to review.
 func (d *draft) accountForOtherStacks(onMerge bool) {
 	for _, dir := range d.allStackDirs() {
 		switch {
@@ -100,8 +103,8 @@ func (d *draft) accountForOtherStacks(onMerge bool) {
 	}
 }
 
-// wasLeftAlone reports whether the other tool is known not to have run a stack that no project describes. It is false
-// for a stack with its own settings file.
+// wasLeftAlone reports whether the tool being migrated from, such as Atlantis, is known never to have run the stack in
+// dir, for which it lists no project. It is false for a stack that has its own Assize settings file.
 func (d *draft) wasLeftAlone(dir string) bool {
 	hasSettings := d.copied[dir] != nil || d.exists(path.Join(dir, repo.DirectoryConfigName))
 	return !hasSettings && len(d.projects) > 0 && !d.server.hookMayAddProjects &&
@@ -142,7 +145,7 @@ func (d *draft) convertDirectory(dir string, projects []*project) {
 	for _, p := range projects {
 		if first := sameAs[p]; first != nil {
 			p.key, p.settings = first.key, new(layer)
-			d.convertInputs(p) // for its checks and notes
+			d.convertInputs(p) // only for the checks and notes that it adds; its settings are discarded
 			p.settings = first.settings
 			p.warn("is the stack of several projects; it gets the requirements of all, and the tool and variables of the first, in " + first.source.file)
 		}
@@ -168,13 +171,16 @@ func (d *draft) findDistinctProjects(projects []*project) (distinct []*project, 
 		inputs[p] = trial.settings
 
 		i := slices.IndexFunc(distinct, func(other *project) bool {
-			if d.isUnit(p.Dir) { // any variable can choose a unit's state
+			// Any environment variable can select a Terragrunt unit's state, so the environments must be equal too.
+			if d.isUnit(p.Dir) {
 				return inputs[p].hasStateOf(inputs[other]) && reflect.DeepEqual(inputs[p].Env, inputs[other].Env)
 			}
 			isRepeated := p.source != other.source || p.Workspace == other.Workspace && p.workflow.name == other.workflow.name && p.Name == other.Name
 			return isRepeated && inputs[p].hasStateOf(inputs[other])
 		})
-		if i < 0 && p.inTree && len(own) > 0 { // a unit's own projects decide its instances
+		// Only a Terragrunt unit's own projects define its instances. A project that covers a whole tree of units adds
+		// no instance.
+		if i < 0 && p.inTree && len(own) > 0 {
 			i = 0
 			p.doubt("it has other variables than the unit's own project")
 		}
@@ -208,8 +214,8 @@ func (d *draft) convertInputs(p *project) {
 	d.convertWorkflow(p, p.workflow.stages, p.workflow.file)
 }
 
-// completeInputs fills in a project's backend and var files from guess, the settings inferred from the layout, if the
-// other tool must have had inputs that its file does not show.
+// completeInputs fills in a project's backend and var files from guess, the settings inferred from the directory
+// layout. It does so if the tool being migrated from must have had inputs that its configuration file does not show.
 func (d *draft) completeInputs(p *project, guess *layer) {
 	where := "outside " + p.source.file
 	if p.source.product == atlantis {
@@ -267,7 +273,8 @@ func projectInstances(projects []*project) []string {
 	return instanceNames(names)
 }
 
-// keepProjectNames gives an alias to each stack that -p would not find by its key.
+// keepProjectNames adds a project's name as an alias of its stack if "-p NAME" in a pull request comment would not
+// otherwise select that stack.
 func (d *draft) keepProjectNames(projects []*project) {
 	keys := d.allStackDirs()
 	stacksByName := map[string]int{}
@@ -290,7 +297,8 @@ func (d *draft) keepProjectNames(projects []*project) {
 	}
 }
 
-// noteUnwrittenSettings names the generated units whose settings have no file to go in.
+// noteUnwrittenSettings reports the generated Terragrunt units whose settings are lost, because such a unit has no
+// settings file.
 func (d *draft) noteUnwrittenSettings(projects []*project) {
 	for _, p := range projects {
 		tool, _ := p.pinnedTool()

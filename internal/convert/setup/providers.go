@@ -10,11 +10,12 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// providerMention matches text, so that it also finds the blocks that Terragrunt generates. It takes google-beta for google.
+// providerMention finds provider names by text search rather than parsing, so that it also finds the blocks that
+// Terragrunt generates. It treats google-beta as google.
 var providerMention = lazy.Regexp(`(?m)^\s*resource\s+"([a-z0-9]+)_` +
-	`|^\s*provider\s+"(?:[^"]*/)?([a-z0-9]+)` + // also in a lock file
+	`|^\s*provider\s+"(?:[^"]*/)?([a-z0-9]+)` + // a provider block, also in a lock file
 	`|\bsource\s*=\s*"(?:tfr:///)?[\w-]+/[\w-]+/(aws|azurerm|google|kubernetes)\b` + // a registry module
-	`|\b(aws|azurerm|google|kubernetes)_\w+"?:`) // JSON and CUE
+	`|\b(aws|azurerm|google|kubernetes)_\w+"?:`) // a resource type as a key in JSON or CUE
 
 // listProviders returns the sorted types of the providers that the repository's files mention.
 func (t *tree) listProviders() []string {
@@ -23,7 +24,7 @@ func (t *tree) listProviders() []string {
 		if !tfconfig.IsConfiguration(path.Base(name)) && !slices.Contains([]string{".hcl", ".cue"}, path.Ext(name)) {
 			continue
 		}
-		data, _ := t.readFile(name) // the scan reports an unreadable one
+		data, _ := t.readFile(name) // the repository scan reports unreadable files
 		for _, match := range providerMention().FindAllStringSubmatch(string(data), -1) {
 			found[strings.Join(match[1:], "")] = true
 		}

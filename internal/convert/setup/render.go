@@ -43,7 +43,7 @@ type layer struct {
 	Apply          map[string]any      `yaml:"apply,omitempty"`
 }
 
-// A variable is the value of an environment variable, by mode.
+// A variable holds the values of an environment variable by mode, such as plan or apply.
 type variable map[settings.Mode]literal
 
 func (v variable) MarshalYAML() (any, error) {
@@ -65,7 +65,8 @@ func (l *layer) setEnv(name, value string, modes ...settings.Mode) {
 	}
 }
 
-// selectWorkspace uses TF_WORKSPACE for a cloud block, which needs it before init.
+// selectWorkspace sets the stack's workspace. For a cloud block it sets TF_WORKSPACE, because that block needs the
+// workspace before init.
 func (l *layer) selectWorkspace(backend, name string) {
 	if backend == "cloud" {
 		l.setEnv("TF_WORKSPACE", name, settings.Plan, settings.Apply)

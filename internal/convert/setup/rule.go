@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// closedTeam stands in for people that no team describes, so that nobody applies until it is created or replaced.
+// closedTeam is a placeholder team for permitted appliers that cannot be converted to a team. Nobody can apply until
+// the user creates this team or replaces it.
 const closedTeam = "assize-appliers"
 
 // A rule is what a pull request needs before a project is planned or applied.
@@ -17,10 +18,10 @@ type rule struct {
 	mergeable, upToDate, planApproval bool
 	allChecks, afterMerge             bool
 	namedPlanners                     bool     // only some writers may plan
-	teams                             []string // that may apply; nil for every writer
+	teams                             []string // the teams that may apply; nil for every user with write access
 	other                             []string // requirements that have no setting
 
-	unknown, unknownPlan bool // the apply, or the plan, may require more
+	unknown, unknownPlan bool // the old tool may have had further requirements to apply, or to plan
 }
 
 // combine returns the weakest rule that is as strict as both.
@@ -59,7 +60,8 @@ func (r rule) listFlags() (keys []string) {
 	return keys
 }
 
-// holdsPlan reports whether a plan must wait for an approval, which also stands in for named planners.
+// holdsPlan reports whether a plan must wait for an approval. A rule that lets only named users plan is also converted
+// to such an approval.
 func (r rule) holdsPlan() bool { return r.planApproval || r.namedPlanners }
 
 // covers reports whether r enforces everything that o is known to require.

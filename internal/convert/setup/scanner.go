@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// maxChecks is the limit of assize.yaml.
+// maxChecks is the most checks that assize.yaml may have.
 const maxChecks = 32
 
 type checkEntry struct {
@@ -29,7 +29,7 @@ type checkEntry struct {
 
 	program  string
 	users    []string // the keys of the stacks whose workflows run it
-	narrowed bool     // Stacks names instances
+	narrowed bool     // the Stacks field lists single instances of a directory
 }
 
 func (e checkEntry) isSame(other checkEntry) bool {
@@ -60,7 +60,7 @@ var (
 	plainWord      = lazy.Regexp(`^[-\w=.,/:]+$`)
 )
 
-// parseScannerList returns the calls of commands joined by &&, unless it has other commands.
+// parseScannerList parses commands joined by && as scanner calls. ok is false if the list has other commands too.
 func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bool) {
 	for _, command := range andOperator().Split(list, -1) {
 		piped := false
@@ -141,7 +141,8 @@ func (c stepConverter) convertScanners(script string) bool {
 }
 
 var (
-	// outputOptions take a value, and are dropped or replaced.
+	// outputOptions lists each scanner's options for its output. They all take a value, and the conversion drops or
+	// replaces them.
 	outputOptions = map[string][]string{
 		"tflint":    {"-f", "--format"},
 		"checkov":   {"-o", "--output", "--output-file-path"},
@@ -150,13 +151,15 @@ var (
 	}
 	displayFlags  = []string{"--color", "--no-color", "--compact", "--quiet", "--show-skipped"}
 	softFailFlags = map[string][]string{"tflint": {"--force"}, "checkov": {"-s", "--soft-fail"}, "conftest": {"--no-fail"}}
-	// severityOptions select the blocking findings through the exit code, which a report does not show.
+	// severityOptions choose which findings make a scanner exit with a failure. The scanner's report does not show that
+	// choice.
 	severityOptions = []string{"--minimum-failure-severity", "--soft-fail-on", "--hard-fail-on"}
 	// tflintSeverities holds the levels of SARIF, by the names in tflint's options.
 	tflintSeverities = map[string]string{"notice": "note", "warning": "warning", "error": "error"}
 )
 
-// keptArguments returns the call with the arguments that a check needs, or describes the one that prevents that.
+// keptArguments returns a scanner call with only the arguments that a check needs, or describes the argument that
+// prevents the conversion.
 func (c stepConverter) keptArguments(call scannerCall) (kept scannerCall, obstacle string) {
 	var words []string
 	for _, arg := range call.args {
@@ -247,7 +250,8 @@ func (c stepConverter) addScanner(call scannerCall) bool {
 	case "conftest":
 		return exports == "" && c.convertConftestCall(call, entry.Enforcement)
 	case "tflint":
-		if slices.Contains(call.args, "--init") { // a check starts with no plugins
+		// A check starts with no tflint plugins, so keep the --init call and run it before the scan.
+		if slices.Contains(call.args, "--init") {
 			c.project.tflintInit = strings.Join(words, " ") + " >&2 && "
 			return true
 		}
@@ -278,7 +282,8 @@ func readsVariable(program, name string) bool {
 	return slices.ContainsFunc(scannerVariables[program], func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// exportVariables returns the commands that set a program's variables, because checks do not get env.
+// exportVariables returns the shell commands that export a scanner's environment variables, because checks do not
+// receive a stack's env setting.
 func (c stepConverter) exportVariables(program string) (commands string) {
 	for _, name := range slices.Sorted(maps.Keys(c.project.context.variables)) {
 		value, isSet := c.lookupEnv(name)
@@ -299,7 +304,7 @@ var fileSettings = []string{"-c", "--config", "--config-file", "--external-check
 // listOwnFiles returns globs for the configuration and rules of a call, which a pull request must not change.
 func (c stepConverter) listOwnFiles(call scannerCall) (globs []string) {
 	names := call.optionValues(slices.DeleteFunc(slices.Clone(fileSettings), func(option string) bool {
-		return call.program == "checkov" && option == "-c" // short for --check
+		return call.program == "checkov" && option == "-c" // checkov's -c means --check, not a configuration file
 	})...)
 	for _, setting := range fileSettings {
 		if value, _ := c.lookupEnv(setting); readsVariable(call.program, setting) && value != "" {
@@ -331,7 +336,7 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 			c.review.add("add scans: [] to the check, with any files that it examines besides code, so that pull requests can change no others", entry.Name)
 		}
 		if entry.MinSeverity != "" && entry.Enforcement == "" && !strings.Contains(entry.Command, planJSON) {
-			entry.Unchanged = true // as in the other tool
+			entry.Unchanged = true // findings in unchanged code block too, as they did before the migration
 		}
 		for n := 2; slices.ContainsFunc(c.checks, func(e checkEntry) bool { return e.Name == entry.Name }); n++ {
 			entry.Name = fmt.Sprintf("%s-%d", entry.program, n)

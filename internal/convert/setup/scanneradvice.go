@@ -10,7 +10,7 @@ const generatedFilesAdvice = "generate code in .assize/hooks/pre-plan.sh, and co
 
 // An obstacle keeps a scanner call from being converted.
 type obstacle struct {
-	text string // an argument, or a description
+	text string // the argument that prevents the conversion, or a description of the cause
 
 	ignoresFailure, savedPlan, generatedFiles bool // the causes that have their own advice
 }

@@ -21,7 +21,7 @@ var (
 
 // noteIgnoredFailure warns that a call blocks as a check, although its step may have succeeded.
 func (c stepConverter) noteIgnoredFailure(call scannerCall) {
-	if call.program == "infracost" { // it has no findings
+	if call.program == "infracost" { // infracost reports no findings that could block
 		return
 	}
 	const advice = "; set enforcement: advisory to allow them"
@@ -59,7 +59,7 @@ func (c stepConverter) listConfigFiles(call scannerCall) (files []string, isComp
 		if value, _ := c.lookupEnv("TFLINT_CONFIG_FILE"); len(named) == 0 && value != "" {
 			named = []string{value}
 		}
-		if len(named) > 0 { // it replaces the defaults
+		if len(named) > 0 { // an explicit configuration file replaces the default ones
 			return []string{joinRelative(dirs[0], named[len(named)-1])}, true
 		}
 		if slices.Contains(call.args, "--recursive") {

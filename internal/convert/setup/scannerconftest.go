@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// convertConftestCall adds a policy entry for a call that tests the plan, or a check if no entry has its meaning.
+// convertConftestCall converts a conftest call that tests the plan to a policy entry, or to a check if no policy entry
+// would behave like the call.
 func (c stepConverter) convertConftestCall(call scannerCall, enforcement string) bool {
 	if len(call.args) == 0 || call.args[0] != "test" {
 		return false
@@ -48,15 +49,15 @@ func (c stepConverter) convertConftestCall(call scannerCall, enforcement string)
 	return true
 }
 
-// A conftestCall is a call that has the meaning of a policy entry.
+// A conftestCall is a conftest call in a workflow step, with the policy entry that is equivalent to it.
 type conftestCall struct {
 	step  stepConverter
 	call  scannerCall
 	entry policyEntry
 }
 
-// convertInstanceCalls adds a policy for a call that every instance of a directory makes, and
-// otherwise a check, because a policy cannot name instances.
+// convertInstanceCalls converts a conftest call to a policy if every stack instance in the directory makes the call.
+// Otherwise it converts the call to a check, because a policy cannot be limited to some instances.
 func (d *draft) convertInstanceCalls() {
 	for _, own := range d.instanceCalls {
 		dir := own.step.project.Dir

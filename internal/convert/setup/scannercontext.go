@@ -15,10 +15,11 @@ type stepContext struct {
 	writer  int  // the line of an unconverted step that may write files, or 0
 	planned bool // the plan has run
 
-	// Atlantis starts each stage with a fresh environment.
+	// The fields from here on describe only the current stage, because Atlantis starts each stage with a fresh
+	// environment.
 	inPolicyStage bool
 	variables     map[string]bool // for each variable that an env step sets, whether its value is known
-	multienv      int             // the line of a step that may set any variable, or 0
+	multienv      int             // line of a multienv step, which may set any variable; 0 if none
 }
 
 // recordStep adds a step, once converted, to the context of those that follow.
@@ -41,7 +42,8 @@ func (c stepConverter) recordStep(s step) {
 	}
 }
 
-// savesUnknownPlanFile reports whether a script saves the plan's JSON in a part that was not converted.
+// savesUnknownPlanFile reports whether a script saves the plan's JSON to a file that no converted command is known to
+// write.
 func (c stepConverter) savesUnknownPlanFile(script string) bool {
 	return slices.ContainsFunc(commandSeparator().Split(joinLines(script), -1), func(command string) bool {
 		m := showCommand().FindStringSubmatch(command)
@@ -83,7 +85,7 @@ func (c stepConverter) findContextObstacle(call scannerCall) obstacle {
 	}
 	var lost []string
 	for name, isKnown := range context.variables {
-		isDeclared := name == "INFRACOST_API_KEY" // under the check's secrets
+		isDeclared := name == "INFRACOST_API_KEY" // the converted check lists this one under secrets
 		if name == "PATH" || name == "HOME" || !isKnown && !isDeclared && readsVariable(call.program, name) {
 			lost = append(lost, name)
 		}
@@ -97,7 +99,8 @@ func (c stepConverter) findContextObstacle(call scannerCall) obstacle {
 	return obstacle{}
 }
 
-// scansSavedPlan reports whether checkov may find the plan's JSON in a directory. A check's JSON is elsewhere.
+// scansSavedPlan reports whether a checkov call may have found the plan's JSON by scanning a directory. A check would
+// miss it, because Assize writes that JSON elsewhere.
 func (c stepConverter) scansSavedPlan(call scannerCall) bool {
 	frameworks := strings.Split(strings.Join(call.optionValues("--framework"), ","), ",")
 	if call.program != "checkov" || !slices.ContainsFunc(frameworks, func(name string) bool { return name == "" || name == "all" || name == "terraform_plan" }) {
@@ -116,11 +119,12 @@ func (c stepConverter) scansSavedPlan(call scannerCall) bool {
 	return false
 }
 
-// canScanPlanApart reports whether -f has the same settings as the call's -d, and none of them depends on a path.
+// canScanPlanApart reports whether a second checkov call can scan the plan's JSON with -f and the same settings. That
+// requires the call to scan only "-d .", with no setting that depends on a path.
 func (c stepConverter) canScanPlanApart(call scannerCall) bool {
 	files, _ := c.listConfigFiles(call)
 	skipsPaths := slices.ContainsFunc(files, func(name string) bool {
-		text, _ := c.readFile(path.Join(c.project.Dir, name)) // noteIgnoredFailure names an unreadable one
+		text, _ := c.readFile(path.Join(c.project.Dir, name)) // noteIgnoredFailure reports an unreadable file
 		return strings.Contains(string(text), "skip-path")
 	})
 	dirs := call.optionValues("-d", "--directory")
@@ -138,7 +142,8 @@ func (call scannerCall) withPlanTarget() scannerCall {
 	return call
 }
 
-// noteStage notes how a converted call differs from the step.
+// noteStage tells the user how the check that replaces a scanner call differs from the original workflow step, for
+// example in what its failure blocks.
 func (c stepConverter) noteStage(call scannerCall) {
 	if slices.Contains(call.args, "--init") {
 		return

@@ -9,7 +9,8 @@ import (
 
 var variableName = lazy.Regexp(`^[A-Za-z_]\w*$`)
 
-// convertLateEnv converts an env step that the tool does not see. later holds the rest of its stage.
+// convertLateEnv converts an env step that comes too late to affect OpenTofu or Terraform. later holds the remaining
+// steps of its stage.
 func (c stepConverter) convertLateEnv(s step, later []step) {
 	later = slices.DeleteFunc(slices.Clone(later), func(s step) bool { return s.kind != "run" })
 	scans := func(s step) bool {
@@ -32,7 +33,8 @@ func (c stepConverter) convertLateEnv(s step, later []step) {
 	}
 }
 
-// skipComputedEnv advises on a step that computes variables before the tool runs. later holds it and the rest of its stage.
+// skipComputedEnv gives migration advice for a workflow step that computes environment variables before the tool runs.
+// later holds that step and the remaining steps of its stage.
 func (c stepConverter) skipComputedEnv(later []step) {
 	advice := "computes environment variables; write them to $ASSIZE_ENV in a hook"
 	if slices.ContainsFunc(later, func(s step) bool { return s.kind == "run" && checkingCommand().MatchString(s.options.Command) }) {

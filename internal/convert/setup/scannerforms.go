@@ -45,7 +45,7 @@ func (call scannerCall) printsOnly() bool {
 
 // findObstacle describes the part of a call, or of its configuration, that a conversion would not reproduce.
 func (c stepConverter) findObstacle(call scannerCall) obstacle {
-	if call.program != "conftest" { // convertConftestCall has its own list
+	if call.program != "conftest" { // convertConftestCall checks conftest's arguments itself
 		if text := call.findUnknownArgument(); text != "" {
 			return obstacle{text: text}
 		}
@@ -61,10 +61,11 @@ func (c stepConverter) findObstacle(call scannerCall) obstacle {
 	files, _ := c.listConfigFiles(call)
 	for _, name := range files {
 		resolved, inside := resolvePath(c.project.Dir, name)
-		if call.program == "conftest" { // it may change the rules, data, namespaces and exit code
+		if call.program == "conftest" { // conftest's configuration may change the rules, data, namespaces and exit code
 			return obstacle{text: "the settings in " + resolved}
 		}
-		if text, err := c.readFile(resolved); inside && err == nil { // noteIgnoredFailure names the files that are not read here
+		// Files that cannot be read are skipped here; noteIgnoredFailure reports them.
+		if text, err := c.readFile(resolved); inside && err == nil {
 			if setting := findLostSetting(call.program, text); setting != "" {
 				return obstacle{text: setting + " in " + resolved, ignoresFailure: setting == "force" || setting == "soft-fail"}
 			}
@@ -83,7 +84,8 @@ func (call scannerCall) findUnknownArgument() string {
 		case slices.Contains(plainOptions[call.program], arg):
 		case slices.Contains(valueOptions[call.program], arg) && i+1 < len(call.args) && !strings.HasPrefix(call.args[i+1], "-"):
 			i++
-		case len(arg) > 2 && slices.Contains(valueOptions[call.program], arg[:2]): // -cVALUE
+		case len(arg) > 2 && slices.Contains(valueOptions[call.program], arg[:2]):
+			// An option joined to its value, such as -cVALUE.
 		case optionName().MatchString(arg):
 			return arg
 		default:
@@ -96,7 +98,7 @@ func (call scannerCall) findUnknownArgument() string {
 	return ""
 }
 
-// findCheckovObstacle refuses the calls with which checkov would pass without scanning.
+// findCheckovObstacle returns the reason why a checkov call could pass without scanning if it became a check, or "".
 func (c stepConverter) findCheckovObstacle(call scannerCall) string {
 	targets := call.optionValues("-d", "--directory", "-f", "--file")
 	if len(targets) == 0 {
@@ -138,7 +140,8 @@ func findLostSetting(program string, text []byte) string {
 	return ""
 }
 
-// isOwnEstimate reports whether Infracost's --path is the project or its plan, which the check's plan can replace.
+// isOwnEstimate reports whether Infracost's --path names the project's own directory or plan, so that the converted
+// check can use Assize's plan instead.
 func (c stepConverter) isOwnEstimate(word string) bool {
 	own := []string{".", "./", "$DIR", "${DIR}", "$PLANFILE", "${PLANFILE}", "$SHOWFILE", "${SHOWFILE}"}
 	return slices.Contains(own, word) || slices.Contains(c.project.planFiles, word)

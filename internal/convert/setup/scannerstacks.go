@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// narrowInstanceChecks names the instances of a directory where only some of its projects run a check.
+// narrowInstanceChecks limits a check to single stack instances where only some of a directory's projects ran that
+// check.
 func (d *draft) narrowInstanceChecks(byDir map[string][]*project) {
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
 		for i := range d.checks {
@@ -57,7 +58,8 @@ func (d *draft) coverNewStacks(projects []*project) {
 	name := cmp.Or(d.server.Workflow, "default")
 	p := &project{Name: newStackName, Dir: newStackName, Workspace: "default", conversion: conversion{settings: new(layer)}}
 	if i := slices.IndexFunc(projects, func(other *project) bool { return other.workflow.name == name }); i >= 0 {
-		p.Dir = path.Join(path.Dir(projects[i].Dir), newStackName) // for relative paths
+		// Put the placeholder project beside a real one, so that the workflow's relative paths resolve in the same way.
+		p.Dir = path.Join(path.Dir(projects[i].Dir), newStackName)
 	}
 	p.key = p.Dir
 	p.workflow = workflow{name: name, variables: atlantisVariables(p.Name, p.Dir, p.Workspace), noPolicyCheck: d.server.noPolicyCheck}

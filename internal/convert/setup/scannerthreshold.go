@@ -10,8 +10,8 @@ import (
 // checkovRules matches a list of rule IDs. Severities need an API key, and patterns match differently in --check.
 var checkovRules = lazy.Regexp(`^CKV2?_\w+(,CKV2?_\w+)*$`)
 
-// splitByRules returns, for a call of checkov with --soft-fail-on or --hard-fail-on, one call for
-// the rules that fail it and an advisory one for the others. It returns nil unless that is exact.
+// splitByRules splits a checkov call with --soft-fail-on or --hard-fail-on into a blocking call for the rules that fail
+// it and an advisory call for the other rules. It returns nil if the two calls would not be equivalent to the original.
 func (c stepConverter) splitByRules(call scannerCall) []scannerCall {
 	if call.program != "checkov" || c.exportVariables(call.program) != "" {
 		return nil
@@ -50,15 +50,17 @@ func (c stepConverter) splitByRules(call scannerCall) []scannerCall {
 	return []scannerCall{only, others}
 }
 
-// addConftestCheck runs conftest itself, because a policy's warnings never block, and two policies
-// share no rules. files are its rules and data, relative to the root.
+// addConftestCheck converts a conftest call to a check that runs conftest itself. This is for calls that an Assize
+// policy cannot replace: a policy's warnings never block, and two policies share no rules. files are the call's rules
+// and data, relative to the repository's root.
 func (c stepConverter) addConftestCheck(call scannerCall, enforcement string, files []string) bool {
 	words := append([]string{call.program}, call.args...)
 	if i := slices.Index(words, "-"); i >= 0 {
 		words[i] = planJSON
 	}
 	entry := checkEntry{Name: call.program, program: call.program, Format: "exit-code", Enforcement: enforcement, Command: strings.Join(words, " ")}
-	// A check's own files must not include the stack's code.
+	// The files that define a check must not include the stack's code, so the call cannot be converted if its rules are
+	// in the stack's directory or the repository's root.
 	if slices.Contains(files, ".") || slices.Contains(files, c.project.Dir) {
 		return false
 	}

@@ -26,7 +26,7 @@ const StarterDir = "policy-starter"
 // Options choose the optional parts of a proposal.
 type Options struct {
 	StarterPack bool
-	AsPatch     bool // the accounts describe the settings after each file's Patch
+	AsPatch     bool // report on the settings as they would be after each file's Patch
 
 	AtlantisRepos  string // path of the Atlantis server's repos.yaml; "" looks for one at the root
 	AtlantisRepoID string // host/owner/name, which selects that file's entries
@@ -50,7 +50,7 @@ type Proposal struct {
 type File struct {
 	Path   string // relative to the root, slash-separated
 	Data   []byte
-	Exists bool   // something is already there, and stays
+	Exists bool   // the file already exists, and is not overwritten
 	Patch  string // a unified diff that adds the settings which the checkout lacks
 
 	patched []byte // the file after Patch
@@ -65,7 +65,7 @@ type draft struct {
 	modules       []string              // directories that are called as modules
 	projects      map[string][]*project // those that become stacks, by directory
 	usedWorkflows map[[2]string]bool    // by file and name
-	stackDirs     []string              // without the Terragrunt units
+	stackDirs     []string              // the stack directories, without the Terragrunt units
 	workspaces    []scan.Workspace
 	candidates    map[string][]candidate // by scope
 	directories   map[string]*directoryFile
@@ -85,12 +85,13 @@ type draft struct {
 
 	terragrunt                terragruntKeys
 	units                     map[string]stack.Stack // by directory; zero for one that cannot be read
-	binaries                  map[string]string      // terraform_binary, by directory
+	binaries                  map[string]string      // Terragrunt's terraform_binary setting, by directory
 	unitInputs                map[string]bool        // files that any unit reads
-	sharedTool, sharedVersion string                 // of all stacks
+	sharedTool, sharedVersion string                 // the tool and version that all stacks share
 }
 
-// Propose inspects the repository at root. Of its existing settings, only those that choose states limit the proposal.
+// Propose inspects the repository at root and proposes its configuration. It ignores existing Assize settings, except
+// for those that select a stack's state.
 func Propose(root string, o Options) (Proposal, error) {
 	t, err := readTree(root)
 	if err != nil {

@@ -19,7 +19,8 @@ var (
 	// sourceName matches names such as digger.yml, .atlantis.yaml and atlantis-prod.yaml.
 	sourceName = lazy.Regexp(`(?i)(?:^|/)(?:(?:[^/]*[-_.])?(atlantis|digger)(?:[-_.][^/]*)?|\.(terrateam)/config)\.ya?ml$`)
 	serverName = lazy.Regexp(`(?i)(^|/)(repos|repos?[-_]config|server|server[-_](side[-_])?(config|repos?)|.*atlantis.*)\.ya?ml$`)
-	// serverRequirement recognises a server's file that does not parse, such as a template.
+	// serverRequirement recognises an Atlantis server configuration by its *_requirements keys, when the file does not
+	// parse, as with a template.
 	serverRequirement = lazy.Regexp(`(?m)^[^#\n]*\b(plan|apply|import)_requirements"? *:`)
 )
 
@@ -92,7 +93,8 @@ func (d *draft) readSources() error {
 	return nil
 }
 
-// projectKey tells a tool's own file from a manifest that deploys the tool, even if it does not parse.
+// projectKey matches the keys that distinguish an Atlantis or Digger configuration from a manifest that deploys that
+// tool. It also works on a file that does not parse.
 var projectKey = lazy.Regexp(`(?m)^\x{feff}?(\{?"?(projects|generate_projects|workflows|autodiscover|automerge)| *"projects)"? *:`)
 
 // explainUnused returns why a file does not describe this repository, or "".

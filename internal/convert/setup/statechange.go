@@ -13,7 +13,8 @@ import (
 // This file keeps commands that change infrastructure or state out of hooks and checks, where
 // no plan would show their effect and no policy or approval would cover it.
 
-// withoutStateChanges ends the advice to move a script into a hook, because the programs that it calls are not read.
+// withoutStateChanges is appended to the advice to move a script into a hook. Setup does not read the programs that the
+// script calls, so it cannot tell whether they change state.
 const withoutStateChanges = "; leave out any command that applies or changes state"
 
 const appliesItself = "Assize applies the reviewed plan itself"
@@ -94,7 +95,8 @@ func splitCommands(script string) (commands [][]string) {
 	return commands
 }
 
-// findStateSubcommand skips unknown words, which may be options, their values, or a prefix such as run-all.
+// findStateSubcommand returns the subcommand in args that changes infrastructure or state, or "". It skips unknown
+// words, which may be options, their values, or a prefix such as run-all.
 func findStateSubcommand(args []string) string {
 	group := ""
 	for _, word := range args {
@@ -129,12 +131,14 @@ func adviseOnStateChange(script string) string {
 	return advice
 }
 
-// skipScript is [stepConverter.skipStep] for advice that suits only a script which changes no state.
+// skipScript is like [stepConverter.skipStep] for a script. If the script changes infrastructure or state, advice about
+// that replaces the given advice.
 func (c stepConverter) skipScript(script, advice string) {
 	c.skipStep(cmp.Or(adviseOnStateChange(script), advice))
 }
 
-// mayHideApply reports whether a script may be its stage's apply, because no other step is known to be.
+// mayHideApply reports whether a script in the apply stage may itself run the apply, because no step of that stage is
+// known to run it.
 func (c stepConverter) mayHideApply(script string) bool {
 	applies := func(s step) bool { return s.kind == "apply" || findStateCommand(s.options.Command) == "apply" }
 	return c.mode == settings.Apply && mayWriteFiles(script) && !slices.ContainsFunc(c.project.workflow.stages["apply"].Steps, applies)

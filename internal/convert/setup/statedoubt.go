@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// This file finds the reasons why a stack may have another state than its project had.
+// This file finds reasons why a converted stack might use a different state than its project used before the migration.
 
 var (
 	// stateVariable matches the variables with which the tool or Terragrunt selects a state.
@@ -28,15 +28,18 @@ var (
 	unitVariable    = lazy.Regexp(`\bget_env\(\s*(?:"(\w+)")?`)
 )
 
-// doubt marks the project's state for checking. The first reason is shown.
+// doubt records a reason why the user must check that the converted project uses the same state. Only the first reason
+// is kept.
 func (p *project) doubt(reason string) { p.stateDoubt = cmp.Or(p.stateDoubt, reason) }
 
-// doubtStep is [project.doubt] for something that the current step does.
+// doubtStep asks the user to check the project's state settings ([project.doubt]) because of something that the current
+// workflow step does.
 func (c stepConverter) doubtStep(deed string) {
 	c.project.doubt(fmt.Sprintf("%s:%d %s", c.file, c.line, deed))
 }
 
-// doubtState records whether a step that is not converted may have chosen the state.
+// doubtState asks the user to check the project's state settings if a workflow step that is not converted may have
+// selected the backend or workspace.
 func (c stepConverter) doubtState(s step) {
 	if c.mode != settings.Plan || c.project.context.planned {
 		return
@@ -74,7 +77,8 @@ func (c stepConverter) doubtScript(s step) {
 	}
 }
 
-// showsPlan reports whether a step plans without the help of another program.
+// showsPlan reports whether a workflow step is a plan step, or calls the tool or Terragrunt directly instead of through
+// a wrapper.
 func (s step) showsPlan() bool {
 	return s.kind == "plan" || toolCall().MatchString(s.options.Command) || unitPlan().MatchString(s.options.Command)
 }
@@ -83,7 +87,7 @@ func (s step) showsPlan() bool {
 func (c stepConverter) readCalledScripts(script string) string {
 	var text strings.Builder
 	for _, words := range splitCommands(script) {
-		for _, word := range words[:min(2, len(words))] { // the first may be an interpreter
+		for _, word := range words[:min(2, len(words))] { // the script is the second word if the first is an interpreter
 			if word == "make" {
 				word = "Makefile"
 			}
@@ -91,7 +95,7 @@ func (c stepConverter) readCalledScripts(script string) string {
 				word = rest
 			}
 			for _, dir := range []string{c.project.Dir, "."} {
-				data, _ := c.readFile(path.Join(dir, word)) // most words are not files
+				data, _ := c.readFile(path.Join(dir, word)) // ignore the error: most words do not name a file
 				text.WriteString("\n" + string(data))
 			}
 		}
@@ -101,7 +105,7 @@ func (c stepConverter) readCalledScripts(script string) string {
 
 // declaresAddress reports whether a directory's own code decides where its remote state is.
 func (d *draft) declaresAddress(dir string) bool {
-	if d.isUnit(dir) { // its variables are left to explainOpenAddress
+	if d.isUnit(dir) { // explainOpenAddress checks a Terragrunt unit's variables
 		return true
 	}
 	l := d.readLayout(dir)
@@ -120,8 +124,8 @@ func (c stepConverter) skipInput(flag, value, message string) {
 	c.skipStep(message)
 }
 
-// explainOpenAddress returns the doubt about a project whose address is known only at run time, or "".
-// Terragrunt computes a unit's address as it did before, unless a variable is missing now.
+// explainOpenAddress returns a warning for a project whose state address is known only at run time, or "". For a
+// Terragrunt unit, Terragrunt computes the same address after the migration, unless a variable is missing.
 func (d *draft) explainOpenAddress(p *project) string {
 	if !d.isUnit(p.Dir) {
 		return "part of its address is set outside the repository"

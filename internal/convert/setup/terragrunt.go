@@ -22,7 +22,8 @@ type terragruntKeys struct {
 	Version string `yaml:"version,omitempty"`
 }
 
-// addUnits enables Terragrunt units if the scan has found some. It leaves the plain stacks in found.
+// addUnits enables Terragrunt support if the repository scan found units. It removes the units from found, so that only
+// plain stacks remain.
 func (d *draft) addUnits(found *scan.Result) {
 	d.units, d.binaries = map[string]stack.Stack{}, found.Units.Binaries
 	for _, s := range found.Stacks {
@@ -106,7 +107,9 @@ func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string)
 		return []string{dir}
 	}
 
-	for _, s := range stages["apply"].Steps { // a unit that was only planned must not be applied now
+	// Honour the apply stage's exclusions too: a unit that used to be only planned must not be applied after the
+	// migration.
+	for _, s := range stages["apply"].Steps {
 		script += joinLines(s.options.Command) + "\n"
 	}
 	exclusions := excludedDir().FindAllStringSubmatch(script, -1)
@@ -120,7 +123,8 @@ func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string)
 	return orList(dirs, []string{dir})
 }
 
-// losesExclusion reports whether a script leaves out units that [draft.coveredDirs] does not.
+// losesExclusion reports whether a script excludes Terragrunt units in a way that the conversion ([draft.coveredDirs])
+// cannot reproduce.
 func (p *project) losesExclusion(script string) bool {
 	return slices.ContainsFunc(excludedDir().FindAllStringSubmatch(joinLines(script), -1), func(m []string) bool {
 		isComputed := strings.ContainsAny(m[1], "$`")
@@ -149,7 +153,7 @@ func (d *draft) scanCovers(dir, pattern string) bool {
 		slices.ContainsFunc(d.units[dir].WatchGlobs, func(glob string) bool { return doublestar.MatchUnvalidated(glob, name) })
 }
 
-// isParentUnit reports whether a unit below dir reads its configuration.
+// isParentUnit reports whether a Terragrunt unit below dir reads the terragrunt.hcl in dir.
 func (d *draft) isParentUnit(dir string) bool {
 	for other, s := range d.units {
 		if other != dir && isWithin(dir, other) && slices.Contains(slices.Concat(s.Inputs, s.WatchPaths), path.Join(dir, terragrunt.ConfigName)) {

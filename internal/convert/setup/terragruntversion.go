@@ -54,7 +54,7 @@ var (
 
 func requiresOldTerragrunt(constraint string) bool { return oldClause().MatchString(constraint) }
 
-// noteOldTerragrunt names the files that hold Terragrunt below the versions that Assize can run.
+// noteOldTerragrunt reports the files that pin Terragrunt to a version that is too old for Assize to run.
 func (d *draft) noteOldTerragrunt() {
 	pipelines, _ := fs.Glob(d.root.FS(), ".github/workflows/*") // the pattern is valid
 	for _, name := range slices.Concat(d.files, pipelines) {

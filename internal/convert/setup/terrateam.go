@@ -12,7 +12,7 @@ import (
 
 // terrateamConfig holds the keys of .terrateam/config.yml that are converted.
 type terrateamConfig struct {
-	Version, Definitions any // the latter only holds anchors
+	Version, Definitions any // Definitions holds only YAML anchors
 
 	Enabled   *bool
 	Dirs      map[string]terrateamDir
@@ -113,7 +113,8 @@ func (d *draft) readTerrateam(s *source) error {
 		s.defaults.unknown = true
 		d.unconverted.add("the script is not run; merge its output into the file, and run `assize init --diff`", s.file+" config_builder")
 	}
-	for i, pattern := range c.Trigger.Patterns { // at the top level, a leading wildcard means each directory
+	// In Terrateam's top-level file patterns, a leading wildcard stands for each project's own directory.
+	for i, pattern := range c.Trigger.Patterns {
 		if strings.HasPrefix(pattern, "*") {
 			c.Trigger.Patterns[i] = "${DIR}/" + strings.TrimPrefix(pattern, "**/")
 		}
@@ -143,7 +144,7 @@ func (d *draft) readTerrateam(s *source) error {
 
 	later := &dirspace{project: &project{source: s, Dir: path.Join(s.base, newStackName)}, tags: []string{"workspace:default"}}
 	c.describeRule(later)
-	later.rule.unknown = false // no entry needs to match a project that does not exist
+	later.rule.unknown = false // This placeholder for future projects need not match any apply_requirements entry.
 	s.defaults = s.defaults.combine(later.rule)
 	return nil
 }

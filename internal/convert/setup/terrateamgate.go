@@ -42,7 +42,8 @@ type terrateamAccess struct {
 	}
 }
 
-// describeRule applies the first matching check and policy, and each earlier one that may match.
+// describeRule restricts a project by the first entry of Terrateam's apply_requirements and of its access policies that
+// matches the project, and by each earlier entry that may match.
 func (c terrateamConfig) describeRule(ds *dirspace) {
 	if isOn(c.Access.Enabled) && c.Access.Policies != nil {
 		c.Access.restrictProject(ds)

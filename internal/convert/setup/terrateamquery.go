@@ -21,8 +21,8 @@ type tagQuery struct {
 	unknown       bool
 }
 
-// evaluateQuery reports whether a query in a section of ds's settings selects target. One that is
-// invalid, or depends on the pull request, is not known and gets a note.
+// evaluateQuery reports whether a Terrateam tag query, from the named section of ds's settings, selects target. If the
+// query is invalid or depends on the pull request, known is false and the user gets a note.
 func (ds *dirspace) evaluateQuery(section, text string, target *dirspace) (matches, known bool) {
 	q := tagQuery{words: queryWord().FindAllString(text, maxQueryWords+1), owner: ds, target: target}
 	q.unknown = len(q.words) > maxQueryWords

@@ -16,7 +16,7 @@ type terrateamWorkflow struct {
 	Engine      terrateamEngine
 	Environment string
 	CDKTF       bool
-	Terragrunt  bool // a unit is recognised by its files
+	Terragrunt  bool // ignored: a Terragrunt unit is recognised by its files
 }
 
 type terrateamHooks struct{ Pre, Post []terrateamStep }
@@ -143,7 +143,7 @@ func (t terrateamStep) buildSteps(hook string) (steps []step) {
 	case "env":
 		if t.Method == "source" {
 			s.kind = "multienv"
-		} else if len(t.Cmd) == 2 && t.Cmd[0] == "echo" && !t.Sensitive { // Terrateam's way to write a constant
+		} else if len(t.Cmd) == 2 && t.Cmd[0] == "echo" && !t.Sensitive { // in Terrateam, "echo VALUE" sets a constant
 			s = newEnvStep(t.line, t.Name, t.Cmd[1])
 			s.expands = true
 		}

@@ -19,10 +19,12 @@ func (d *draft) detectTool() string {
 		return d.sharedTool
 	}
 	dirs := d.allStackDirs()
-	if len(dirs) == 0 { // converted settings describe the stacks
+	// No stack was detected, so converted settings define the stacks. Examine every directory that has code.
+	if len(dirs) == 0 {
 		dirs = slices.Sorted(maps.Keys(d.sources))
 	}
-	for _, dir := range slices.Sorted(maps.Keys(d.projects)) { // a project needs no backend block
+	// Add the converted projects, which the scan may miss because they need no backend block.
+	for _, dir := range slices.Sorted(maps.Keys(d.projects)) {
 		if !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}

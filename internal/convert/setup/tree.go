@@ -113,9 +113,8 @@ func (t *tree) guessTool(dir string) string {
 	return choice.Tool()
 }
 
-// Write creates the files that do not exist, and removes them again if one
-// fails. The first is written last, so that an interrupted run leaves no
-// assize.yaml and can be repeated.
+// Write creates those of the files that do not exist yet. If one cannot be written, it removes the files that it has
+// created. files[0] is written last, so that an interrupted run leaves no assize.yaml and can be repeated.
 func Write(dir string, files []File) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

@@ -38,7 +38,7 @@ func listCommands(script string) (commands []string) {
 	return commands
 }
 
-// isHousekeeping reports whether a script needs no replacement.
+// isHousekeeping reports whether every command in a workflow script is one that can be dropped in the conversion.
 func isHousekeeping(script string) bool {
 	commands := listCommands(script)
 	doesMore := func(command string) bool { return !housekeeping().MatchString(command) }

@@ -24,7 +24,9 @@ func (d *draft) keepRequirements(s *source, cause error) {
 // decodeReadable fills the fields of config whose values are valid.
 func (d *draft) decodeReadable(s *source, config any) {
 	if node, err := d.readYAML(s.file); err == nil {
-		_ = node.Decode(config) // it continues after a value of the wrong type, and the file has its note
+		// Decode continues after a value of the wrong type. The user already gets a note that the file could not be
+		// converted.
+		_ = node.Decode(config)
 	}
 }
 
@@ -75,7 +77,8 @@ func (d *draft) keepTerrateamRequirements(s *source, all *project) {
 	}
 }
 
-// combineUnreadRules returns the rule of the files that could not be converted. Any stack may be one of their projects.
+// combineUnreadRules combines the pull request requirements of the configuration files that could not be converted.
+// Their projects are unknown, so the requirements may apply to any stack.
 func (d *draft) combineUnreadRules() (combined rule) {
 	for _, s := range d.projectFiles {
 		if s.unread {

@@ -12,10 +12,12 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// codePattern matches the patterns whose files stacks.ignore does not hide by default.
+// codePattern matches the file globs for code and settings, such as *.tf or *.yaml, which the default stacks.ignore
+// does not exclude.
 var codePattern = lazy.Regexp(`\.(tf|tofu|tfvars|hcl|json|ya?ml)\*?$`)
 
-// convertWatch watches the file patterns whose files may not affect the stack otherwise.
+// convertWatch converts the file patterns that trigger a project's plan to watch patterns, where the files might not
+// otherwise count as affecting the stack.
 func (d *draft) convertWatch(p *project) {
 	if d.isUnit(p.Dir) {
 		d.dropScannedPatterns(p)
@@ -49,7 +51,8 @@ func (d *draft) hasNestedStack(dir string) bool {
 	return slices.ContainsFunc(d.allStackDirs(), isBelow) || slices.ContainsFunc(slices.Collect(maps.Keys(d.projects)), isBelow)
 }
 
-// dropScannedPatterns removes the file patterns of a unit that the scan replaces.
+// dropScannedPatterns removes a Terragrunt unit's file patterns if Assize's repository scan already follows those
+// files.
 func (d *draft) dropScannedPatterns(p *project) {
 	var kept []string
 	for _, pattern := range p.watch {

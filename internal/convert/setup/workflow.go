@@ -29,7 +29,7 @@ type stage struct {
 type step struct {
 	kind    string
 	line    int
-	keys    []string // of its options
+	keys    []string // the names of the step's options
 	options struct {
 		Name, Value, Command string
 		ExtraArgs            []string `yaml:"extra_args"`
@@ -72,7 +72,7 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 	return value.Decode(&s.options.Command)
 }
 
-// runsMode reports whether a step may plan or apply, as mode says.
+// runsMode reports whether a workflow step may run the command that mode names: plan or apply.
 func (s step) runsMode(mode settings.Mode) bool {
 	if s.kind != "run" || s.advice != "" {
 		return s.kind == string(mode)
@@ -103,7 +103,7 @@ type stepConverter struct {
 	*draft
 	project *project
 	mode    settings.Mode
-	file    string // that defines the workflow
+	file    string // the file that defines the workflow
 	line    int
 }
 
@@ -224,7 +224,8 @@ func (c stepConverter) convertCommand(s step, afterTool bool) {
 	}
 }
 
-// expandEnvStep substitutes the variables in a value, or else makes it a computed one.
+// expandEnvStep substitutes the variables in an env step's value. If a variable is not known, it treats the value as
+// computed by a command.
 func (c stepConverter) expandEnvStep(s step) step {
 	if value, known := c.expandVariables(s.options.Value); known {
 		s.options.Value = value
@@ -246,7 +247,7 @@ func (c stepConverter) convertArguments(args []string) {
 		}
 		switch name := strings.TrimLeft(flag, "-"); {
 		case name == "backend-config" || name == "var-file" || name == "var":
-			if c.mode == settings.Plan { // the apply uses the saved plan
+			if c.mode == settings.Plan { // Only the plan stage's inputs count, because the apply uses the saved plan.
 				c.project.planInputs = append(c.project.planInputs, name+"="+value)
 				c.convertInput(name, value)
 			} else if !slices.Contains(c.project.planInputs, name+"="+value) {
@@ -276,7 +277,9 @@ func (c stepConverter) convertOption(name, text string) {
 	}
 	_, invalid := settings.ParseDirectory(repo.DirectoryConfigName, []byte(encodeYAML(layer{ToolOptions: map[string]any{key: value}})))
 	switch {
-	case name == "lock" && value == false && c.mode == settings.Plan: // the default in pull requests; the key would unlock applies too
+	case name == "lock" && value == false && c.mode == settings.Plan:
+		// Drop -lock=false: plans in pull requests take no lock by default, and tool_options.lock would disable locking
+		// for applies too.
 	case invalid != nil:
 		c.skipStep("the argument -" + name + " is not converted; set tool_options." + key)
 	default:
@@ -307,7 +310,8 @@ func (c stepConverter) convertInput(flag, raw string) {
 	case !known || value == "" || flag == "var" && !isPair:
 		c.skipInput(flag, raw, "the value of -"+flag+" is known only at run time")
 	case flag == "var" && c.varFilesSet(name) && !settings.IsSecret(name):
-		// Pass the earlier var files as plan options, because in var_files they would override this variable.
+		// Turn the -var-file arguments before this -var into plan options too. In the var_files setting, they would
+		// override this variable.
 		for _, earlier := range l.VarFiles {
 			c.addPlanOption("-var-file", string(earlier))
 			l.Watch = append(l.Watch, literal("/"+escapeGlob(path.Join(c.project.Dir, string(earlier)))))
@@ -349,7 +353,8 @@ func (c stepConverter) addPlanOption(flag, value string) {
 func (c stepConverter) varFilesSet(name string) bool {
 	assignment := regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(name) + `"?\s*[=:]`)
 	return slices.ContainsFunc(c.project.settings.VarFiles, func(file literal) bool {
-		text, _ := readLimited(path.Join(c.project.Dir, string(file)), c.root.Stat, c.root.ReadFile) // a missing one is reported elsewhere
+		// A missing var file is reported elsewhere.
+		text, _ := readLimited(path.Join(c.project.Dir, string(file)), c.root.Stat, c.root.ReadFile)
 		return assignment.Match(text)
 	})
 }
@@ -387,7 +392,8 @@ func (c stepConverter) setEnv(name, value string) {
 		c.skipStep(errorReason(invalid))
 	case !isPlanInput:
 		c.project.settings.setEnv(name, value, c.mode)
-	case c.mode == settings.Plan: // a dependent stack is planned again with the apply's environment
+	case c.mode == settings.Plan:
+		// Set the variable for applies too, because a dependent stack is planned again with the apply's environment.
 		c.project.settings.setEnv(name, value, settings.Plan, settings.Apply)
 	case c.project.settings.Env[name][settings.Plan] != literal(value):
 		c.skipStep("the plan stage lacks this value of " + name + ", and the apply uses the saved plan")

@@ -122,8 +122,8 @@ func (f File) invalidate(reason string) File {
 	return f
 }
 
-// addLine chooses a line's syntax. In the places that both forges use, a repository on Gitea
-// can have either, so a line that makes sense in both gets both meanings.
+// addLine parses a CODEOWNERS line in the syntax of the file's forge. On Gitea, a file at a path that GitHub also reads
+// can be in either forge's syntax, so a line that makes sense in both gets both meanings.
 func (f *File) addLine(kind, line, position string) {
 	if kind == forge.GitLab {
 		f.addGitLabLine(line, position)

@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	// A backslash escapes any character, and every other # starts a comment.
+	// In a CODEOWNERS line, a backslash escapes any character, and an unescaped # starts a comment.
 	giteaWord   = lazy.Regexp(`#.*|(?:\\.?|[^\s\\#])+`)
 	giteaEscape = lazy.Regexp(`\\(.)`)
 
@@ -17,7 +17,8 @@ var (
 	globSyntax       = lazy.Regexp(`(^|/)\*`)
 )
 
-// splitGiteaLine takes a line that is neither empty nor a comment.
+// splitGiteaLine splits a line of Gitea's CODEOWNERS into its pattern and owners. The line must be neither empty nor a
+// comment.
 func splitGiteaLine(line string) (pattern string, owners []string) {
 	for i, word := range giteaWord().FindAllString(line, -1) {
 		if word[0] == '#' {

@@ -17,7 +17,7 @@ var (
 	gitlabOwner    = lazy.Regexp(`^(@[\w.-]+(/[\w.-]+)*|(?i:@@(developer|maintainer|owner)s?)|[^@]+@[^@]+\.[^@]+)$`)
 )
 
-// A section of GitLab's syntax has its own last match.
+// A section is one named section of GitLab's CODEOWNERS. The last matching line wins within each section separately.
 type section struct {
 	name     string
 	required bool // at least one of the section's headings is not optional
@@ -35,7 +35,7 @@ type heading struct {
 
 func (f *File) addGitLabLine(line, position string) {
 	if m := sectionHeading().FindStringSubmatch(line); m != nil {
-		approvals, _ := strconv.Atoi(m[3]) // it may be absent
+		approvals, _ := strconv.Atoi(m[3]) // the heading need not give a number of approvals
 		f.heading = heading{name: strings.ToLower(m[2]), optional: m[1] != "", approvals: approvals, owners: m[4]}
 		return
 	}
@@ -56,7 +56,8 @@ func (f *File) addGitLabLine(line, position string) {
 	if owners == "" {
 		owners = f.heading.owners
 	}
-	// Owners keep their @, because only the forge knows whether one is a user or a group. Those in a comment count too.
+	// Owners keep their @, because only the forge knows whether a name is a user or a group. Names in a trailing
+	// comment count as owners too.
 	r.owners = slices.DeleteFunc(strings.Fields(owners), func(word string) bool { return !gitlabOwner().MatchString(word) })
 	if r.owners = forge.WithQuorum(f.heading.approvals, r.owners); len(r.owners) == 0 {
 		r.owners = nil

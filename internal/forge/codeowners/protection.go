@@ -46,7 +46,7 @@ func (f File) Evaluate(c Change) (unmet []string, _ error) {
 	}
 	for _, owners := range lists {
 		if len(owners) == 1 && strings.EqualFold(owners[0], c.Author) {
-			continue // no review could meet it
+			continue // the author is the only owner, so no review could approve these files
 		}
 		switch approved, err := c.isApprovedBy(owners); {
 		case err != nil:
@@ -61,7 +61,8 @@ func (f File) Evaluate(c Change) (unmet []string, _ error) {
 	return nil, nil
 }
 
-// isApprovedBy fails only if the result depends on a team that cannot be read.
+// isApprovedBy reports whether one of the owners has approved. It returns an error only if the result depends on a team
+// that cannot be read.
 func (c Change) isApprovedBy(owners []string) (_ bool, unknown error) {
 	for _, owner := range owners {
 		for _, login := range c.Approvers {
@@ -87,7 +88,7 @@ func MatchPatterns(patterns []string, file string) bool {
 	for _, pattern := range slices.Backward(patterns) {
 		pattern, negated := strings.CutPrefix(strings.TrimSpace(pattern), "!")
 		if !negated && strings.HasSuffix(pattern, "/*") {
-			pattern += "*" // unlike in CODEOWNERS, it reaches into directories
+			pattern += "*" // unlike in CODEOWNERS, a final /* also matches files in subdirectories
 		}
 		if globs, valid := ownerGlobs(pattern); (valid || !negated) && matchGlobs(globs...)(file) {
 			return !negated

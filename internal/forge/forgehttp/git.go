@@ -14,9 +14,9 @@ const FetchMax = 4 << 30
 
 // A Fetch is one request of Git's smart HTTP protocol. It cannot express a push.
 type Fetch struct {
-	Body     []byte // nil asks for the references
+	Body     []byte // nil requests the list of refs
 	Protocol string // the Git-Protocol header
-	Encoding string // of Body
+	Encoding string // the content encoding of Body
 }
 
 // Send returns the body of a remote's response. It follows no redirect.

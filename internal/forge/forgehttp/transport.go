@@ -24,12 +24,12 @@ const (
 // It never repeats a request, because a failed write may have taken effect.
 type Transport struct {
 	Next http.RoundTripper
-	Pace time.Duration // between writes
+	Pace time.Duration // the minimum interval between writes
 
 	mu        sync.Mutex
 	nextWrite time.Time
 	blocked   time.Time
-	refusals  int // consecutive
+	refusals  int // consecutive requests that the forge refused for a rate limit
 	cache     map[string]cached
 	cacheSize int
 }
@@ -39,8 +39,8 @@ type cached struct {
 	body   []byte
 }
 
-// updateHeader returns the stored header with the fields of a 304 response. An ETag covers only
-// the body, so an unchanged page can have a new successor.
+// updateHeader returns the cached header, updated with the fields of a 304 response. An ETag covers only the body, so
+// an unchanged page can have a new link to a next page.
 func (c cached) updateHeader(fresh http.Header) http.Header {
 	header := c.header.Clone()
 	maps.Copy(header, fresh)
@@ -125,7 +125,7 @@ func (t *Transport) recordResponse(r *http.Request, res *http.Response, body []b
 		return nil
 	}
 	if r.Method != http.MethodGet {
-		t.refusals = 0 // reads still succeed under a limit on writes
+		t.refusals = 0 // only a write resets it: reads succeed even under a limit on writes
 	} else if res.StatusCode == http.StatusOK && res.Header.Get("ETag") != "" {
 		t.cacheSize += len(body) + 2<<10
 		if t.cache == nil || t.cacheSize > cacheMax {

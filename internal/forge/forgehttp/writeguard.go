@@ -29,7 +29,8 @@ func (g WriteGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	return g.Next.RoundTrip(r)
 }
 
-// readingPosts get tokens and run queries. Assize sends no GraphQL mutation.
+// readingPosts matches the POST requests that change nothing: requests for tokens, and GraphQL queries. Assize sends no
+// GraphQL mutation.
 var readingPosts = []string{
 	"/login/oauth/access_token", "/oauth/token",
 	"/app/installations/*/access_tokens", "/api/v3/app/installations/*/access_tokens",

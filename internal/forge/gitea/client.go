@@ -58,7 +58,7 @@ type pullRequest struct {
 }
 
 func (c client) convertPullRequest(p pullRequest) forge.PullRequest {
-	// Any reader can open a pull request without a branch by pushing to refs/for/ (AGit).
+	// Treat a pull request without a branch like a fork's: any reader can open one by pushing to refs/for/ (AGit).
 	fork := p.Head.Repo.ID != c.repository.RemoteID || p.Head.Label == ""
 	return forge.PullRequest{Number: p.Number, Title: p.Title, URL: fmt.Sprintf("%s/pulls/%d", c.repository.URL, p.Number), Author: p.User.Login,
 		Head: p.Head.SHA, Branch: p.Head.Label, Base: p.Base.Ref, Open: p.State == "open", Draft: p.Draft, Fork: fork, Mergeable: &p.Mergeable,
@@ -119,8 +119,8 @@ func (c client) CanPush(ctx context.Context, login string) (bool, error) {
 	if canWrite(access.Permission) || err != nil {
 		return err == nil, forgehttp.IgnoreNotFound(err)
 	}
-	// The collaborator permission leaves out the access that teams have to single repository units, so check the teams
-	// too.
+	// Gitea's collaborator permission omits the access that a team has to only one unit of a repository, such as its
+	// code, so check the teams too.
 	var teams []team
 	if err := c.callAPI(ctx, "GET", "/orgs/"+c.ownerName(), nil, nil); err != nil {
 		return false, forgehttp.IgnoreNotFound(err)
@@ -161,8 +161,8 @@ func (c client) ownerName() string {
 	return owner
 }
 
-// inAny fails if the result depends on a team that is hidden from the account: Gitea shows
-// a team's members only to each other and to the organization's owners.
+// inAny reports whether a user is in any of the teams. It fails if the result depends on a team that is hidden from
+// Assize's account: Gitea shows a team's members only to each other and to the organization's owners.
 func (c client) inAny(ctx context.Context, teams []team, login string) (_ bool, unknown error) {
 	for _, t := range teams {
 		err := c.callAPI(ctx, "GET", fmt.Sprintf("/teams/%d/members/%s", t.ID, url.PathEscape(login)), nil, nil)
@@ -191,7 +191,8 @@ type comment struct {
 
 func (c client) Comments(ctx context.Context, number int) (all []forge.Comment, _ error) {
 	var found []comment
-	err := c.callAPI(ctx, "GET", c.repositoryPath("/issues/%d/comments", number), nil, &found) // not paginated
+	// Gitea does not paginate this list.
+	err := c.callAPI(ctx, "GET", c.repositoryPath("/issues/%d/comments", number), nil, &found)
 	for _, m := range found {
 		all = append(all, forge.Comment{ID: m.ID, Author: m.User.Login, Body: m.Body, Own: m.User.Login == c.connection.Account,
 			Edited: !m.Updated.Equal(m.Created), Created: m.Created, AuthorID: m.User.ID})

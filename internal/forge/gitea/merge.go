@@ -18,7 +18,8 @@ import (
 // Merge never sets force_merge, with which an administrator bypasses branch protection.
 func (c client) Merge(ctx context.Context, number int, head, method string) error {
 	err := c.callAPI(ctx, "POST", c.repositoryPath("/pulls/%d/merge", number), object{"Do": method, "head_commit_id": head}, nil)
-	if err != nil && problem.Code(err) == api.Refused { // the usual hint is about credentials
+	// Drop the error's hint, which is about credentials and does not fit a refused merge.
+	if err != nil && problem.Code(err) == api.Refused {
 		return problem.New(api.Refused, "%s", err.Error())
 	}
 	return err
@@ -35,7 +36,7 @@ type protection struct {
 	BlockOnOutdated bool     `json:"block_on_outdated_branch"`
 	BlockOnOwners   bool     `json:"block_on_codeowner_reviews"`
 
-	unknown []string // further conditions that are turned on
+	unknown []string // the enabled block_on_* settings that Assize does not know
 }
 
 var knownConditions = []string{"block_on_codeowner_reviews", "block_on_official_review_requests", "block_on_outdated_branch", "block_on_rejected_reviews"}
@@ -50,7 +51,7 @@ func (p *protection) UnmarshalJSON(data []byte) error {
 			p.unknown = append(p.unknown, name)
 		}
 	}
-	type fields protection // without this method
+	type fields protection // a type without UnmarshalJSON, to avoid infinite recursion
 	return json.Unmarshal(data, (*fields)(p))
 }
 
@@ -117,7 +118,8 @@ func (c client) readProtection(ctx context.Context, name string) (_ *protection,
 		return nil, "", err
 	}
 	var rules []protection
-	if err := c.callAPI(ctx, "GET", c.repositoryPath("/branch_protections"), nil, &rules); err != nil { // not paginated
+	// Gitea does not paginate this list.
+	if err := c.callAPI(ctx, "GET", c.repositoryPath("/branch_protections"), nil, &rules); err != nil {
 		return nil, "", err
 	}
 	i := slices.IndexFunc(rules, func(rule protection) bool { return rule.Name == branch.Rule })
@@ -133,7 +135,8 @@ type review struct {
 	Official, Dismissed, Stale bool
 }
 
-// unmetReviewRules counts official reviews: the latest one of each permitted reviewer.
+// unmetReviewRules returns the review requirements of a branch protection rule that a pull request does not meet. It
+// counts only official reviews: the latest review of each permitted reviewer.
 func (c client) unmetReviewRules(ctx context.Context, pr forge.PullRequest, rule *protection) (unmet []string, _ error) {
 	reviews, err := listCounted[review](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", pr.Number))
 	if err != nil {

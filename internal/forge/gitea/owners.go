@@ -28,7 +28,7 @@ func listApprovers(reviews []review, ignoreStale bool) []string {
 	return slices.Sorted(maps.Keys(approvers))
 }
 
-// evaluateOwners returns the rule for code owners, unless it is met.
+// evaluateOwners returns the code owners' approval as an unmet rule, unless the owners have approved.
 func (c client) evaluateOwners(ctx context.Context, pr forge.PullRequest, approvers []string) (unmet []string, _ error) {
 	var current struct {
 		User      user
@@ -40,7 +40,8 @@ func (c client) evaluateOwners(ctx context.Context, pr forge.PullRequest, approv
 		return nil, err
 	}
 	commit := current.Base.SHA
-	if current.Merged { // the branch now has the pull request's own changes
+	// After the merge, the base branch includes the pull request's changes, so read CODEOWNERS from the merge base.
+	if current.Merged {
 		commit = current.MergeBase
 	}
 	owners, err := codeowners.Fetch(forge.Gitea, func(name string) (string, error) { return c.readFile(ctx, commit, name) })

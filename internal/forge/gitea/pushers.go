@@ -48,7 +48,8 @@ func (c client) BranchPushes(ctx context.Context, pr forge.PullRequest) ([]forge
 				found = append(found, a)
 			}
 		}
-		// The feed is ordered only by the second, so the first push can be listed after the creation.
+		// Keep reading until the feed is older than the branch's creation. The feed's times have a resolution of one
+		// second, so the first push can be listed after the creation.
 		creation := slices.IndexFunc(found, func(a activity) bool { return a.Content == "" })
 		if len(feed) == 0 || (creation >= 0 && feed[len(feed)-1].Created.Before(found[creation].Created)) {
 			break
@@ -71,7 +72,7 @@ func convertPushes(found []activity) (pushes []forge.Push) {
 			HeadCommit struct{ Sha1 string }
 			CompareURL string // OWNER/NAME/compare/BEFORE...AFTER
 		}
-		_ = json.Unmarshal([]byte(a.Content), &content) // an unreadable entry is a gap
+		_ = json.Unmarshal([]byte(a.Content), &content) // an unreadable entry leaves a gap in the push history
 		before, _, _ := strings.Cut(content.CompareURL[strings.LastIndex(content.CompareURL, "/")+1:], "...")
 		pushes = append(pushes, forge.Push{Login: a.User.Login, Before: before, After: content.HeadCommit.Sha1})
 	}

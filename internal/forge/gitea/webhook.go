@@ -14,7 +14,8 @@ type webhook struct {
 	Config struct{ URL string }
 }
 
-// Subscribe needs administrator access to the repository, as reading permissions does.
+// Subscribe sets up a repository's webhook. It needs administrator access to the repository, which reading users'
+// permissions also requires.
 func (h *host) Subscribe(ctx context.Context, r forge.Repository, server, _ string) (forge.Webhook, error) {
 	hooksPath := "/repos/" + r.Name + "/hooks"
 	listed, err := listAll[webhook](ctx, h, hooksPath+"?")
@@ -37,8 +38,9 @@ func (h *host) Subscribe(ctx context.Context, r forge.Repository, server, _ stri
 		return *keep, nil
 	}
 
-	// An edit needs the events too, because Gitea resets those that it omits.
-	settings := object{"type": "gitea", "active": true, "events": []string{"push", "pull_request"}, // includes comments and reviews
+	// An edit must send the events too, because Gitea resets those that it omits. The pull_request event includes
+	// comments and reviews.
+	settings := object{"type": "gitea", "active": true, "events": []string{"push", "pull_request"},
 		"config": object{"url": server + receiver, "content_type": "json", "secret": h.secrets.WebhookSecret}}
 	var saved webhook
 	if keep == nil {

@@ -25,7 +25,8 @@ func (c *Client) Dispatch(ctx context.Context, file, ref string, inputs map[stri
 		return run.GetWorkflowRunID(), describeError(err)
 	}
 	id, err := send(new(true))
-	if err != nil && strings.Contains(err.Error(), "return_run_details") { // unknown to older Enterprise Servers
+	// Older GitHub Enterprise Servers reject return_run_details, so retry without it.
+	if err != nil && strings.Contains(err.Error(), "return_run_details") {
 		id, err = send(nil)
 	}
 	if code := problem.Code(err); code == api.NotFound || code == api.Refused {

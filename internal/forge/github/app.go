@@ -22,7 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// apiVersion is pinned because the next one has no merge_commit_sha.
+// apiVersion is the version of GitHub's REST API. It is pinned because the next version has no merge_commit_sha.
 const apiVersion = "2022-11-28"
 
 // apiURL returns the API address for a web address, and whether GitHub hosts it.
@@ -95,8 +95,8 @@ func newAPI(web string, b bearer) *gh.Client {
 	return client
 }
 
-// How long a token must remain valid. ETags hold for one token only, so the API's are kept
-// as long as the clocks' skew allows.
+// The minimum remaining lifetime for reusing a cached token. ETags are valid for only one token, so a token for the API
+// is reused for as long as clock skew allows.
 const (
 	gitTokenLife = 20 * time.Minute
 	apiTokenLife = 5 * time.Minute
@@ -118,7 +118,7 @@ func (a *App) tokenValidFor(ctx context.Context, installation int64, scope gh.In
 	}
 	t, _, err := a.self.Apps.CreateInstallationToken(ctx, installation, &scope)
 	if err = describeError(err); errors.Is(err, forge.ErrNotFound) {
-		// Not ErrNotFound: callers would conclude that their pull request is gone.
+		// Do not return ErrNotFound for an uninstalled App: callers would conclude that their pull request is gone.
 		err = problem.New(api.Refused, "the GitHub App %s is no longer installed", a.connection.Account).WithHint("install it, then run: assize forge sync")
 	}
 	if err != nil {
@@ -131,7 +131,7 @@ func (a *App) tokenValidFor(ctx context.Context, installation int64, scope gh.In
 func (a *App) installationClient(id int64, scope gh.InstallationTokenOptions) *gh.Client {
 	quota := &forgehttp.Transport{Next: a.transport}
 	if _, hosted := apiURL(a.connection.URL); hosted {
-		quota.Pace = time.Second // Enterprise Server has no rate limits by default
+		quota.Pace = time.Second // pace only GitHub-hosted APIs; Enterprise Server has no limits by default
 	}
 	shared, _ := a.quotas.LoadOrStore(id, quota)
 	return newAPI(a.connection.URL, bearer{next: shared.(*forgehttp.Transport), rejected: a.tokens.Clear,
@@ -182,7 +182,8 @@ func (a *App) Subscribe(ctx context.Context, _ forge.Repository, server, former 
 	return forge.Webhook{URL: server + webhookPath, Changed: true}, describeError(err)
 }
 
-// listAll ignores Link headers: that of a cached, full page does not show a page added since.
+// listAll reads all pages of a list. It ignores Link headers, because the cached header of a full page does not link to
+// a page that was added later.
 func listAll[T any](page func(gh.ListOptions) ([]T, *gh.Response, error)) ([]T, error) {
 	const size = 100
 	return forgehttp.List(func(number int) ([]T, bool, error) {

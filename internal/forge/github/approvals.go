@@ -22,7 +22,8 @@ func (c *Client) restoreApprovedCommits(ctx context.Context, number int, reviews
 	if !slices.ContainsFunc(reviews, func(r forge.Review) bool { return r.State == forge.Approved }) {
 		return nil
 	}
-	pr, _, err := c.rest.PullRequests.Get(ctx, c.owner, c.name, number) // callers have just read it, and a 304 costs no quota
+	// This is cheap: callers have just read the pull request, and a 304 response costs no quota.
+	pr, _, err := c.rest.PullRequests.Get(ctx, c.owner, c.name, number)
 	if err != nil {
 		return describeError(err)
 	}

@@ -28,7 +28,7 @@ func AcceptsWebhook(c forge.Connection, server string) bool {
 		return false
 	}
 	host := strings.ToLower(u.Hostname())
-	address, _ := netip.ParseAddr(host) // a name is neither loopback nor private
+	address, _ := netip.ParseAddr(host) // a host name gives the zero address, which is not loopback or private
 	local := host == "localhost" || strings.HasSuffix(host, ".localhost") || address.IsLoopback()
 	return !local && (c.IsEnterpriseServer() || !address.IsPrivate())
 }
@@ -41,7 +41,8 @@ func Manifest(c forge.Connection, server string) map[string]any {
 		permissions["emails"] = "read"
 	}
 	manifest := map[string]any{
-		"name":                "assize-" + strings.ToLower(rand.Text()[:6]), // must be unique; GitHub lets the user change it
+		// An App's name must be unique. GitHub lets the user change this suggestion.
+		"name":                "assize-" + strings.ToLower(rand.Text()[:6]),
 		"url":                 server,
 		"public":              false,
 		"redirect_url":        server + "/setup/callback",
@@ -69,13 +70,15 @@ func ManifestURL(web, owner, state string) string {
 func ConvertManifest(ctx context.Context, transport http.RoundTripper, c *forge.Connection, code string) (_ forge.Credentials, install string, _ error) {
 	app, res, err := newAPI(c.URL, bearer{next: &forgehttp.Transport{Next: transport}}).Apps.CompleteAppManifest(ctx, url.PathEscape(code))
 	if failed, ok := errors.AsType[*url.Error](err); ok && res == nil {
-		return forge.Credentials{}, "", describeError(failed.Err) // the URL contains the code, which is still valid
+		// Drop the URL from the error, because it contains the manifest code, which is still valid.
+		return forge.Credentials{}, "", describeError(failed.Err)
 	}
 	if err != nil || app.GetPEM() == "" {
 		return forge.Credentials{}, "", problem.New(api.Refused, "GitHub did not return the App's credentials").WithHint("reload this page, or start again at /setup")
 	}
 	c.AppID, c.Account = app.GetID(), app.GetSlug()
-	// An App without a webhook has no secret, and anyone could sign with an empty one.
+	// An App without a webhook gets no webhook secret. Use a random secret then, because anyone could sign events with
+	// an empty one.
 	webhookSecret := cmp.Or(app.GetWebhookSecret(), rand.Text())
 	secrets := forge.Credentials{PrivateKey: app.GetPEM(), WebhookSecret: webhookSecret, ClientID: app.GetClientID(), ClientSecret: app.GetClientSecret()}
 	_, err = New(*c, secrets, transport)

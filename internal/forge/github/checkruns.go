@@ -19,8 +19,8 @@ type jobID struct {
 	app, workflow, suite int64
 }
 
-// currentRuns returns the check runs that no repeat has replaced, newest first. All workflows
-// belong to one App, and their jobs can share a name.
+// currentRuns returns the check runs that no re-run has replaced, newest first. Name and App do not identify a job: all
+// Actions workflows report through one App, and their jobs can share a name.
 func (c *Client) currentRuns(ctx context.Context, commit string, runs []*gh.CheckRun) (current []*gh.CheckRun, err error) {
 	var workflows map[int64]*gh.WorkflowRun
 	disputed := disputedNames(runs)
@@ -47,7 +47,8 @@ func (c *Client) currentRuns(ctx context.Context, commit string, runs []*gh.Chec
 		counts := !seen
 		if !seen {
 			newestSuite[id] = suite
-		} else if id.workflow != 0 && suite == newest { // an earlier attempt, or a second job with that name
+		} else if id.workflow != 0 && suite == newest {
+			// This check run is either from an earlier attempt of the job, or from a second job with the same name.
 			if counts, err = c.isInLatestAttempt(ctx, workflow, run); err != nil {
 				return nil, err
 			}
@@ -92,7 +93,8 @@ func (c *Client) readWorkflowRuns(ctx context.Context, commit string) (map[int64
 	return bySuite, forgehttp.IgnoreNotFound(err) // an Enterprise Server may have no Actions
 }
 
-// isInLatestAttempt relies on a job having the ID of its check run.
+// isInLatestAttempt reports whether a check run belongs to the latest attempt of a workflow run. It relies on a job and
+// its check run having the same ID.
 func (c *Client) isInLatestAttempt(ctx context.Context, workflow *gh.WorkflowRun, run *gh.CheckRun) (bool, error) {
 	client := c.scopedClient(gh.InstallationPermissions{Actions: new("read")})
 	jobs, err := listAll(func(o gh.ListOptions) ([]*gh.WorkflowJob, *gh.Response, error) {

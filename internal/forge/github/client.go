@@ -73,7 +73,7 @@ func (c *Client) convertPullRequest(p *gh.PullRequest) forge.PullRequest {
 	if p != nil {
 		out.Mergeable = p.Mergeable
 	}
-	if out.Merged { // until then, merge_commit_sha is a test merge
+	if out.Merged { // before the merge, merge_commit_sha names only a test merge
 		out.MergedBy, out.MergeCommit = p.GetMergedBy().GetLogin(), p.GetMergeCommitSHA()
 		out.MergedAt = p.GetMergedAt().Time
 	}
@@ -122,7 +122,8 @@ func (c *Client) CanPush(ctx context.Context, login string) (bool, error) {
 	return level.GetPermission() == "write" || level.GetPermission() == "admin", forgehttp.IgnoreNotFound(describeError(err))
 }
 
-// MayBeBot implements [forge.Client]. Anyone can register an App's name without the suffix.
+// MayBeBot implements [forge.Client]. Only the suffix "[bot]" identifies an App: anyone can register the same name
+// without the suffix as a user.
 func (*Client) MayBeBot(login string) bool { return strings.HasSuffix(login, "[bot]") }
 
 // InTeam implements [forge.Client].
@@ -131,7 +132,8 @@ func (c *Client) InTeam(ctx context.Context, team, login string) (bool, error) {
 	if !ok {
 		org, slug = c.owner, team
 	}
-	// A separate token: installations on personal accounts lack this permission.
+	// Use a separate token for the Members permission, because an installation on a personal account lacks that
+	// permission.
 	m, _, err := c.scopedClient(gh.InstallationPermissions{Members: new("read")}).Teams.GetTeamMembershipBySlug(ctx, url.PathEscape(org), url.PathEscape(slug), url.PathEscape(login))
 	return m.GetState() == "active", forgehttp.IgnoreNotFound(describeError(err))
 }
@@ -148,7 +150,8 @@ func (c *Client) Comments(ctx context.Context, number int) (all []forge.Comment,
 	return all, err
 }
 
-// isAuthor also compares the App's ID, because renaming it changes its login.
+// isAuthor reports whether the App wrote a comment. It also compares the App's ID, because renaming an App changes its
+// login.
 func (a *App) isAuthor(m *gh.IssueComment) bool {
 	return m.GetUser().GetType() == "Bot" &&
 		(m.GetPerformedViaGithubApp().GetID() == a.connection.AppID || m.GetUser().GetLogin() == a.connection.Account+"[bot]")

@@ -17,7 +17,8 @@ import (
 
 // Merge implements [forge.Client].
 func (c *Client) Merge(ctx context.Context, number int, head, method string) error {
-	// A change to a workflow needs that permission, which an installation may lack.
+	// Merging a change to a workflow file needs the Workflows permission. An installation may lack it, so fall back to
+	// a token without it.
 	wanted := gh.InstallationPermissions{Contents: new("write"), PullRequests: new("write"), Workflows: new("write")}
 	client, err := c.optionalAPI(ctx, wanted, "write access to Workflows")
 	if err != nil && problem.Code(err) == api.Refused {

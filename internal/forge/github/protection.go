@@ -47,7 +47,9 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 			return i < len(apps) && status.Checks[i].Name == required.name && (required.app <= 0 || apps[i] == 0 || apps[i] == required.app)
 		})
 	}
-	for i, app := range apps { // a check run does not say which required workflow or scan it belongs to
+	// If a ruleset requires a workflow or a scan, treat every check run as required, because a check run does not say
+	// which workflow or scan it belongs to.
+	for i, app := range apps {
 		status.Checks[i].Required = status.Checks[i].Required || rules.allRuns && app != 0
 	}
 	if status.Unmet, err = c.unmetReviewRules(ctx, client, current, rules); err != nil || pr.Merged {
@@ -62,7 +64,8 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 	return status, nil
 }
 
-// readChecks also returns each check's App, or 0 for a commit status, which names none.
+// readChecks returns a commit's checks, and the ID of each check's App. The ID is 0 for a commit status, which names no
+// App.
 func (c *Client) readChecks(ctx context.Context, client *gh.Client, commit string) (status forge.MergeStatus, apps []int64, _ error) {
 	runs, err := listAll(func(o gh.ListOptions) ([]*gh.CheckRun, *gh.Response, error) {
 		page, res, err := client.Checks.ListCheckRunsForRef(ctx, c.owner, c.name, commit, &gh.ListCheckRunsOptions{ListOptions: o})
@@ -102,7 +105,7 @@ func checkState(result string) forge.CheckState {
 
 type requiredCheck struct {
 	name string
-	app  int64 // 0 or -1 for any
+	app  int64 // ID of the App that must report the check; 0 or -1 for any App
 }
 
 // protection combines a branch's protection rule and its rulesets.
@@ -114,7 +117,8 @@ type protection struct {
 	reviews   []reviewRule
 }
 
-// readProtection avoids the protection endpoint, which needs the Administration permission.
+// readProtection returns a branch's protection rule and rulesets. It avoids GitHub's branch protection endpoint, which
+// needs the Administration permission.
 func (c *Client) readProtection(ctx context.Context, client *gh.Client, name string) (p protection, _ error) {
 	var branch gh.Branch // go-github's GetBranch drops the error response
 	if err := c.getJSON(ctx, client, "branches/"+url.PathEscape(name), &branch); err != nil {
@@ -129,7 +133,7 @@ func (c *Client) readProtection(ctx context.Context, client *gh.Client, name str
 	rules, err := listAll(func(o gh.ListOptions) (page []branchRule, _ *gh.Response, _ error) {
 		err := c.getJSON(ctx, client, fmt.Sprintf("rules/branches/%s?page=%d&per_page=%d", url.PathEscape(name), o.Page, o.PerPage), &page)
 		if e, ok := errors.AsType[*gh.ErrorResponse](err); ok && e.Response.StatusCode == http.StatusForbidden && strings.HasPrefix(e.Message, "Upgrade to") {
-			return nil, nil, nil // the account's plan has no rulesets
+			return nil, nil, nil // the account's GitHub subscription does not include rulesets
 		}
 		return page, nil, err
 	})
@@ -183,7 +187,8 @@ func (p *protection) addRule(rule branchRule) error {
 	return nil
 }
 
-// The REST API has neither the review decision nor the state of conversations.
+// reviewQuery uses GraphQL, because the REST API has neither the review decision nor whether conversations are
+// resolved.
 const reviewQuery = `query($owner: String!, $name: String!, $number: Int!, $after: String) {
 	repository(owner: $owner, name: $name) { pullRequest(number: $number) {
 		reviewDecision

@@ -21,12 +21,14 @@ import (
 // A reviewRule is a ruleset's rule of the type pull_request.
 type reviewRule struct {
 	gh.PullRequestRuleParameters
-	unknown []string // requirements that are turned on
+	unknown []string // the enabled requirements that Assize does not know
 }
 
 var knownRequirements = []string{
 	"require_code_owner_review", "require_last_push_approval", "required_approving_review_count", "required_review_thread_resolution", "required_reviewers",
-	"require_extra_approval_for_unattributed_changes", // on by default; it only raises a count that the review decision covers
+	// This setting is on by default. It only raises the number of required approvals, which GitHub's reviewDecision
+	// covers.
+	"require_extra_approval_for_unattributed_changes",
 }
 
 func parseReviewRule(parameters []byte) (rule reviewRule, _ error) {
@@ -63,8 +65,8 @@ func (c *Client) newReviewers(ctx context.Context, contents *gh.Client, pr *gh.P
 	}
 }
 
-// evaluate returns the unmet rules that GitHub's review decision can leave out: required teams, and
-// all of a rule that asks for no number of approvals.
+// evaluate returns the unmet review rules that GitHub's reviewDecision can leave out: required teams, and every
+// condition of a rule that requires zero approvals.
 func (r *reviewers) evaluate(ctx context.Context, rules []reviewRule, state reviewState) (_ []string, err error) {
 	undecided := state.ReviewDecision == ""
 	owners := undecided && state.BaseRef.RefUpdateRule.RequiresCodeOwnerReviews
@@ -91,7 +93,8 @@ func (r *reviewers) evaluate(ctx context.Context, rules []reviewRule, state revi
 	return slices.Compact(r.unmet), err
 }
 
-// refuseUnreadable names a rule whose subject GitHub withholds. It returns an error that a retry may resolve.
+// refuseUnreadable records a rule as unmet because GitHub does not let the App read subject, which the rule needs. If
+// err is another failure, which a retry may resolve, it returns err instead.
 func (r *reviewers) refuseUnreadable(rule, subject string, err error) error {
 	if err != nil && !isUnreadable(err) {
 		return err
@@ -125,7 +128,8 @@ func (c *Client) listTeams(ctx context.Context) ([]*gh.Team, error) {
 	})
 }
 
-// matchesFiles is true if the files are unknown, so that an approval can still meet the rule.
+// matchesFiles reports whether the pull request changes a file that matches a review rule's patterns. It is also true
+// if the files cannot be read, so that an approval can still meet the rule.
 func (r *reviewers) matchesFiles(patterns []string) (bool, error) {
 	files, err := r.files()
 	if len(patterns) == 0 || isUnreadable(err) {
@@ -206,7 +210,7 @@ func (r *reviewers) readBaseFile(ctx context.Context, name string) (string, erro
 		return "", forge.ErrNotFound
 	}
 	text, err := file.GetContent()
-	if err != nil { // over 1 MB
+	if err != nil { // the contents API omits the content of a file over 1 MB
 		return "", problem.New(api.Refused, "cannot read %s: %w", name, err)
 	}
 	return text, nil
@@ -220,7 +224,7 @@ func (r *reviewers) checkLastPush(ctx context.Context) error {
 		r.unmet = append(r.unmet, rule)
 		return nil
 	}
-	if len(current) > 1 { // only one of them can be the pusher
+	if len(current) > 1 { // of two approvers, at least one is not the last pusher
 		return nil
 	}
 

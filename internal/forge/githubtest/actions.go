@@ -13,7 +13,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// RequestToken, followed by a job's environment, is its ACTIONS_ID_TOKEN_REQUEST_TOKEN.
+// RequestToken is the prefix of a job's ACTIONS_ID_TOKEN_REQUEST_TOKEN. The name of the job's environment follows it.
 const RequestToken = "request-token-"
 
 // Actions adds workflow dispatch and an OIDC issuer to the fake. It executes nothing.
@@ -30,14 +30,14 @@ type Actions struct {
 type WorkflowRun struct {
 	ID       int64
 	Inputs   map[string]any
-	TokenURL string // its ACTIONS_ID_TOKEN_REQUEST_URL
+	TokenURL string // the job's ACTIONS_ID_TOKEN_REQUEST_URL
 
 	server     *Server
 	claims     object
 	conclusion string
 }
 
-// EnableActions can be called once.
+// EnableActions adds the GitHub Actions API to the fake. It can be called only once.
 func (s *Server) EnableActions() *Actions {
 	a := &Actions{Started: make(chan *WorkflowRun, 500), server: s, issuer: s.URL + "/_services/token", runs: map[int64]*WorkflowRun{}}
 	s.Handle("POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches", "actions:write", a.dispatchWorkflow)

@@ -25,7 +25,8 @@ func (r *Repository) Rebase(branch string) string {
 	return r.pushBranch(branch, r.RunGit("commit-tree", "-m", fmt.Sprint("Change ", r.server.newID()), "-p", "main", tree))
 }
 
-// ForgetLastPush removes the newest entry of the activity, as if that lagged.
+// ForgetLastPush removes the newest entry from the repository's activity list, as if GitHub had not recorded that push
+// yet.
 func (r *Repository) ForgetLastPush() {
 	defer r.server.lock()()
 	r.activity = r.activity[1:]
@@ -51,8 +52,8 @@ func (r *Repository) recordPush(branch, commit string) {
 	r.activity = slices.Insert(r.activity, 0, entry)
 }
 
-// moveApprovals reports the approvals of the old head for a force-pushed commit with the same diff.
-// It then waits for the next second, so that the timestamps show the order.
+// moveApprovals moves the old head's approvals to a force-pushed commit with the same diff, as GitHub does. It then
+// waits for the next second, so that the timestamps show the order.
 func (r *Repository) moveApprovals(p *Issue, commit string) {
 	moved := false
 	for _, review := range p.reviews {
@@ -65,7 +66,8 @@ func (r *Repository) moveApprovals(p *Issue, commit string) {
 	}
 }
 
-// listActivity attributes a push that names no user to the author of the branch's newest pull request.
+// listActivity serves a branch's activity. It attributes a push without a user to the author of the branch's newest
+// pull request.
 func listActivity(c *Call) (int, any) {
 	ref := c.URL.Query().Get("ref")
 	var author any

@@ -120,7 +120,8 @@ func (s *Server) appRoutes() {
 	s.Handle("GET /repos/{owner}/{repo}", "metadata:read", func(c *Call) (int, any) { return http.StatusOK, c.Repository.document() })
 	s.Handle("GET /repos/{owner}/{repo}/collaborators/{username}/permission", "metadata:read", func(c *Call) (int, any) {
 		role, ok := c.Repository.roles[c.PathValue("username")]
-		if strings.HasSuffix(c.PathValue("username"), "[bot]") { // whatever the App is allowed to do
+		// GitHub reports no access for a bot, whatever its App's permissions are.
+		if strings.HasSuffix(c.PathValue("username"), "[bot]") {
 			return http.StatusOK, object{"role_name": "", "permission": "none"}
 		}
 		if !ok {

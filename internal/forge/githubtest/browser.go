@@ -63,7 +63,7 @@ func (s *Server) acceptManifest(w http.ResponseWriter, r *http.Request) {
 	var manifest object
 	err := json.Unmarshal([]byte(r.PostFormValue("manifest")), &manifest)
 	permissions, _ := manifest["default_permissions"].(object)
-	delete(permissions, "emails") // users grant it, not installations
+	delete(permissions, "emails") // each user grants this permission, not an installation
 	if err != nil || len(stringField(manifest, "name")) > 34 || !validWebhook(manifest) || !maps.Equal(permissions, grantedPermissions()) {
 		http.Error(w, "Invalid GitHub App configuration", http.StatusUnprocessableEntity)
 		return
@@ -71,7 +71,8 @@ func (s *Server) acceptManifest(w http.ResponseWriter, r *http.Request) {
 	s.sendBack(w, r, stringField(manifest, "redirect_url"), manifest)
 }
 
-// validWebhook accepts a manifest without webhook and events, or with a webhook that is not local.
+// validWebhook reports whether an App manifest has neither a webhook nor events, or has a webhook whose host is not
+// local.
 func validWebhook(manifest object) bool {
 	if manifest["hook_attributes"] == nil {
 		return manifest["default_events"] == nil

@@ -62,7 +62,7 @@ func (k Check) document() object {
 	return out
 }
 
-// saveFields never removes a conclusion.
+// saveFields applies a create or update request to a check run. It never removes a conclusion.
 func (k *Check) saveFields(c *Call, status int) (int, any) {
 	output, conclusion := c.Body["output"], stringField(c.Body, "conclusion")
 	if len(stringField(output, "summary")) > 65535 || len(stringField(output, "text")) > 65535 || c.Body["status"] == "completed" && conclusion == "" {
@@ -93,7 +93,8 @@ func (s *Server) checkRoutes() {
 		seen, wanted := map[string]bool{}, c.URL.Query().Get("check_name")
 		for _, k := range slices.Backward(c.Repository.checks) {
 			if k.app != 0 && k.commit == c.PathValue("ref") && (wanted == "" || k.name == wanted) && !seen[k.name] {
-				seen[k.name] = k.app == AppID // the earlier runs of jobs stay listed
+				// Only Assize's App has its older check runs hidden. Earlier runs of Actions jobs stay in the list.
+				seen[k.name] = k.app == AppID
 				found = append(found, k.document())
 			}
 		}

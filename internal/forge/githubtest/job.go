@@ -9,7 +9,7 @@ import (
 type Job struct {
 	Workflow int64
 	Event    string
-	Run      int64 // also the ID of its check suite; 0 starts another
+	Run      int64 // ID of the workflow run and of its check suite; 0 starts a new run
 	Attempt  int
 }
 

@@ -19,7 +19,7 @@ type Issue struct {
 	base                  string
 	threads               []object
 	mergedBy, mergeCommit string
-	mergedInto            string // commit
+	mergedInto            string // the base branch's commit just before the merge
 	mergedAt              time.Time
 	mergeMethod           string
 	queued                string // commit of its merge group

@@ -33,7 +33,7 @@ type Server struct {
 	Mux       *http.ServeMux
 
 	t             T
-	secret        string         // of webhooks and the OAuth client
+	secret        string         // serves as both the webhook secret and the OAuth client secret
 	restoredKey   *rsa.PublicKey // see [Restore]
 	mu            sync.Mutex
 	lastID        int64
@@ -45,7 +45,7 @@ type Server struct {
 	outage        bool
 	unlimited     bool
 	tokenLife     time.Duration
-	permissions   object // of the App
+	permissions   object // the App's permissions
 	visitor       object
 	counts        Counts
 	created       []time.Time // when content was created, for the secondary rate limit
@@ -131,7 +131,7 @@ type Call struct {
 }
 
 func (c *Call) pathNumber(name string) int64 {
-	n, _ := strconv.ParseInt(c.PathValue(name), 10, 64) // 0 matches nothing
+	n, _ := strconv.ParseInt(c.PathValue(name), 10, 64) // an invalid number gives 0, which is no object's ID
 	return n
 }
 
@@ -157,7 +157,7 @@ func (s *Server) Handle(route, needs string, do func(*Call) (status int, body an
 		}
 		defer func() {
 			if c.token.login != "" {
-				s.lock()() // sends the webhooks of a user's call
+				s.lock()() // unlocking sends the webhooks that a user's API call has queued
 			}
 		}()
 		s.mu.Lock()
@@ -172,7 +172,8 @@ func (s *Server) Handle(route, needs string, do func(*Call) (status int, body an
 		}
 		response := bytes.TrimPrefix(s.encodeJSON(body), []byte("null"))
 		if r.Method == http.MethodGet && status == http.StatusOK {
-			tagged := append([]byte(r.Header.Get("Authorization")), response...) // an ETag holds for one token
+			// As on GitHub, the ETag depends on the token.
+			tagged := append([]byte(r.Header.Get("Authorization")), response...)
 			w.Header().Set("ETag", fmt.Sprintf(`W/"%x"`, sha256.Sum256(tagged)))
 			if r.Header.Get("If-None-Match") == w.Header().Get("ETag") {
 				w.WriteHeader(http.StatusNotModified)

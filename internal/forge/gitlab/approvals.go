@@ -33,7 +33,8 @@ func (c client) Reviews(ctx context.Context, number int) ([]forge.Review, error)
 	return all, forgehttp.IgnoreNotFound(err) // an old server lacks the endpoint
 }
 
-// listApprovals returns the current approvals. They name no commit and outlast a push, so each is dated against the versions.
+// listApprovals returns a merge request's current approvals. GitLab's approvals name no commit and outlast a push, so
+// each approval's commit is inferred from the times of the merge request's diff versions.
 func (c client) listApprovals(ctx context.Context, number int) (all []forge.Review, _ error) {
 	approvals, res, err := c.api.MergeRequestApprovals.GetConfiguration(c.project, int64(number), gl.WithContext(ctx))
 	if err != nil || len(approvals.ApprovedBy) == 0 {

@@ -44,7 +44,7 @@ func (a author) Comment(ctx context.Context, number int, body string) error {
 func (a author) Checks(ctx context.Context, commit, name string) ([]forge.Check, error) {
 	statuses, err := a.listStatuses(ctx, commit)
 	for _, s := range statuses {
-		if s.Name == name { // older ones are in pipelines that no longer count
+		if s.Name == name { // take only the newest status: older ones are in superseded pipelines
 			return []forge.Check{{State: convertStatus(s, statuses), URL: s.TargetURL}}, nil
 		}
 	}

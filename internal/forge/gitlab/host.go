@@ -47,7 +47,7 @@ type host struct {
 }
 
 func newHost(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) (*host, error) {
-	// Every kind of access token is accepted as a bearer token.
+	// GitLab accepts every kind of access token as an OAuth bearer token.
 	token := gl.OAuthTokenSource{TokenSource: oauth2.StaticTokenSource(&oauth2.Token{AccessToken: secrets.Token})}
 	client, err := gl.NewAuthSourceClient(token, gl.WithBaseURL(c.URL+"/api/v4"), gl.WithUserAgent("assize"), gl.WithoutRetries(),
 		gl.WithHTTPClient(forgehttp.Client(&forgehttp.Transport{Next: transport})))
@@ -55,7 +55,7 @@ func newHost(c forge.Connection, secrets forge.Credentials, transport http.Round
 	return &host{OAuth: oauth, connection: c, api: client}, err
 }
 
-// convertError takes the last two results of a call.
+// convertError converts the response and error that a call of the GitLab client returns to an error for users.
 func (h *host) convertError(res *gl.Response, err error) error {
 	if refused, ok := errors.AsType[*gl.ErrorResponse](err); ok && res != nil {
 		return forgehttp.Refusal(product, res.Request, res.StatusCode, strings.ReplaceAll(refused.Message, h.Secrets.Token, "(token)"))
@@ -65,8 +65,8 @@ func (h *host) convertError(res *gl.Response, err error) error {
 	return nil
 }
 
-// listAll reads on after a full page, because a 304 response need not name the next one. A short
-// page can have a successor too: GitLab removes hidden notes after it has cut the pages.
+// listAll reads all pages of a list. It always requests the page after a full one, because a 304 response need not name
+// the next page. A short page need not be the last either: GitLab removes hidden notes after it has paginated them.
 func listAll[T any](h *host, read func(gl.ListOptions) ([]T, *gl.Response, error)) ([]T, error) {
 	const size = 100
 	return forgehttp.List(func(page int) ([]T, bool, error) {

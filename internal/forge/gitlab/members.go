@@ -51,7 +51,7 @@ func (c client) InTeam(ctx context.Context, team, login string) (bool, error) {
 	if top, _, _ := strings.Cut(c.repository.Name, "/"); !absolute && !strings.Contains(team, "/") {
 		group = top + "/" + team
 	}
-	if strings.Trim(group, "0123456789") == "" { // GitLab would take it for another group's ID
+	if strings.Trim(group, "0123456789") == "" { // GitLab would read an all-digit name as a group's ID
 		return false, nil
 	}
 	_, res, err := c.api.GroupMembers.GetGroupMember(group, id, gl.WithContext(ctx))

@@ -44,7 +44,8 @@ func (c client) Remote(ctx context.Context) (forge.Remote, error) {
 	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "Basic " + basic, DefaultBranch: p.DefaultBranch}, nil
 }
 
-// HeadRef returns the commit after a merge, because GitLab then deletes the ref within 14 days.
+// HeadRef returns what Git must fetch for a merge request's head. After a merge it returns the head commit instead of
+// the ref, because GitLab deletes the ref within 14 days.
 func (client) HeadRef(pr forge.PullRequest) string {
 	if pr.Merged {
 		return pr.Head
@@ -72,7 +73,8 @@ func (c client) convertMergeRequest(m *gl.BasicMergeRequest) forge.PullRequest {
 	if !isChecking(m) {
 		pr.Mergeable = new(!m.HasConflicts)
 	}
-	if pr.Merged { // a fast-forward has no commit of its own
+	// A fast-forward merge creates no merge commit, so MergeCommit falls back to the squash commit or the head.
+	if pr.Merged {
 		pr.MergedBy, pr.MergedAt, pr.MergeCommit = loginOf(m.MergeUser), timeOf(m.MergedAt), cmp.Or(m.MergeCommitSHA, m.SquashCommitSHA, m.SHA)
 	}
 	return pr
@@ -83,7 +85,8 @@ func (c client) PullRequest(ctx context.Context, number int) (forge.PullRequest,
 	if err != nil {
 		return forge.PullRequest{}, err
 	}
-	// While a merge request is locked, the target branch may or may not have its commits.
+	// GitLab locks a merge request while it merges, so the target branch may or may not have the commits yet. Report it
+	// as unavailable.
 	if m.State == "locked" || m.State == "opened" && m.SHA == "" {
 		return forge.PullRequest{}, problem.New(api.Unavailable, "GitLab is still preparing or merging !%d", number)
 	}
@@ -120,7 +123,8 @@ func (c client) Merge(ctx context.Context, number int, head, method string) erro
 	if res != nil && res.StatusCode == http.StatusMethodNotAllowed {
 		return problem.New(api.Refused, "GitLab does not allow the merge yet").WithHint("see its merge checks, and the statuses in the pipeline")
 	}
-	if err = c.convertError(res, err); err != nil && problem.Code(err) == api.Refused { // the usual hint is about credentials
+	// Drop the error's hint, which is about credentials and does not fit a refused merge.
+	if err = c.convertError(res, err); err != nil && problem.Code(err) == api.Refused {
 		return problem.New(api.Refused, "%s", err.Error())
 	}
 	return err

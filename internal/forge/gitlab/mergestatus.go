@@ -11,8 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 )
 
-// unmetRules describes the values of detailed_merge_status. GitLab reports the pipeline only if nothing
-// else blocks. The gate has its own checks for the pipeline, and for a closed merge request.
+// unmetRules describes the requirement behind each value of GitLab's detailed_merge_status. The values for the pipeline
+// and for a closed merge request are empty, because Assize's gate checks those itself. GitLab reports the pipeline only
+// if nothing else blocks the merge.
 var unmetRules = map[string]string{
 	"mergeable": "", "ci_must_pass": "", "ci_still_running": "", "not_open": "", allPipelinesRule: "",
 
@@ -32,7 +33,8 @@ var unmetRules = map[string]string{
 // allPipelinesRule asks every pipeline of the head to succeed, including the one that waits for the apply.
 const allPipelinesRule = "security_policy_pipeline_check"
 
-// pipelineCheck stands for the result of a pipeline whose jobs do not show it.
+// pipelineCheck is the name of a check that reports a pipeline's result when none of its jobs shows that result, as
+// when it failed to start.
 const pipelineCheck = "GitLab's pipeline"
 
 func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status forge.MergeStatus, _ error) {
@@ -79,7 +81,8 @@ func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status f
 	return status, nil
 }
 
-// listHiddenRules returns the unmet review rules that [allPipelinesRule] may hide, since GitLab names only one rule.
+// listHiddenRules returns the unmet rules for approvals and discussions. GitLab names only one reason why a merge is
+// blocked, so [allPipelinesRule] may hide these rules.
 func (c client) listHiddenRules(ctx context.Context, project *gl.Project, m *gl.MergeRequest) (unmet []string, _ error) {
 	approvals, res, err := c.api.MergeRequestApprovals.GetConfiguration(c.project, m.IID, gl.WithContext(ctx))
 	if err != nil {
@@ -94,15 +97,17 @@ func (c client) listHiddenRules(ctx context.Context, project *gl.Project, m *gl.
 	return unmet, nil
 }
 
-// evaluateStart returns the obstacle of a pipeline that is broken, skipped or not created yet.
+// evaluateStart returns the status that blocks a merge when the pipeline failed to start, was skipped or does not exist
+// yet.
 func (c client) evaluateStart(ctx context.Context, project *gl.Project, m *gl.MergeRequest, p pipeline) (status forge.MergeStatus, _ error) {
 	required := project.OnlyAllowMergeIfPipelineSucceeds || m.DetailedMergeStatus == allPipelinesRule
 	switch head := m.HeadPipeline; {
 	case p.failedToStart():
 		status.Checks = []forge.CheckResult{{Name: pipelineCheck, State: forge.Failure, Required: required}}
 	case !required || !p.skipsAllJobs():
-	case m.State == "merged": // GitLab has accepted a pipeline, perhaps that of a merge train
-	case head != nil && head.ProjectID != m.TargetProjectID && head.SHA == p.SHA && head.Status == "success": // in a fork
+	case m.State == "merged": // GitLab merged it, so a pipeline passed, perhaps a merge train's
+	case head != nil && head.ProjectID != m.TargetProjectID && head.SHA == p.SHA && head.Status == "success":
+		// The head commit's pipeline has passed in the fork.
 	case p.isExternal():
 		expected, err := c.expectsJobs(ctx, project, p)
 		if !expected {
@@ -128,7 +133,7 @@ func selectLatest(newestFirst []*gl.CommitStatus, refs []string) (latest []*gl.C
 	return latest
 }
 
-// listStatuses returns the newest first.
+// listStatuses returns the statuses of the commits, newest first.
 func (c client) listStatuses(ctx context.Context, commits ...string) (all []*gl.CommitStatus, _ error) {
 	for _, commit := range commits {
 		found, err := listAll(c.host, func(page gl.ListOptions) ([]*gl.CommitStatus, *gl.Response, error) {
@@ -150,7 +155,8 @@ func convertStatus(s *gl.CommitStatus, all []*gl.CommitStatus) forge.CheckState 
 	switch {
 	case isOwn(s) && s.Status == "canceled": // see [client.postPending]
 		return forge.Pending
-	case isFailure(s.Status), s.Status == "skipped" && !isOwn(s) && slices.ContainsFunc(all, stopped): // a failure skips the later stages
+	case isFailure(s.Status), s.Status == "skipped" && !isOwn(s) && slices.ContainsFunc(all, stopped):
+		// A job that GitLab skipped because an earlier stage failed counts as a failure.
 		return forge.Failure
 	case s.Status == "success", s.Status == "skipped":
 		return forge.Success

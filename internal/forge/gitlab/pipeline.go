@@ -19,21 +19,23 @@ const (
 	startStatus = ownPrefix + "pipeline start"
 )
 
-// isOwn goes by the name, because the account is also the author of the jobs that its merges start.
+// isOwn reports whether Assize posted a status. It checks the name and not the author, because Assize's account is also
+// the author of the jobs that its merges start.
 func isOwn(s *gl.CommitStatus) bool { return strings.HasPrefix(s.Name, ownPrefix) }
 
 func isOptional(s *gl.CommitStatus) bool { return s.Status == "manual" && s.AllowFailure }
 
 func isFailure(state string) bool { return state == "failed" || state == "canceled" }
 
-// A pipeline has the statuses of one commit and ref. Its ID is 0 if it does not exist yet.
+// A pipeline is a GitLab pipeline with the commit statuses of its commit and ref. Its ID is 0 if GitLab has not created
+// it yet.
 type pipeline struct {
 	gl.Pipeline
-	target    string             // branch of its merge request, if any
+	target    string             // target branch of the pipeline's merge request, if any
 	own, jobs []*gl.CommitStatus // Assize's statuses and all others; see [pipeline.selectStatuses]
 }
 
-// selectStatuses takes the pipeline's statuses from those of its commit.
+// selectStatuses picks the statuses that belong to this pipeline from all the statuses of its commit.
 func (p *pipeline) selectStatuses(all []*gl.CommitStatus) {
 	for _, s := range all {
 		switch {
@@ -71,7 +73,7 @@ func (p pipeline) hasStartedJob() bool {
 	return slices.ContainsFunc(p.jobs, func(s *gl.CommitStatus) bool { return !isSkipped(s) && s.Status != "created" })
 }
 
-// skipsAllJobs is also true for a pipeline without jobs.
+// skipsAllJobs reports whether every job of the pipeline is skipped, or the pipeline has no jobs.
 func (p pipeline) skipsAllJobs() bool {
 	return !slices.ContainsFunc(p.jobs, func(s *gl.CommitStatus) bool { return !isSkipped(s) })
 }
@@ -81,7 +83,8 @@ func isSkipped(s *gl.CommitStatus) bool { return s.Status == "skipped" || isOpti
 // listRefs returns the refs of a merge request's pipelines, first the one for a new pipeline.
 func listRefs(m *gl.MergeRequest) []string {
 	refs := []string{mergeRequestRef(m.IID, "head"), mergeRequestRef(m.IID, "merge")}
-	if m.SourceProjectID != m.TargetProjectID { // a fork's branch may have the name of one of the project's
+	// Omit the source branch of a fork, because the target project may have a different branch with the same name.
+	if m.SourceProjectID != m.TargetProjectID {
 		return refs
 	}
 	return append([]string{m.SourceBranch}, refs...)
@@ -93,20 +96,21 @@ func (c client) findPipeline(ctx context.Context, m *gl.MergeRequest, head strin
 	case p == nil || p.ProjectID != m.TargetProjectID:
 	case p.SHA == head:
 		return pipeline{Pipeline: *p, target: m.TargetBranch}, nil
-	case p.Ref == mergeRequestRef(m.IID, "merge"): // it tests the result of the merge
+	case p.Ref == mergeRequestRef(m.IID, "merge"): // this pipeline runs on the merged result, not on the head
 		merge, res, err := c.api.Commits.GetCommit(c.project, p.SHA, nil, gl.WithContext(ctx))
 		if err != nil || slices.Contains(merge.ParentIDs, head) {
 			return pipeline{Pipeline: *p, target: m.TargetBranch}, c.convertError(res, err)
 		}
 	}
 
-	// The head pipeline lags behind a push.
+	// Just after a push, the merge request's head pipeline is still that of an older commit, so look the pipeline up by
+	// commit.
 	p, err := c.findNewestPipeline(ctx, head, listRefs(m)...)
 	p.target = m.TargetBranch
 	return p, err
 }
 
-// sideSources start pipelines that neither count for their ref nor accept statuses.
+// sideSources lists the sources of pipelines that do not count as their ref's pipeline and accept no commit statuses.
 var sideSources = []string{"container_registry_push", "duo_workflow", "ondemand_dast_scan", "ondemand_dast_validation",
 	"parent_pipeline", "pipeline_execution_policy_schedule", "security_orchestration_policy", "webide"}
 
@@ -140,8 +144,9 @@ func (c client) expectsJobs(ctx context.Context, project *gl.Project, p pipeline
 	return c.lastMergeHadJobs(ctx, p.target)
 }
 
-// lastMergeHadJobs detects Auto DevOps and external services, for which no setting shows whether they run.
-// Only a merge changes the result, so an author's pushes cannot.
+// lastMergeHadJobs reports whether the last merge request that was merged into target had CI jobs. This detects Auto
+// DevOps and external CI services, which no project setting reveals. Only a merge changes the result, so an author's
+// pushes cannot.
 func (c client) lastMergeHadJobs(ctx context.Context, target string) (bool, error) {
 	newest := &gl.ListProjectMergeRequestsOptions{ListOptions: gl.ListOptions{PerPage: 1}, State: new("merged"), TargetBranch: &target}
 	merged, res, err := c.api.MergeRequests.ListProjectMergeRequests(c.project, newest, gl.WithContext(ctx))
@@ -167,7 +172,7 @@ func (c client) hasConfiguration(ctx context.Context, project *gl.Project, p pip
 		return false, nil
 	}
 	file := cmp.Or(project.CIConfigPath, ".gitlab-ci.yml")
-	if strings.ContainsAny(file, "@:") { // in another project, or at a URL
+	if strings.ContainsAny(file, "@:") { // the CI configuration is in another project, or at a URL
 		return true, nil
 	}
 

@@ -8,7 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 )
 
-// BranchPushes reads the project's events, which cannot be filtered by branch. A push of many branches at once leaves a gap.
+// BranchPushes reads the project's events, which cannot be filtered by branch. A push of many branches at once is
+// missing from the result.
 func (c client) BranchPushes(ctx context.Context, pr forge.PullRequest) (pushes []forge.Push, _ error) {
 	for page := int64(1); page <= forge.PushPagesMax && !forge.HasCreation(pushes); page++ {
 		options := &gl.ListProjectVisibleEventsOptions{ListOptions: gl.ListOptions{Page: page, PerPage: 100}, Action: new(gl.PushedEventType)}

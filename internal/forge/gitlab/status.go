@@ -13,8 +13,9 @@ import (
 
 const unfinishedTitle = "Not finished; see Assize's comment, or follow this link"
 
-// SetCheck adds a status to the commit's pipeline, because a pipeline of its own could displace one that has failed.
-// GitLab then computes the result anew from all statuses (docs/reference/forges.md#statuses-in-gitlab-pipelines).
+// SetCheck adds a status to the commit's existing pipeline, because a new pipeline for the status could replace a
+// failed pipeline as the latest. GitLab then recomputes the pipeline's result from all its statuses
+// (docs/reference/forges.md#statuses-in-gitlab-pipelines).
 func (c client) SetCheck(ctx context.Context, commit string, check forge.Check) error {
 	p, err := c.findCheckedPipeline(ctx, commit, check)
 	if err != nil {
@@ -59,7 +60,8 @@ func (c client) findCheckedPipeline(ctx context.Context, commit string, check fo
 // reports, failure mails and approval policies wait for the pipeline to end, and no other state blocks the merge and
 // lets the pipeline end without failing it.
 func (c client) postPending(ctx context.Context, p pipeline, check forge.Check) error {
-	// An unfinished status can change only once, from pending to running. The comment has the progress.
+	// GitLab lets an unfinished status change only once, from pending to running, so progress is shown in the merge
+	// request's comment instead.
 	state := gl.Running
 	if !check.Shared {
 		state, check.Title = gl.Pending, unfinishedTitle
@@ -70,7 +72,7 @@ func (c client) postPending(ctx context.Context, p pipeline, check forge.Check) 
 
 	last := p.findStatus(check.Name)
 	if last != nil && last.Status == "canceled" && last.Description == convertText(check.Title) && last.TargetURL == check.URL {
-		return nil // a repetition would count towards the pipeline's limit of jobs
+		return nil // posting the same status again would count towards the pipeline's job limit
 	}
 	return c.postStatus(ctx, p, check, gl.Canceled)
 }
@@ -104,7 +106,8 @@ func (c client) postSuccess(ctx context.Context, p pipeline, check forge.Check) 
 	return c.postSkipped(ctx, p, check)
 }
 
-// postSkipped leaves the result to the other jobs, including those that start later.
+// postSkipped posts a check as skipped, so that the pipeline's other jobs decide its result, including jobs that start
+// later.
 func (c client) postSkipped(ctx context.Context, p pipeline, check forge.Check) error {
 	// A running status must end before it can be posted as skipped.
 	if last := p.findStatus(check.Name); last != nil && last.Status == "running" {
@@ -127,13 +130,16 @@ func (c client) postStatus(ctx context.Context, p pipeline, check forge.Check, s
 	status := &gl.SetCommitStatusOptions{State: state, Name: &check.Name, Description: new(convertText(check.Title)),
 		TargetURL: omitZero(check.URL), Ref: omitZero(p.Ref), PipelineID: omitZero(p.ID)}
 
-	const attempts = 3 // GitLab waits two seconds for its lock on the commit before it reports a conflict
+	// No delay is needed between attempts: GitLab waits two seconds for its lock on the commit before it reports a
+	// conflict.
+	const attempts = 3
 	for attempt := 1; ; attempt++ {
 		_, res, err := c.api.Commits.SetCommitStatus(c.project, p.SHA, status, gl.WithContext(ctx))
 		switch refused, ok := errors.AsType[*gl.ErrorResponse](err); {
 		case ok && (status.State == gl.Pending || status.State == gl.Running) && strings.Contains(refused.Message, "Cannot transition status"):
 			return nil
-		case ok && state == gl.Skipped && refused.StatusCode == http.StatusBadRequest: // an old server lacks that state
+		case ok && state == gl.Skipped && refused.StatusCode == http.StatusBadRequest:
+			// Older GitLab versions do not accept the state "skipped".
 			return c.postStatus(ctx, p, check, gl.Canceled)
 		case !ok || refused.StatusCode != http.StatusConflict || attempt == attempts:
 			return c.convertError(res, err)

@@ -46,7 +46,7 @@ func (h *host) Subscribe(ctx context.Context, r forge.Repository, server, _ stri
 	if on := new(true); keep == nil {
 		saved, res, err = h.api.Projects.AddProjectHook(r.RemoteID, &gl.AddProjectHookOptions{URL: &target, Token: &h.Secrets.WebhookSecret, EnableSSLVerification: on,
 			PushEvents: on, TagPushEvents: on, MergeRequestsEvents: on, NoteEvents: on, PipelineEvents: on}, gl.WithContext(ctx))
-	} else { // GitLab forgets the token when the URL changes
+	} else { // Send the secret token again, because GitLab forgets it when a webhook's URL changes.
 		saved, res, err = h.api.Projects.EditProjectHook(r.RemoteID, keep.ID, &gl.EditProjectHookOptions{URL: &target, Token: &h.Secrets.WebhookSecret}, gl.WithContext(ctx))
 	}
 	if err != nil {

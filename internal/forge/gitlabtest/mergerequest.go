@@ -156,7 +156,7 @@ func (p *Project) mergeRequest(m *mergeRequest, by, head string) any {
 	}
 	m.State, m.MergedAt, m.MergeUser, m.MergeCommitSHA = "merged", p.server.now(), &p.server.ensureUser(by).BasicUser, p.CreateMerge(m.TargetBranch, m.SHA)
 	p.RunGit("update-ref", "refs/heads/"+m.TargetBranch, m.MergeCommitSHA)
-	p.RunGit("update-ref", "-d", m.headRef()) // GitLab waits 14 days
+	p.RunGit("update-ref", "-d", m.headRef()) // the real GitLab deletes this ref only after 14 days
 	p.touchRequest(m)
 	p.refreshBranch(by, m.TargetBranch)
 	return p.describeRequest(m)
@@ -207,7 +207,8 @@ func (s *Server) addMergeRequestRoutes() {
 	s.handleRequest("GET", "/versions", Reporter, func(c *call, m *mergeRequest) any { return selectPage(c, m.versions) })
 	s.handleRequest("GET", "/reviewers", Reporter, func(c *call, m *mergeRequest) any { return selectPage(c, m.reviewers) })
 	s.handleRequest("GET", "/approvals", Reporter, func(_ *call, m *mergeRequest) any {
-		return gl.MergeRequestApprovals{Approved: true, ApprovedBy: m.approvals} // no rule is unmet
+		// The fake has no approval rules, so none is unmet.
+		return gl.MergeRequestApprovals{Approved: true, ApprovedBy: m.approvals}
 	})
 	s.handleRequest("POST", "/approve", Developer, func(c *call, m *mergeRequest) any { return c.project.setApproval(m, c.user.Username, true) })
 	s.handleRequest("POST", "/unapprove", Developer, func(c *call, m *mergeRequest) any { return c.project.setApproval(m, c.user.Username, false) })

@@ -14,7 +14,8 @@ func (s *Server) QuickActions() []string {
 	return slices.Clone(s.actions)
 }
 
-// extractActions is stricter than GitLab, which spares code blocks.
+// extractActions records the quick actions in a text and returns the text without them. It is stricter than GitLab,
+// which ignores quick actions in code blocks.
 func (s *Server) extractActions(text string) string {
 	var kept strings.Builder
 	for line := range strings.Lines(strings.ReplaceAll(text, "\r", "")) {
@@ -86,7 +87,7 @@ func (s *Server) addNoteRoutes() {
 	s.handleRequest("POST", "/notes/{note}/award_emoji", Reporter, touch)
 }
 
-// OpenIssues returns their titles, one per line.
+// OpenIssues returns the titles of the open issues, one per line.
 func (p *Project) OpenIssues() (all string) {
 	defer p.server.lock()()
 	for _, issue := range p.issues {

@@ -79,7 +79,8 @@ func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any 
 	return status
 }
 
-// computeResult goes by the statuses alone, so the first one replaces the result of a pipeline without jobs.
+// computeResult derives a pipeline's state only from its commit statuses, so the first status that is posted replaces
+// the state of a pipeline without jobs.
 func (p *Project) computeResult(pipeline *gl.Pipeline) string {
 	for _, state := range []string{"running", "pending", "created", "failed", "canceled", "success"} {
 		if slices.ContainsFunc(p.statuses, func(s *gl.CommitStatus) bool { return s.PipelineID == pipeline.ID && s.Status == state }) {

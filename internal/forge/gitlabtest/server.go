@@ -70,7 +70,7 @@ func (s *Server) lock() func() {
 		s.outbox = nil
 		s.mu.Unlock()
 		for _, r := range due {
-			if res, err := s.Webhooks.Do(r); err == nil { // a failed one is lost
+			if res, err := s.Webhooks.Do(r); err == nil { // a failed webhook is not retried
 				res.Body.Close()
 			}
 		}
@@ -82,7 +82,7 @@ func (s *Server) newID() int64 {
 	return s.lastID
 }
 
-// now has GitLab's resolution, and never repeats.
+// now returns the time in milliseconds, as GitLab does, and never the same time twice.
 func (s *Server) now() *time.Time {
 	s.lastTime = time.UnixMilli(max(time.Now().UnixMilli(), s.lastTime.UnixMilli()+1)).UTC()
 	return new(s.lastTime)
@@ -174,7 +174,7 @@ func (c *call) param(name string) string {
 }
 
 func (c *call) number(name string) int64 {
-	n, _ := strconv.ParseInt(c.param(name), 10, 64) // 0 matches nothing
+	n, _ := strconv.ParseInt(c.param(name), 10, 64) // an invalid number gives 0, which is no object's ID
 	return n
 }
 

@@ -23,7 +23,7 @@ const (
 type user struct {
 	gl.BasicUser
 	token           string
-	code, challenge string // of a sign-in in progress
+	code, challenge string // the OAuth code and challenge of a sign-in in progress
 }
 
 func (s *Server) ensureUser(login string) *user {
@@ -101,7 +101,8 @@ func (s *Server) addUserRoutes() {
 	member("GET /groups/{group}/members/{user}", 0, func(c *call, u *user) gl.AccessLevelValue { return s.groups[c.param("group")][u.Username] })
 }
 
-// addSignInRoutes takes the cookie "user" for a session, and accepts any OAuth client.
+// addSignInRoutes adds the OAuth sign-in routes. They treat the cookie "user" as the browser's session, and accept any
+// OAuth client.
 func (s *Server) addSignInRoutes() {
 	s.mux.HandleFunc("GET /oauth/authorize", func(w http.ResponseWriter, r *http.Request) {
 		defer s.lock()()

@@ -92,7 +92,7 @@ func (b Bare) CreateMerge(into, from string) string {
 
 // ServeGit serves smart HTTP below /NAME.git. Only a pusher with a name can push.
 func (b Bare) ServeGit(w http.ResponseWriter, r *http.Request, name, pusher string) {
-	git, _ := exec.LookPath("git") // it has created the repository
+	git, _ := exec.LookPath("git") // git exists, since it created the repository
 	backend := cgi.Handler{Path: git, Args: []string{"http-backend"}, Root: "/" + name + ".git",
 		Env: []string{"GIT_PROJECT_ROOT=" + b.Dir, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER=" + pusher}}
 	backend.ServeHTTP(w, r)

@@ -27,7 +27,7 @@ const (
 	batchSize    = 100 // GitHub's limit
 	responseMax  = 4 << 20
 	redirectsMax = 5
-	downloadsMax = 8 // at once
+	downloadsMax = 8 // concurrent downloads
 	timeout      = 5 * time.Minute
 )
 
@@ -143,7 +143,8 @@ func (c Client) sendRequest(r *http.Request) (*http.Response, error) {
 	case c.Authorization == "":
 	case sameOrigin(r.URL, endpoint):
 		r.Header.Set("Authorization", cmp.Or(given, c.Authorization))
-	case given == c.Authorization: // Gitea repeats the request's header in its response
+	case given == c.Authorization:
+		// Gitea copies the batch request's credentials into its response. Do not send them to another origin.
 		r.Header.Del("Authorization")
 	}
 	client := http.Client{Transport: c.Transport, Timeout: timeout, CheckRedirect: checkRedirect}

@@ -66,7 +66,8 @@ func (f Forges) Pattern(text string) (string, error) {
 	return urlKey(pattern), err
 }
 
-// isName accepts nested groups, but not a URL that lacks its scheme.
+// isName reports whether text has the form OWNER/NAME. It accepts nested groups, but not a URL without a scheme, such
+// as example.com/owner/name.
 func isName(text string) bool {
 	first, rest, ok := strings.Cut(text, "/")
 	return ok && (!strings.Contains(rest, "/") || !strings.Contains(first, "."))
@@ -111,7 +112,7 @@ func (f Forges) normaliseURL(text string, wildcard bool) (string, error) {
 	return f.originURL(u) + "/" + path, nil
 }
 
-// originURL returns the HTTP address that a URL's path is below.
+// originURL returns the HTTP base address to which the repository path of u is appended.
 func (f Forges) originURL(u *url.URL) string {
 	web := u.Scheme == "https" || u.Scheme == "http"
 	host := strings.TrimSuffix(u.Host, ":"+u.Port())
@@ -128,7 +129,7 @@ func (f Forges) originURL(u *url.URL) string {
 		case web && strings.EqualFold(forge.Host, host):
 			return forge.Scheme + "://" + forge.Host
 		case !web && strings.EqualFold(forge.Hostname(), strings.Trim(host, "[]")):
-			return address // an SSH path lacks the prefix of a forge below a path
+			return address // keep the forge's URL path prefix, which an SSH URL lacks
 		}
 	}
 	if web {

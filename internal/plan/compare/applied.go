@@ -38,7 +38,7 @@ func (c comparison) hasResult(e edit, state side) bool {
 		return true
 	}
 	steps := commonSteps(e.after, state)
-	if len(steps) == 0 { // providers store a zero value for null
+	if len(steps) == 0 { // providers may store a zero value where the plan has null
 		return e.after.value == nil && isZero(state.value)
 	}
 	return !slices.ContainsFunc(steps, func(step plan.Step) bool { return !c.hasResult(e.at(step), state.at(step)) })

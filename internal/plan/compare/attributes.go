@@ -25,7 +25,8 @@ func ListEdits(p *plan.Plan, ch *plan.Change) []AttributeEdit {
 	}
 	for _, step := range fieldSteps(whole.before, whole.after) {
 		e := whole.at(step)
-		// An update can inherit tags from the provider's settings.
+		// In an update, unknown tags are listed even if the resource does not set them, because they can come from the
+		// provider's default tags.
 		inheritsLabels := ch.Action == plan.Update && plan.IsLabelAttribute(step.Key)
 		switch {
 		case e.after.isUnknown() && l.isLeftToProvider(ch, step.Key) && !inheritsLabels:

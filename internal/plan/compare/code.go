@@ -13,8 +13,8 @@ import (
 // Inputs says what is known to be the same for two plans of a stack. The zero value knows nothing,
 // so that only the plans' own traces count.
 type Inputs struct {
-	SameConfiguration bool // every configuration file; this stands in for a missing trace
-	SameFiles         bool // every other file that the stack reads, such as a template or a script
+	SameConfiguration bool // every configuration file is unchanged; used if a plan has no trace of its code
+	SameFiles         bool // every other file that the stack reads, such as a template, is unchanged
 
 	// MayDiffer names the variables that are meant to differ between the plans, such as a login. It may be nil.
 	MayDiffer func(variable string) bool
@@ -23,7 +23,8 @@ type Inputs struct {
 // CodeSide is the [api.ValueDifference.Side] of an argument that differs in the code that feeds it. It has no values.
 const CodeSide = "code"
 
-// compareCode lists the arguments whose values the shown plan did not show, and which now come from other code.
+// compareCode lists the arguments whose values the reviewed plan did not show, and whose code has changed since the
+// review.
 func (c coverage) compareCode(shown, now *plan.Change) (differences []api.ValueDifference) {
 	for _, name := range c.listUnseenArguments(shown, now) {
 		if !c.hasSameCode(now, name) {
@@ -86,8 +87,8 @@ func (c coverage) hasOtherValue(variable string) bool {
 	return wasKnown && !mayDiffer && !reflect.DeepEqual(shown, c.second.Variables[variable])
 }
 
-// isSameHelper reports whether both plans create or replace a helper from the same code. Its triggers
-// and its ID may then differ, as when they hold the time of the plan.
+// isSameHelper reports whether both plans create or replace a helper resource, such as terraform_data, from the same
+// code. Its triggers and its ID may then differ, as when they hold the time of the plan.
 func (c coverage) isSameHelper(shown, now *plan.Change) bool {
 	if now.HelperTriggers() == nil || !now.Has("create") || shown.Label() != now.Label() {
 		return false

@@ -216,7 +216,8 @@ func (c comparison) compareOutputs() (out []api.OutputDifference, changes []Pair
 // outputMode is the [plan.Change.Mode] of an output that is compared like a resource.
 const outputMode = "output"
 
-// outputChange returns nil for the zero output.
+// outputChange converts an output to a change, so that it can be compared like a resource. It returns nil for the zero
+// output.
 func outputChange(o plan.Output) *plan.Change {
 	if o.Action == "" {
 		return nil
@@ -277,7 +278,7 @@ func (c comparison) redactTexts(all []string) []string {
 	return out
 }
 
-// redactAddress is like redactText, for an address.
+// redactAddress masks the secrets of both plans in a resource address.
 func (c comparison) redactAddress(text string) string {
 	return c.second.RedactAddress(c.first.RedactAddress(text))
 }

@@ -103,14 +103,15 @@ func (c coverage) coversChange(shown, now *plan.Change) bool {
 	if len(c.changeFacts(rebaseFacts(shown, now), now)) > 0 {
 		return false
 	}
-	if now.Action == plan.NoOp { // only the move or import is left
+	if now.Action == plan.NoOp { // a no-op has no values to compare, only a move or an import
 		return true
 	}
 	return shown.Label() == now.Label() && c.coversValues(shown, now) && len(c.compareCode(shown, now)) == 0
 }
 
-// narrowChanges returns two changes of one object without the values that need no review: the read-only
-// attributes, the triggers of a helper, and the old values of attributes that the provider will fill in.
+// narrowChanges returns two changes of one object without the values that need no review: the read-only attributes, the
+// triggers of a helper resource such as terraform_data, and the old values of attributes that the provider will fill
+// in.
 func (c coverage) narrowChanges(shown, now *plan.Change) (_, _ *plan.Change) {
 	shown, now = c.second.Settable(shown), c.second.Settable(now)
 	if c.isSameHelper(shown, now) {
@@ -158,7 +159,8 @@ func (c coverage) revealsSecret(e edits) bool {
 	})
 }
 
-// rebaseFacts returns a copy of shown without the move, import or causes that are no longer needed.
+// rebaseFacts returns a copy of the reviewed change without the move, the import and the reasons for replacement that
+// the current change no longer has.
 func rebaseFacts(shown, now *plan.Change) *plan.Change {
 	rebased := *shown
 	if now.PreviousAddress == "" {
@@ -187,15 +189,16 @@ func (c coverage) isSameObject(shown, now *plan.Change) bool {
 		return false
 	}
 	if now.Has("create") && newEdit(now).before.at(plan.Step{Key: "id"}).value != nil {
-		return true // a replacement carries other edits over, or shows their loss as a change
+		return true // a replacement keeps edits made since the review, or shows their loss as a change
 	}
 
-	// An ID can be a name, which another object may have taken since.
+	// Compare the ARNs too: an ID can be a name, which another object may have taken since the review.
 	arn := plan.Step{Key: "arn"}
 	if !c.isIdentical(newEdit(shown).before.at(arn), newEdit(now).before.at(arn)) {
 		return false
 	}
-	// An edit may have put the object to a new use, or turned off its final snapshot.
+	// Compare the other settable attributes too. An edit since the review may have put the object to a new use, or
+	// turned off its final snapshot.
 	was := newEdit(c.second.Settable(shown)).before
 	is := newEdit(c.second.Settable(now)).before
 	block := c.second.Supplement.Blocks[now.BlockAddress()]
@@ -213,7 +216,8 @@ func (c coverage) isSameID(shown, now *plan.Change) bool {
 	return c.isIdentical(newEdit(shown).before.at(identifier), newEdit(now).before.at(identifier))
 }
 
-// rebaseChange returns a copy of shown that differs from now only where it does not cover it.
+// rebaseChange returns a copy of the reviewed change (shown) that differs from the current change (now) only where the
+// review does not cover the current change.
 func (c coverage) rebaseChange(shown, now *plan.Change) *plan.Change {
 	rebased := rebaseFacts(shown, now)
 	hasBothSides := shown.Before != nil && shown.After != nil && now.Before != nil && now.After != nil

@@ -80,7 +80,8 @@ func (c comparison) matches(shown, now side) bool {
 	if !slices.ContainsFunc(steps, func(step plan.Step) bool { return !c.matches(shown.at(step), now.at(step)) }) {
 		return true
 	}
-	// The tools sort a set by its values, so an element changes its place when it becomes known.
+	// OpenTofu and Terraform sort a set by its values, so an unknown element can move when it becomes known. Such lists
+	// are therefore also compared in any order.
 	_, isList := shown.value.([]any)
 	return isList && mark.Any(shown.unknown) && c.matchesInAnyOrder(shown, now, steps)
 }
@@ -129,7 +130,8 @@ func (c coverage) covers(e edits) bool {
 	if sameResult && c.hasShownOldValue(e) {
 		return true
 	}
-	// The same result is not enough: it may overwrite a value, or remove an entry, that was set since.
+	// Reaching the reviewed result is not enough: the current edit may overwrite a value, or remove an entry, that was
+	// set after the review. Compare the parts instead.
 	if hasParts[map[string]any](e) {
 		return c.coversFields(e)
 	}
@@ -151,7 +153,8 @@ func (c coverage) hasShownOldValue(e edits) bool {
 	return c.isIdentical(e.shown.before, e.now.before)
 }
 
-// isScalar reports whether a value has no entries that overwriting it could remove unseen.
+// isScalar reports whether a value is not an object, a list, or a string that holds JSON or several lines. Overwriting
+// any of those could remove entries that the reviewer did not see.
 func isScalar(s side) bool {
 	switch v := s.value.(type) {
 	case map[string]any, []any:
@@ -172,8 +175,8 @@ func (c coverage) coversFields(e edits) bool {
 	return true
 }
 
-// rebaseValue returns the current new value where it is covered. Elsewhere it returns the reviewed
-// new value, or the current old one if the state has changed since the review.
+// rebaseValue returns the current plan's new value wherever the review covers it. Elsewhere it returns the reviewed
+// plan's new value or, if the state has changed since the review, the current plan's old value.
 func (c coverage) rebaseValue(e edits) side {
 	if hasParts[map[string]any](e) && e.now.after.value != nil {
 		return c.rebaseFields(e)
@@ -191,7 +194,7 @@ func (c coverage) rebaseValue(e edits) side {
 	}
 	for _, s := range e.sides() {
 		if s.isSensitive() && !reflect.DeepEqual(s.sensitive, rebased.sensitive) {
-			rebased.sensitive = true // the marks of one list do not fit the elements of another
+			rebased.sensitive = true // mark the whole value, since one list's marks do not fit another's elements
 		}
 	}
 	return rebased
@@ -214,7 +217,8 @@ func (c coverage) rebaseFields(e edits) side {
 	return wholeSide(values, unknown, sensitive)
 }
 
-// decodeDocuments decodes the values if all four are JSON documents, such as IAM policies.
+// decodeDocuments decodes the before and after values of both plans, if all four are strings that hold JSON documents,
+// such as IAM policies.
 func decodeDocuments(e edits) (edits, bool) {
 	if !hasParts[string](e) || slices.ContainsFunc(e.sides(), isScalar) {
 		return edits{}, false

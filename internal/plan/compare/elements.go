@@ -58,8 +58,8 @@ func (l elementList) has(element side) bool {
 	return found
 }
 
-// hasOrderOf reports whether the elements that two lists share are in the same order. Blocks
-// that the SDK rewrote sort elsewhere in their set, so they are compared only with each other.
+// hasOrderOf reports whether the elements that two lists share are in the same order. A block whose values the provider
+// SDK rewrote can sort to another position in its set, so the order of rewritten blocks is checked separately.
 func (l elementList) hasOrderOf(other elementList) bool {
 	var same, rewritten []int
 	for _, element := range l.elements {
@@ -95,7 +95,7 @@ func (c coverage) coversElements(e edits) bool {
 		return false
 	}
 	if len(now.after.elements) == 0 && len(shown.after.elements) > 0 {
-		return false // an empty list often means no restriction
+		return false // an empty list often means "no restriction", so it needs its own review
 	}
 	for _, element := range now.before.elements {
 		if now.removes(element) != shown.removes(element) {
@@ -113,7 +113,7 @@ func (c coverage) coversElements(e edits) bool {
 // coversAdditions reports whether each added element has its own reviewed addition, and the
 // reviewed elements are in the reviewed order.
 func (c coverage) coversAdditions(shown, now listEdit) bool {
-	next := 0 // the first position in shown.after that is still free
+	next := 0 // the first position in the reviewed list that is not matched yet
 	for _, element := range now.after.elements {
 		position, found := shown.after.find(element)
 		isAdded := !now.before.has(element)
@@ -129,7 +129,7 @@ func (c coverage) coversAdditions(shown, now listEdit) bool {
 		case position < next, isAdded && !shown.adds(element):
 			return false
 		case !c.matches(shown.after.elements[position], element):
-			return false // one side has "" where the other has null, or a secret is withheld
+			return false // one plan has "" where the other has null, or a plan withholds a secret
 		}
 		next = position + 1
 	}

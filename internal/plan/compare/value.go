@@ -46,8 +46,8 @@ func (s side) at(step plan.Step) side {
 	return out
 }
 
-// A pair is one path in two plans, with all its sensitivity maps. A mark in either plan, before or
-// after, applies to the attribute.
+// A pair holds the values at one path in two plans, with all their sensitivity maps. The attribute is sensitive if
+// either plan marks it, before or after the change.
 type pair struct {
 	first, second side
 	hide          []any
@@ -82,7 +82,9 @@ func (c comparison) walkDifferences(at plan.Path, p pair) []api.ValueDifference 
 	case [2]bool{false, true}:
 		d.Marked = "second"
 	}
-	if (d.Marked == "" || c.covering) && c.sameValue(p.first, p.second) { // a value read from another state loses its mark
+	// In a comparison with a reviewed plan, ignore a difference only in the sensitive mark, because a value that is
+	// read from another state loses its mark.
+	if (d.Marked == "" || c.covering) && c.sameValue(p.first, p.second) {
 		return nil
 	}
 	d.First, d.Second = c.displaySide(p.first, p.hide), c.displaySide(p.second, p.hide)
@@ -101,8 +103,8 @@ func (c comparison) sameValue(a, b side) bool {
 	return a.exists == b.exists && reflect.DeepEqual(a.value, b.value) && (none || reflect.DeepEqual(a.unknown, b.unknown))
 }
 
-// commonSteps returns the steps into two objects, or into two lists of one length. It returns none if
-// the values can only be compared as a whole.
+// commonSteps returns the keys of two objects, or the indexes of two lists of equal length, as path steps. It returns
+// nil if the values can only be compared as a whole.
 func commonSteps(a, b side) (out []plan.Step) {
 	switch first := a.value.(type) {
 	case map[string]any:

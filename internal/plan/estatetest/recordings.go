@@ -22,7 +22,7 @@ const (
 type Recording struct {
 	Name  string
 	Stack string
-	Edits []Edit // turn the estate's sources into those of the plan
+	Edits []Edit // the edits to the test estate's sources from which the plan was made
 }
 
 // Find returns the recording with a name. Checkout(t, Find(t, name).Edits...) has the code of its plan.

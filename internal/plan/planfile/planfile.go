@@ -60,7 +60,8 @@ func spoolStream(name string, r io.Reader, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Plans hold secrets. Where an open file can be removed, not even a kill leaves it behind.
+	// Plans hold secrets, so unlink the temporary file at once where the system allows that. Then the file does not
+	// remain even if the process is killed.
 	if os.Remove(f.Name()) != nil {
 		defer os.Remove(f.Name())
 	}

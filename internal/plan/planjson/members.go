@@ -9,7 +9,7 @@ import (
 // A Member locates one member of an object, or element of a list, in its text.
 type Member struct {
 	Name  string // "" in a list
-	Start int    // after the previous member, so at the comma if there is one
+	Start int    // the offset just after the previous member, so at the comma if there is one
 	Value int
 	End   int
 }

@@ -47,7 +47,7 @@ func Number(text string) (json.Number, error) {
 	return json.Number(formatNumber(digits, exp)), nil
 }
 
-// Custom parsing keeps the work linear. A decimal library would do arithmetic on a megabyte of
+// Custom parsing of numbers keeps the work linear. A decimal library would do arithmetic on a number with a megabyte of
 // digits.
 
 // isPlainInteger is the fast path for integers already in canonical form, which are nearly all
@@ -112,7 +112,7 @@ func Spellings(n json.Number) []string {
 		return texts
 	}
 	unsigned := []string{withPoint(d.digits) + "e" + strconv.Itoa(d.point-1)}
-	// It is 0 or infinite for a number outside the float range.
+	// Skip the float forms of a number outside the range of float64, for which f is 0 or infinite.
 	if f, err := n.Float64(); err == nil && f != 0 {
 		unsigned = append(unsigned, strconv.FormatFloat(math.Abs(f), 'e', -1, 64))
 		texts = append(texts, strconv.FormatFloat(f, 'f', -1, 64))

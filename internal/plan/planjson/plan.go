@@ -180,8 +180,8 @@ type stateModule struct {
 // The type concealed stands for a resource or action that is scanned for secrets and then discarded.
 type concealed struct{}
 
-// A typed holds an output's type in the tools' notation and the text of its value, which is nil if
-// partly unknown.
+// A typed holds an output's type, as the plan's JSON writes types, and the text of its value. The text is nil if the
+// value is partly unknown.
 type typed struct {
 	Type             any
 	value, sensitive span

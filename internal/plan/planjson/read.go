@@ -47,7 +47,8 @@ func Parse(text string) (any, error) {
 // string that looks like one but is malformed or has duplicate keys is an error. For other strings,
 // holds is false.
 func Inner(text string) (v any, holds bool, err error) {
-	// Trim more than JSON allows, since a lenient service would ignore these characters too.
+	// Trim more leading characters than JSON allows, since a lenient service that receives the string would ignore them
+	// too.
 	text = strings.TrimLeftFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' })
 	if text == "" || text[0] != '{' && text[0] != '[' {
 		return nil, false, nil
@@ -77,16 +78,16 @@ type reader struct {
 	// names interns names by their quoted form. A large plan repeats a few hundred of them a million
 	// times.
 	names map[string]string
-	// twin is the text of the last long object, and twinValue its decoded value. They halve the
-	// memory for before and after.
+	// twin is the text of the last long object that was read, and twinValue its decoded value. If the next value has
+	// the same text, as after often equals before, the two share one value, which halves their memory.
 	twin      []byte
 	twinValue any
 }
 
 func newReader(raw []byte) *reader {
 	r := &reader{raw: raw, names: map[string]string{}}
-	// The decoder reads a Buffer in place, and never writes to it. The unmarshalers also apply to nested
-	// values. Type any needs one, because the library would decode numbers as floats.
+	// The decoder reads a bytes.Buffer in place, and never writes to it. The custom unmarshalers also apply to nested
+	// values. Type any needs its own unmarshaler, because the library would decode numbers as floats.
 	r.dec = jsontext.NewDecoder(bytes.NewBuffer(raw), jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(
 		jsonv2.UnmarshalFromFunc(func(_ *jsontext.Decoder, v *any) (err error) { *v, err = r.readValue(); return err }),
 		jsonv2.UnmarshalFromFunc(func(_ *jsontext.Decoder, s *span) (err error) { *s, err = r.readSpan(); return err }),
@@ -193,7 +194,8 @@ func (r *reader) readValue() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Only an object's text marks its own end: 1 is also a prefix of 12.
+	// Remember only objects for reuse. A later value is matched by prefix, which is safe only for text that marks its
+	// own end: the number 1 is also a prefix of 12.
 	if text := r.raw[start:r.dec.InputOffset()]; len(text) > 100 && text[0] == '{' {
 		r.twin, r.twinValue = text, v
 	}

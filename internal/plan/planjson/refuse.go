@@ -111,7 +111,8 @@ func explainSyntaxError(raw []byte, err error) error {
 			WithHint("the command that wrote it may have been stopped, or the disk may be full; %s", Hint)
 	case invalidUTF8(raw) >= 0:
 		return problem.New(api.Invalid, "the plan is not valid UTF-8 at offset %d", invalidUTF8(raw)).WithHint(Hint)
-	case errors.As(err, &syntax) && syntax.Err != nil && syntax.Err.Error() == "exceeded max depth": // the library names no such error
+	case errors.As(err, &syntax) && syntax.Err != nil && syntax.Err.Error() == "exceeded max depth":
+		// Match the message, because the JSON library exports no error value for this case.
 		return problem.New(api.Invalid, "the plan is nested too deeply at offset %d", syntax.ByteOffset).
 			WithHint("the file may have been edited; %s", Hint)
 	case errors.As(err, &syntax):

@@ -13,7 +13,7 @@ import (
 type Catalog struct {
 	given   []string  // values given to the run as variables or credentials
 	marked  []Set     // values marked by a plan, a state or a declaration; some are ordinary values
-	classes Collector // the classes of the values that the configuration may have in clear
+	classes Collector // how secret each value is that the configuration may also have in clear text
 	names   []string  // names that stay readable even if they contain a given value
 
 	Incomplete bool // a source could not be read, so free text must not be published
@@ -28,8 +28,8 @@ func Marked(s Set) Catalog { return Catalog{marked: []Set{s}} }
 // Catalog returns the collected values as marked ones.
 func (c Collector) Catalog() Catalog { return Marked(c.Index()).Classified(c) }
 
-// Classified returns a copy of c that knows the classes of its values. The classes decide which values
-// [Catalog.ExceptLiterals] may drop.
+// Classified returns a copy of c that knows the class of each value, such as a credential or a setting. The classes
+// decide which values [Catalog.ExceptLiterals] may drop.
 func (c Catalog) Classified(classes Collector) Catalog { return c.With(Catalog{classes: classes}) }
 
 // With returns the secrets of both catalogs.
@@ -50,7 +50,8 @@ func (c Catalog) Distinctive() Catalog {
 // Keeping returns a copy of c that does not mask a given secret inside one of names, such as a resource's address.
 func (c Catalog) Keeping(names []string) Catalog { return c.With(Catalog{names: names}) }
 
-// Except returns the [Catalog.Texts] that are not public, as given values.
+// Except returns a catalog of the [Catalog.Texts] that are not public. It treats them all as secrets that were given to
+// the run.
 func (c Catalog) Except(public func(string) bool) Catalog {
 	return Given(redact.Except(c.Texts(), func(text string) bool { return c.isPlain(text) || public(text) })...)
 }
@@ -73,13 +74,15 @@ func (c Catalog) ExceptLiterals(literals []string) Catalog {
 	return c.Except(func(text string) bool { return search.Found[text] })
 }
 
-// Collect returns the given values, for a plan or a state to treat as its own secrets.
+// Collect returns the secrets that were given to the run, for a plan or a state to treat as its own secrets.
 func (c Catalog) Collect() Collector {
 	collected := Collector{}
 	for _, value := range c.given {
 		collected.All(value)
 	}
-	for text := range collected { // c.classes was collected with the values' names, so it knows the plain members
+	// Keep harmless members, such as a host, readable. Only c.classes knows them, because it was collected with the
+	// values' names.
+	for text := range collected {
 		if c.isPlain(text) {
 			collected[text] = c.classes[text]
 		}
@@ -87,17 +90,19 @@ func (c Catalog) Collect() Collector {
 	return collected
 }
 
-// isPlain reports whether text is only a plain member of a given document.
+// isPlain reports whether text is only a harmless member, such as a host, of a secret document that was given to the
+// run.
 func (c Catalog) isPlain(text string) bool {
 	return c.classes.IsPlain(text) && !slices.Contains(c.given, text)
 }
 
-// mask returns the mask of the texts. The lines of a document that assign its plain members stay readable.
+// mask returns a set that redacts the texts. In a secret document, the lines that set harmless members, such as a host,
+// stay readable.
 func (c Catalog) mask(texts []string) *redact.Set {
 	return redact.New(redact.Except(texts, c.isPlain), c.names...)
 }
 
-// Texts returns the given values and the distinctive marked ones.
+// Texts returns the secrets that were given to the run, and the marked secrets that are not common values.
 func (c Catalog) Texts() []string {
 	texts := slices.Clone(c.given)
 	for _, s := range c.marked {
@@ -106,34 +111,38 @@ func (c Catalog) Texts() []string {
 	return texts
 }
 
-// ForLog returns the mask of a stream, which has the [Catalog.Texts].
+// ForLog returns the set that masks the [Catalog.Texts] in streamed output.
 func (c Catalog) ForLog() *redact.Set { return c.mask(c.Texts()) }
 
-// ForMessage returns the mask of a whole text, such as a diagnostic, which has every secret.
+// ForMessage returns the function that masks a complete text, such as a diagnostic. It masks every secret of the
+// catalog.
 func (c Catalog) ForMessage() func(string) string {
 	given, marked := c.mask(c.given), mergeSets(c.marked)
 	return func(text string) string { return marked.Redact(given.Text(text)) }
 }
 
-// ForDiff returns the mask of a plan's values. It has the given secrets: the plan masks its own.
+// ForDiff returns the function that masks the values in a plan's diff. It masks only the secrets that were given to the
+// run, because the plan masks its own.
 func (c Catalog) ForDiff() func(string) string {
 	given := c.mask(c.given)
 	return func(text string) string {
-		if text != "" && slices.Contains(c.given, text) { // the set ignores short secrets
+		// Compare whole values too, because the redaction set ignores short secrets.
+		if text != "" && slices.Contains(c.given, text) {
 			return "(sensitive)"
 		}
 		return given.Text(text)
 	}
 }
 
-// ForIndex returns the test for values that are stored unencrypted, and so omitted instead of masked.
+// ForIndex returns a detector of the values that hold secrets, for data that is stored unencrypted. Such values are
+// omitted instead of masked.
 func (c Catalog) ForIndex() Detector {
 	given := c.Collect().Index()
 	all := mergeSets(append(slices.Clone(c.marked), given))
 	return Detector{all: all, distinctive: all.Distinctive(), given: given, forms: sync.OnceValue(Given(c.given...).ForLog)}
 }
 
-// mergeSets is [Union], but spares only the names that every set leaves alone.
+// mergeSets is like [Union], but a name stays readable only if none of the sets would mask a part of it.
 func mergeSets(sets []Set) Set {
 	all := Union(sets)
 	for _, s := range sets {

@@ -10,7 +10,8 @@ type ClearText struct {
 	candidates Set
 }
 
-// ClearText starts a search. It returns nil if none of the texts could be shown.
+// ClearText starts a search for the collected secrets in a configuration's clear text. It returns nil if no secret is
+// of a class that could be shown even if it were found.
 func (c Collector) ClearText() *ClearText {
 	candidates := map[string]class{}
 	for text, class := range c.secrets() {

@@ -12,11 +12,11 @@ import (
 // attribute's value is a copy or a coincidence (docs/concepts/review.md#sensitive-values).
 type Origin uint8
 
-// The origins, from the most likely to hold a copy to the least.
+// The origins of an attribute's value, from the most likely to hold an unmarked copy of a secret to the least.
 const (
-	FromState    Origin = iota // an old value, which may have lost its marks
-	FromResource               // a resource, whose computed attributes have lost their marks
-	FromVariable               // variables, locals and functions, through which the tool tracks marks
+	FromState    Origin = iota // the value before the change, which may have lost its sensitive marks
+	FromResource               // a reference to a resource, whose computed attributes lose sensitive marks
+	FromVariable               // variables, locals and functions, which preserve sensitive marks
 	FromLiteral
 )
 
@@ -55,7 +55,7 @@ func (s *Set) Coincidences(into map[string]bool, text string, origin Origin) {
 	}
 }
 
-// Except returns a set that does not find the given forms, unless keep has them.
+// Except returns a copy of s that no longer matches the given texts, unless they are also secrets in keep.
 func (s Set) Except(forms map[string]bool, keep Set) Set {
 	s.except = maps.Clone(forms)
 	maps.DeleteFunc(s.except, func(form string, _ bool) bool { return keep.forms[form] > fragment })
@@ -89,7 +89,8 @@ func isSyllable(text string, from, to int) bool {
 	return (continues(from, from-1) || continues(to-1, to)) && IsCommon(text[from:to])
 }
 
-// IsOrdinary reports whether nothing but a mark on the value itself makes text a secret.
+// IsOrdinary reports whether text is a secret only because the value is marked sensitive, and not because it looks like
+// a credential or is a sensitive variable.
 func (c Collector) IsOrdinary(text string) bool {
 	return c[text].resolve() <= scalar && !AssignsCredential(text)
 }

@@ -19,7 +19,7 @@ type Collector map[string]evidence
 
 // evidence records what the occurrences of one text imply about whether it is a secret.
 type evidence struct {
-	class   class     // the highest class; 0 if no occurrence makes the text a secret
+	class   class     // the text's highest secrecy class; 0 if no occurrence makes it a secret
 	setting class     // the class from a mark on an attribute that is named like a setting
 	plain   plainness // why the text is no secret, if it is a member of a secret document
 }
@@ -28,8 +28,8 @@ func (e evidence) with(other evidence) evidence {
 	return evidence{max(e.class, other.class), max(e.setting, other.setting), max(e.plain, other.plain)}
 }
 
-// resolve returns the class of the text, or 0 if it is no secret. The tools mark whatever is read
-// from a secret document, so the mark on host = local.secret.host declares no further secret.
+// resolve returns the secrecy class of a text, or 0 if it is not a secret. OpenTofu and Terraform mark every value that
+// is read from a secret document, so the mark on host = local.secret.host does not make the host a secret.
 func (e evidence) resolve() class {
 	if e.plain == plainSetting {
 		return e.class
@@ -37,27 +37,27 @@ func (e evidence) resolve() class {
 	return max(e.class, e.setting)
 }
 
-// A class says whether a text may be shown if the configuration has it in clear. Of
-// several classes for one text, the highest counts.
+// A class ranks how secret a text is, and so whether it may be shown if the configuration also has it in clear. If one
+// text has several classes, the highest counts.
 type class uint8
 
 const (
-	fragment   class = iota + 1 // a line or JSON value of a longer secret, not like a password; may be shown
-	scalar                      // a value that is marked by itself; may be shown only if it is common
-	member                      // in a sensitive object, neither plain nor named like a password; may be shown
+	fragment   class = iota + 1 // a line or JSON value of a longer secret that is not like a password; may be shown
+	scalar                      // a single value marked sensitive; may be shown only if it is a common value
+	member                      // a member of a sensitive object, neither harmless nor named like a password; may be shown
 	variable                    // a whole sensitive variable or output; never shown
-	credential                  // named like a password; never shown
+	credential                  // a value with a name such as "password"; never shown
 )
 
 // A position describes the location of a value.
 type position struct {
-	name     string // its nearest key, attribute or variable
+	name     string // the nearest key, attribute or variable that holds the value
 	label    string // for a member, its key, or the "name" in {name: ..., value: ...}
-	class    class  // the value's class, unless its name makes it a credential
-	grouped  bool   // below a name such as "passwords"
-	inStore  bool   // below a name such as "secrets", or one that is not known
-	inLogin  bool   // in an object that has a password of its own
-	embedded bool   // in a string that holds JSON
+	class    class  // how secret the value is, unless its name makes it a credential
+	grouped  bool   // the value is nested in a collection named like "passwords"
+	inStore  bool   // the value is nested in an object named like "secrets", or whose name is unknown
+	inLogin  bool   // the value is in an object that has a password of its own
+	embedded bool   // the value is inside a string that holds JSON
 }
 
 // memberPosition returns the position of an object's member.
@@ -82,7 +82,8 @@ func (p position) classify() class {
 	return p.class
 }
 
-// evidenceOf returns the evidence that an occurrence of text at this position provides.
+// evidenceOf returns what an occurrence of text at this position says about whether text is a secret, and of which
+// class.
 func (p position) evidenceOf(text string) evidence {
 	if plain := p.plainnessOf(text); plain != notPlain {
 		return evidence{plain: plain}

@@ -53,7 +53,7 @@ func (s *Set) Redactor(public []string) func(string) string {
 	return func(text string) string { return s.redactText(text, public) }
 }
 
-// isCovered reports whether one of the texts occurs around text[from:to].
+// isCovered reports whether text[from:to] lies inside an occurrence of one of the texts.
 func isCovered(text string, from, to int, texts []string) bool {
 	return slices.ContainsFunc(texts, func(around string) bool {
 		return len(around) >= to-from && strings.Contains(text[max(0, to-len(around)):min(len(text), from+len(around))], around)

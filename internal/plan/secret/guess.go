@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// This file recognises credentials that no mark identifies.
+// This file recognises credentials that the plan does not mark as sensitive.
 
 // assignment matches a password-like name and the = or : after it, up to the start of the value.
 const assignment = `(?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private|license|licence|encryption|signing)[_-]?key(?:_base)?|key-data)["']?\s*[=:]\s*`
@@ -31,7 +31,8 @@ var (
 // credentialSyntax matches a literal credential between its first and its optional second group.
 // A value that refers elsewhere, such as $TOKEN or a path, does not match.
 var credentialSyntax = []func() *regexp.Regexp{
-	lazy.Regexp(`(?i)^(\s*(?:export +)?[\w.-]*` + assignment + `)[^\s${("'` + "`" + `][^\s;]{5,}(\s*)$`), // on a line of its own, with punctuation
+	// An assignment on a line of its own, whose value may contain punctuation.
+	lazy.Regexp(`(?i)^(\s*(?:export +)?[\w.-]*` + assignment + `)[^\s${("'` + "`" + `][^\s;]{5,}(\s*)$`),
 	assignedPassword,
 	lazy.Regexp(`((?:Bearer|Basic) )[A-Za-z0-9._~+/=-]{12,}`),
 	lazy.Regexp(`(?i)(Authorization: +(?:Bearer|Basic|token) +)[A-Za-z0-9._~+/=-]{6,}`),
@@ -117,7 +118,7 @@ func HoldsSharedSecret(v any) bool {
 	case map[string]any:
 		for key, e := range v {
 			list, isList := e.([]any)
-			isSet := e != nil && (!isList || len(list) > 0) // providers list every kind of condition
+			isSet := e != nil && (!isList || len(list) > 0) // providers list unused kinds of condition too, as null or []
 			if isSet && sharedSecretKey().MatchString(key) || HoldsSharedSecret(e) {
 				return true
 			}
@@ -203,8 +204,8 @@ func (c Collector) Uncommon(v any) {
 	c.addCredentials(found)
 }
 
-// addCredentials adds secrets that no mark covers. It classes all but fragments as credentials, so that a copy never
-// counts as a coincidence.
+// addCredentials adds secrets that the plan does not mark as sensitive. It classes them as credentials, except for
+// fragments, so that a copy of one is never dismissed as a coincidence.
 func (c Collector) addCredentials(found Collector) {
 	for text, class := range found.secrets() {
 		if class != fragment {

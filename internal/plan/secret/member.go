@@ -17,26 +17,29 @@ type plainness uint8
 
 const (
 	notPlain     plainness = iota
-	plainValue             // its name says nothing, and its value is no credential
-	plainSetting           // its name says that it is a setting, such as a host
+	plainValue             // the member's name is no clue, but its value does not look like a credential
+	plainSetting           // the member's name is that of a setting, such as host
 )
 
-// These match names in the form of [snakeCase].
+// These patterns match names that [snakeCase] has normalised.
 var (
 	// settingName matches a name whose value is not a credential.
 	settingName = lazy.Regexp(`(^|_)((db|host|user|bucket)?name|host|domain|fqdn|ip|cidr|port|user|email|arn|bucket|identifier|engine|driver|` +
 		`protocol|scheme|region|zone|namespace|image|version|type|(ssl)?mode|level|enabled|description)s?$`)
-	// locationName matches a setting, unless the rest of the name says that knowing the location grants access.
+	// locationName matches names such as "url". These are settings, unless the rest of the name suggests that knowing
+	// the location grants access.
 	locationName = lazy.Regexp(`(^|_)(url|uri|endpoint|address|addr)$`)
 	identityName = lazy.Regexp(`(^|_)(tenant|subscription|client|application|project|account|zone)_id$`)
-	// objectName matches a name under which either an object's name or its password is kept.
+	// objectName matches an ambiguous key, such as "database", whose value may be either that object's name or its
+	// password.
 	objectName = lazy.Regexp(`(^|_)(database|db|schema|table|server|cluster|instance|queue|topic|group|role|project|account|tenant|environment|stage|prefix)$`)
 	// doubtfulName adds to [redact.Member] the names that may hold a credential, or that say nothing about their value.
 	doubtfulName = lazy.Regexp(`hook|licen[cs]e|cookie|session|phrase|mnemonic|bearer|jwt|hmac|nonce|pepper|answer|external_id|community|` +
 		`(^|_)(dsn|connection_string|creds?|login|args?|command|cmd|entrypoint)$|^(value|data|text|content|plaintext|)$`)
 	// storeName matches an object that may keep each credential under the name of its owner.
 	storeName = lazy.Regexp(`(^|_)(secrets?|credentials?|creds|logins|users|accounts|auth)$`)
-	// passwordName matches the member that makes an object one login, whose other members describe it.
+	// passwordName matches keys such as "password". An object with such a key is a single login, and its other members
+	// describe that login.
 	passwordName = lazy.Regexp(`^((db_|master_|admin_)?(password|passwd|pass|pwd)|private_key|client_secret|secret_access_key)$`)
 
 	wordStart = lazy.Regexp(`([a-z0-9])([A-Z])`)
@@ -66,16 +69,17 @@ func labelOf(object map[string]any, key string) string {
 	return key
 }
 
-// namesSetting reports whether a marked attribute could have taken its value, and so its mark, from a setting of a document.
+// namesSetting reports whether an attribute's name is that of a setting, such as a host. Such an attribute may be
+// marked sensitive only because its value was read from a secret document.
 func namesSetting(name string) bool {
 	name = snakeCase(name)
 	return settingName().MatchString(name) || locationName().MatchString(name) || identityName().MatchString(name) || objectName().MatchString(name)
 }
 
-// plainMax is the length of the longest member that can be plain.
+// plainMax is the maximum length of a secret document's member that can count as harmless.
 const plainMax = 512
 
-// plainnessOf decides whether the text at a position is a member that is no secret.
+// plainnessOf decides whether the text at this position is a harmless member of a secret document, such as a host.
 func (p position) plainnessOf(text string) plainness {
 	if p.class != member || len(text) > plainMax {
 		return notPlain
@@ -97,7 +101,7 @@ func (p position) matchMember(text string) plainness {
 		return plainSetting
 	case p.grouped && !p.inLogin, suspect && !isSetting:
 		return notPlain
-	case suspect: // such as secret_name or auth_user
+	case suspect: // the name suggests both a secret and a setting, as secret_name and auth_user do
 		return plainIf(isOrdinaryValue(text), plainSetting)
 	case identityName().MatchString(name):
 		return plainIf(uuid().MatchString(text) || isSettingValue(text), plainSetting)
@@ -170,7 +174,7 @@ func isReadablePath(path string) bool {
 	return !slices.ContainsFunc(splitWords(path, "/-_.:"), func(word string) bool { return !pathWord().MatchString(word) })
 }
 
-// isSettingValue reports whether a value that is named like a setting has the form of one.
+// isSettingValue reports whether a value whose name suggests a setting, such as a host, also looks like a setting.
 func isSettingValue(text string) bool {
 	if isOrdinaryValue(text) {
 		return true

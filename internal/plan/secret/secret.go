@@ -39,7 +39,9 @@ func (c Collector) Index() Set {
 	forms := map[string]class{}
 	for text, class := range c.secrets() {
 		escaped := redact.Forms(text, redact.Escaped)
-		if len(escaped) > 1 && len(text) >= headLen && IsCommon(text) { // 0.0.0.0\/0 would count as distinctive
+		// Do not index the escaped forms of a common value: a form such as 0.0.0.0\/0 would not be recognised as
+		// common.
+		if len(escaped) > 1 && len(text) >= headLen && IsCommon(text) {
 			escaped = []string{text}
 		}
 		for _, form := range escaped {
@@ -98,7 +100,7 @@ func (s *Set) Redact(text string) string {
 	return s.RedactEncoded(s.redactText(text, nil))
 }
 
-// RedactEncoded is the part of [Set.Redact] that decodes.
+// RedactEncoded masks only the encoded copies of secrets in text. It is one step of [Set.Redact].
 func (s *Set) RedactEncoded(text string) string {
 	if s.Empty() {
 		return text
@@ -112,7 +114,7 @@ func (s *Set) redactText(text string, public []string) string {
 		return text
 	}
 	var b strings.Builder
-	done := 0 // text up to here is written, or removed
+	done := 0 // the offset up to which text has been copied or redacted
 	for i := 0; i < len(text); i++ {
 		end := i + s.longestMatch(text, i)
 		if end == i || isCovered(text, i, end, public) || isCovered(text, i, end, s.names) {
@@ -127,7 +129,7 @@ func (s *Set) redactText(text string, public []string) string {
 		i, done = end-1, end
 	}
 	if done > 0 && s.marker == "" {
-		return "" // every marker would form a secret
+		return "" // drop the text: every placeholder could form a secret with the text around it
 	}
 	return b.String() + text[done:]
 }
@@ -178,7 +180,7 @@ func isWord(text string, from, to int) bool {
 
 func inWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// InKey reports whether a secret that is more than a word is in an instance key.
+// InKey reports whether an instance key contains a secret. It ignores short secrets and those that are plain words.
 func (s *Set) InKey(key string) bool {
 	for i := range len(key) {
 		if n := s.longestMatch(key, i); n >= headLen && !isPlainWord(key[i:i+n]) {

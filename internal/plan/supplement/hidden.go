@@ -62,7 +62,8 @@ func addHiddenEffects(influence *tfconfig.Influence, graph *tfconfig.Graph, modu
 		}
 	case "provider":
 		influence.AddArguments("the settings of "+address, moduleKey, block, slices.DeleteFunc(arguments, plan.IsDefaultLabels)...)
-	case "data", "ephemeral", "action", "local_file", "local_sensitive_file": // a program may read a local file
+	case "data", "ephemeral", "action", "local_file", "local_sensitive_file":
+		// Local files count because a program may read them, with effects that the plan does not show.
 		if kind != "data" || !plan.IsLookup(dataType) {
 			influence.AddArguments(address, moduleKey, block, arguments...)
 		}

@@ -76,7 +76,8 @@ func ReadOnly(p *plan.Plan, schemas []byte) (map[string][]string, error) {
 		if err := json.Unmarshal(text, &resource); err != nil {
 			return nil, fmt.Errorf("invalid schema of %s: %w", c.Type, err)
 		}
-		// The provider's default tags set some attributes that are computed.
+		// Label attributes do not count as read-only even if they are computed, because the provider's default tags set
+		// them.
 		paths := slices.DeleteFunc(resource.Block.listReadOnly(""), func(path string) bool { return path == "id" || plan.IsLabelAttribute(path) })
 		if len(paths) > 0 {
 			slices.Sort(paths)
@@ -86,7 +87,8 @@ func ReadOnly(p *plan.Plan, schemas []byte) (map[string][]string, error) {
 	return byType, nil
 }
 
-// listReadOnly leaves out the attributes in maps of blocks, whose keys a path cannot skip.
+// listReadOnly returns the paths of the attributes that no configuration can set. It omits those inside maps of blocks,
+// because their paths would need the map's keys.
 func (b block) listReadOnly(prefix string) (paths []string) {
 	for name, a := range b.Attributes {
 		if a.Computed && !a.Optional && !a.Required {

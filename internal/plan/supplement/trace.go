@@ -38,7 +38,8 @@ func TraceBlocks(p *plan.Plan, sources tfconfig.Sources) map[string]plan.TracedB
 	return blocks
 }
 
-// valueless are the arguments that give no value to an instance. A reference to each.value leads to for_each.
+// valueless lists the meta-arguments that set no attribute of a resource instance. for_each is still traced where an
+// attribute refers to each.value.
 var valueless = []string{"count", "for_each", "depends_on"}
 
 func traceBlock(graph *tfconfig.Graph, address string) (_ plan.TracedBlock, traced bool) {

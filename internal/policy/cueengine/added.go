@@ -49,7 +49,7 @@ func (w *walk) noteUnknownFields(value cue.Value, at location) {
 		if _, isKnown := Field(at.typ, it.Selector().Unquoted()); !isKnown {
 			path := append(slices.Clone(at.path), strings.TrimSuffix(it.Selector().String(), "?"))
 			if _, isElement := changeIndex(path); isElement {
-				path[1] = "N" // one note for all changes
+				path[1] = "N" // replace the index, so that all changes share one note
 			}
 			w.outcome.noted = append(w.outcome.noted, strings.Join(path, "."))
 		}
@@ -62,7 +62,9 @@ func (w *walk) noteUnknownFields(value cue.Value, at location) {
 func (w *walk) reportMissing(value cue.Value, path []string) {
 	kind := value.IncompleteKind()
 	if _, isDefault := value.Default(); isDefault && kind != cue.ListKind {
-		return // lists are exempt, because CUE reports a list's closed form as its default
+		// A field with a default is not missing. Lists are still checked, because CUE reports a list's closed form as
+		// its default.
+		return
 	}
 	switch kind {
 	case cue.StructKind:
@@ -89,9 +91,8 @@ func isFixed(typ reflect.Type) bool {
 	return typ == reflect.TypeFor[api.Document]() || typ == reflect.TypeFor[api.Summary]() || typ == reflect.TypeFor[api.Stats]()
 }
 
-// leftOut reports whether the document omits a field of this type when it equals value, so that
-// absence implies the value. A pointer is omitted when the tool reports nothing, which implies no
-// value.
+// leftOut reports whether value is the empty value that the plan document omits for a field of this type, so that an
+// absent field implies value. An omitted pointer means that the tool reported nothing, and implies no value.
 func leftOut(typ reflect.Type, value cue.Value) bool {
 	empty := map[reflect.Kind]string{reflect.Bool: "false", reflect.Int: "0", reflect.String: `""`, reflect.Slice: "[]", reflect.Interface: "null"}
 	text, err := value.MarshalJSON()

@@ -128,7 +128,7 @@ func constrainsValue(x ast.Expr) bool {
 	return true
 }
 
-// isNever reports whether a comprehension is written not to apply.
+// isNever reports whether a comprehension starts with a literal `if false`, and so never applies.
 func isNever(c *ast.Comprehension) bool {
 	guard, ok := c.Clauses[0].(*ast.IfClause)
 	if !ok || c.Fallback != nil {

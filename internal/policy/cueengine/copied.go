@@ -7,8 +7,8 @@ import (
 	"cuelang.org/go/cue"
 )
 
-// checkCopiedStruct checks fields that a policy adds to a helper's copy of a document struct. As in the
-// document itself, they would hold for any plan
+// checkCopiedStruct checks the fields that a policy adds when a hidden field or definition copies a struct of the plan.
+// CUE creates a missing field instead of failing, so such a constraint would hold for any plan
 // (docs/concepts/policy.md#missing-and-unknown-values).
 func (w *walk) checkCopiedStruct(value cue.Value, path []string) {
 	if !w.isCopy(value) {

@@ -39,7 +39,7 @@ type document struct {
 	wholeUpTo int
 	chunkSize int
 	unknown   bool                // some value is known only after apply
-	described int                 // bytes of findings so far
+	described int                 // total size in bytes of the findings described so far
 	mask      func(string) string // redacts secrets, except in the policy's own text
 }
 
@@ -50,9 +50,9 @@ type part struct {
 	from  int // the index of the first change in the whole list
 	count int
 	begin int // the offset in the part's text at which its changes begin
-	end   int // the offset at which its changes end
-	left  int // bytes of the changes that were left out before this part
-	after int // bytes of the changes that were left out after this part
+	end   int // the offset in this part's text at which its changes end
+	left  int // size in bytes of the plan's changes that come before this part
+	after int // size in bytes of the plan's changes that come after this part
 }
 
 // byteOrderMark is an ordinary character in a JSON string, but must be escaped in CUE.
@@ -104,7 +104,7 @@ func (d *document) loadChanges(from, to int) {
 	for i := from; i < to; i++ {
 		var err error
 		if list[i], err = planjson.Parse(string(d.text[d.changes[i][0]:d.changes[i][1]])); err != nil {
-			panic(err) // it was decoded before
+			panic(err) // the same text has already been decoded without error
 		}
 	}
 }

@@ -72,7 +72,9 @@ func prunedDocument(rules []Rule, p *plan.Plan) (*document, error) {
 
 func evaluateRules(rules []Rule, p *plan.Plan) (api.Verdict, error) {
 	if !slices.ContainsFunc(rules, func(r Rule) bool { return r.countMentions("stack") > 0 }) {
-		withoutStack := *p // a policy that closes the document would reject the field
+		// Omit the stack field if no rule mentions it, because a policy that closes the document would reject that
+		// field.
+		withoutStack := *p
 		withoutStack.Flags.Stack = nil
 		p = &withoutStack
 	}

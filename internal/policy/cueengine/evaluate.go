@@ -35,7 +35,7 @@ type outcome struct {
 	total      int
 	noted      []string // fields that the policy adds to the document's schema
 	matched    map[int]bool
-	others     int // module calls, checks and the like that the file looks at
+	others     int // the number of other items, such as module calls, that the file examines
 }
 
 // A violation is an evaluator error, or a failure that the evaluator misses, which has only a
@@ -70,9 +70,9 @@ func (d *document) evaluateRule(r Rule) (outcome, error) {
 	return o, nil
 }
 
-// renderViolations formats the violations of a part that may be shown; the plan's first violations are among
-// each part's first. The values that errors quote are freed with their part. Violations outside the
-// changes are the same in every part, and are reported only for the first.
+// renderViolations formats the first violations in one chunk of the plan's changes. Only the first violations of each
+// chunk can be among those that are shown, and the values that they quote are freed with the chunk. Violations outside
+// the changes are the same in every chunk, so only the first chunk reports them.
 func (o *outcome) renderViolations(p part) {
 	o.found = slices.DeleteFunc(o.found, func(v violation) bool {
 		_, isChange := changeIndex(v.path)
@@ -194,7 +194,7 @@ func (d *document) buildFindings(r Rule, o outcome) []api.Finding {
 // policy.Evaluate looks up that of a change.
 type entry struct{ address, deposed, action string }
 
-// entryAt returns the entry that contains a path.
+// entryAt returns the change, or other item with an address, into which a path in the plan document leads.
 func (d *document) entryAt(path []string) (entry, bool) {
 	n, ok := listIndex(path)
 	switch {
@@ -204,7 +204,8 @@ func (d *document) entryAt(path []string) (entry, bool) {
 	case path[0] == "deferred" && n < len(d.doc.Deferred):
 		c := d.doc.Deferred[n]
 		return entry{d.plan.Deferred[n].Address, c.Deposed, c.Action}, true
-	case path[0] == "modules" && n < len(d.doc.Modules): // modules are checked by their calls (docs/reference/rules.md#checks)
+	case path[0] == "modules" && n < len(d.doc.Modules):
+		// A finding on a module has the address of the module call (docs/reference/rules.md#checks).
 		return entry{address: d.doc.Modules[n].Addr, action: "config"}, true
 	case path[0] == "invocations" && n < len(d.doc.Invocations):
 		return entry{address: d.doc.Invocations[n].Addr}, true

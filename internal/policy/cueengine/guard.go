@@ -77,7 +77,9 @@ func (r *Rule) blindClause(clause ast.Clause) (out []UnsafeGuard) {
 				case path == nil:
 				case x.Op == token.EQL && !isBottom:
 					out = append(out, UnsafeGuard{Pos: guard.If, What: "an == guard", Path: path})
-				case x.Op == token.NEQ && isBottom && len(path) > 1: // an unknown value is itself present
+				case x.Op == token.NEQ && isBottom && len(path) > 1:
+					// An unknown value passes != _|_ itself, so the guard is unsafe only if the attribute's parent is
+					// unknown.
 					out = append(out, UnsafeGuard{Pos: guard.If, What: "a guard with != _|_", Path: path[:len(path)-1]})
 				}
 			}

@@ -79,8 +79,8 @@ func meetsUnknown(v any, path []string, below bool) bool {
 	return false
 }
 
-// guardIdiom explains the violations of changes that have no after: a no-op and a delete have none,
-// and any value that a policy requires there is absent.
+// guardIdiom returns a note if a policy fails on changes that have no `after` value. No-ops and deletes have none, so
+// any attribute that the policy requires of them is missing.
 func (d *document) guardIdiom(o outcome) string {
 	for _, v := range o.violations {
 		c := d.changeAt(v.path)

@@ -91,8 +91,8 @@ func (r *Rule) isPrunable() bool {
 	return constrainsByName(&ast.StructLit{Elts: r.file.Decls}, rootLevel) && refersByName(r.file)
 }
 
-// constrainsByName reports whether n is an open struct with literal labels, down to
-// the attributes.
+// constrainsByName reports whether n constrains only fields that it names, that is, whether it is an open struct with
+// literal labels at every level down to a resource's attributes.
 func constrainsByName(n ast.Node, at level) bool {
 	switch n := n.(type) {
 	case *ast.Package, *ast.ImportDecl, *ast.CommentGroup, *ast.Attribute, *ast.LetClause:
@@ -115,7 +115,7 @@ func constrainsByName(n ast.Node, at level) bool {
 		return n.Name == "_"
 	case *ast.CallExpr:
 		fun, ok := n.Fun.(*ast.Ident)
-		return ok && fun.Name == "error" && fun.Node == nil // the built-in
+		return ok && fun.Name == "error" && fun.Node == nil // a call of CUE's built-in error()
 	case *ast.Field:
 		name, ok := staticName(n.Label)
 		switch {
@@ -135,7 +135,7 @@ func constrainsByName(n ast.Node, at level) bool {
 // and its after only to select a named field or to test for presence.
 func refersByName(file *ast.File) bool {
 	ok := true
-	allowed := map[ast.Node]bool{} // set by a parent, before the node is visited
+	allowed := map[ast.Node]bool{} // the permitted uses; a node's parent adds it before it is visited
 	whole := map[string]bool{"changes": true, "before": true, "after": true, "self": true, "__self": true}
 	selects := func(n, from ast.Node, name string) {
 		base, _ := staticName(from)

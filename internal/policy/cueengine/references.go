@@ -7,8 +7,8 @@ import (
 	"cuelang.org/go/cue/token"
 )
 
-// LeadsOut reports whether the field at a position refers, directly or through helpers, to a
-// regular field outside its own helper.
+// LeadsOut reports whether the field at pos refers to a regular field outside the helper (hidden field or definition)
+// that contains it, either directly or through other helpers.
 func (r *Rule) LeadsOut(pos token.Pos) bool {
 	var outer, inner *ast.Field
 	ast.Walk(r.file, func(n ast.Node) bool {
@@ -25,8 +25,8 @@ func (r *Rule) LeadsOut(pos token.Pos) bool {
 	return outer == nil || r.leadsToDocument(inner.Value, outer, map[ast.Node]bool{})
 }
 
-// HandsOver reports whether a helper on path refers to the document while the error at pos lies outside that helper.
-// The helper has then passed document values to a template that fails.
+// HandsOver reports whether a helper (hidden field or definition) on path refers to the plan document while the error
+// at pos lies outside that helper. If so, the helper has passed plan values to a template that fails.
 func (r *Rule) HandsOver(path []string, pos token.Pos) (hands bool) {
 	ast.Walk(r.file, func(n ast.Node) bool {
 		f, isField := n.(*ast.Field)
@@ -46,7 +46,7 @@ func enclosesPosition(n ast.Node, pos token.Pos) bool {
 	return pos.IsValid() && n.Pos().Offset() <= pos.Offset() && pos.Offset() < n.End().Offset()
 }
 
-// Computes reports whether the field at a position computes its value from the document.
+// Computes reports whether the policy's field at pos computes its value from the plan document.
 func (r *Rule) Computes(pos token.Pos) bool {
 	var inner *ast.Field
 	ast.Walk(r.file, func(n ast.Node) bool {

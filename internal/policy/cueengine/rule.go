@@ -25,16 +25,16 @@ import (
 // A Rule is one file of a policy. Each is evaluated separately.
 type Rule struct {
 	Name string // name in findings: the file's name without .cue
-	Path string // name in positions: as the user gave it
-	Self string // name in notes, which must distinguish several files
+	Path string // the file's path as the user gave it, for source positions
+	Self string // the file's name in notes, distinct from the policy's other files
 	data []byte
 	file *ast.File // for syntactic analysis; evaluation recompiles data
 
 	sources map[ast.Node]ast.Node // the source of each identifier's target
 
-	// Checks that are costly for every value are skipped where the text rules them out.
-	hasHelpers   bool // hidden fields or definitions
-	countsFields bool // it imports struct
+	// These flags let evaluation skip costly checks of every value when the policy's text makes the checks unnecessary.
+	hasHelpers   bool // the file has hidden fields or definitions
+	countsFields bool // the file imports package struct, so it may use MinFields or MaxFields
 }
 
 // Load reads and validates every file of a policy. Evaluation also calls it, so that an empty file
@@ -89,7 +89,7 @@ func (r *Rule) checkSource() error {
 	if err := r.compileSource(); err != nil {
 		return err
 	}
-	r.sources = referenceOrigins(r.file) // identifiers are resolved only now
+	r.sources = referenceOrigins(r.file) // only compilation resolves the identifiers
 	for name := range r.mentionedNames() {
 		r.hasHelpers = r.hasHelpers || name != "_" && !isPublic(name)
 		r.countsFields = r.countsFields || name == "struct"
@@ -141,7 +141,7 @@ func (r *Rule) checkRegexps() (bad *problem.Error) {
 		}
 		text, err := literal.Unquote(lit.Value)
 		if err != nil {
-			return // the compiler gives a better error
+			return // the CUE compiler reports a malformed literal with a better error
 		}
 		if _, err := regexp.Compile(text); err != nil {
 			bad = r.unusableError(lit.Pos(), "%v", err).WithHint("regular expressions are RE2: https://github.com/google/re2/wiki/Syntax")

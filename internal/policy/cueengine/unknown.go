@@ -17,7 +17,8 @@ func (w *walk) checkUnknown(value cue.Value, path []string) {
 	it, err := value.Fields(cue.Optional(true), cue.Patterns(true))
 	for err == nil && it.Next() {
 		isPattern := it.FieldType()&cue.PatternConstraint != 0
-		isLimit := isPattern && it.Selector().String() != "[string]" // in a closed struct, it restricts the allowed names
+		// In a closed struct, a pattern other than [string] restricts the allowed field names, even if its value is _.
+		isLimit := isPattern && it.Selector().String() != "[string]"
 		if it.FieldType().ConstraintType() == 0 || !isLimit && isTop(it.Value()) {
 			continue
 		}
@@ -61,15 +62,15 @@ func countsFields(value cue.Value, depth int) (check cue.Value, found bool) {
 			}
 		}
 	case op == cue.SelectorOp, op == cue.IndexOp:
-		if to := cue.Dereference(value); to != value { // a loop variable refers to itself
+		if to := cue.Dereference(value); to != value { // a loop variable dereferences to itself, which would never end
 			return countsFields(to, depth+1)
 		}
 	}
 	return cue.Value{}, false
 }
 
-// isCount reports whether a value is one of those two validators or the function that creates one.
-// The evaluator exposes both only as text.
+// isCount reports whether a value is a struct.MinFields or struct.MaxFields validator, or the function that creates
+// one. CUE exposes both only as text.
 func isCount(value cue.Value) bool {
 	return strings.HasPrefix(fmt.Sprint(value), "struct.M")
 }

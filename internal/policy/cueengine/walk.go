@@ -20,7 +20,7 @@ type walk struct {
 	outcome *outcome
 	part    part
 	rule    *Rule
-	alone   cue.Value            // the policy without a document
+	alone   cue.Value            // the policy's value before it is unified with a plan
 	leads   map[helperError]bool // whether an error depends on the document
 }
 
@@ -35,7 +35,7 @@ func (p location) child(label string, have any, typ reflect.Type) location {
 	return location{have: have, typ: typ, path: append(slices.Clip(p.path), label)}
 }
 
-// walkResult walks through the whole result.
+// walkResult looks for violations in value, the result of unifying a policy with the plan document.
 func (w *walk) walkResult(value cue.Value, document map[string]any) {
 	w.walkValue(value, location{have: document, typ: reflect.TypeFor[api.Document]()}, false)
 }
@@ -61,7 +61,8 @@ func (w *walk) walkValue(value cue.Value, at location, holds bool) {
 			w.outcome.addViolation(violation{path: path, pos: e.Position(), err: e})
 		}
 	}
-	// A helper that refers to a violating value fails for the same reason.
+	// Skip a nested value's hidden fields if the value has a violation: a hidden field that refers to the value would
+	// repeat that violation.
 	if len(w.outcome.found) == before || depth == 0 {
 		w.checkHiddenFields(value, at.path)
 	}

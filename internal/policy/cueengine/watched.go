@@ -16,8 +16,8 @@ const Marker = "#assizeMatched"
 
 // WatchedParts holds the parts of the document that a file evidently examines.
 type WatchedParts struct {
-	Every   bool      // every change
-	Guarded *ast.File // a copy whose guards leave a mark at the changes that they let in
+	Every   bool      // the file examines every change
+	Guarded *ast.File // a copy of the file whose `if` guards mark each change that they match
 	Lists   []string  // other lists: module calls, checks
 }
 
@@ -79,7 +79,7 @@ func markGuards(x ast.Expr) bool {
 				return false
 			}
 		case *ast.Comprehension:
-			// A guard around error(...) is the rule itself, so it examines every change.
+			// An `if` around error(...) is the rule itself, not a filter, so it counts as examining every change.
 			body, ok := elt.Value.(*ast.StructLit)
 			if !ok || elt.Fallback != nil || callsError(body) {
 				return false
@@ -93,8 +93,8 @@ func markGuards(x ast.Expr) bool {
 	return guards > 0
 }
 
-// isDeclaration reports whether a field only lets guards read a value that every change has, and so
-// requires nothing.
+// isDeclaration reports whether a field, such as `type: string`, only declares a value that every change has, so that
+// `if` guards can read it. Such a field requires nothing.
 func isDeclaration(f *ast.Field) bool {
 	name, _, err := ast.LabelName(f.Label)
 	if err != nil || f.Constraint != token.ILLEGAL {

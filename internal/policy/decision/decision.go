@@ -25,8 +25,8 @@ const (
 	MaxBytes    = 2 << 20 // of the whole decision as JSON
 
 	MaxDetailsDepth = 8        // objects and lists inside each other, details itself included
-	MaxDetailsKeys  = 64       // of one object
-	MaxDetailsItems = 256      // of one list
+	MaxDetailsKeys  = 64       // keys of any one object
+	MaxDetailsItems = 256      // elements of any one list
 	MaxDetailsBytes = 16 << 10 // of one finding's details as JSON
 )
 
@@ -39,7 +39,8 @@ func Read(decision any) ([]api.Finding, error) {
 	if !ok {
 		return nil, malformedError("it must be an object")
 	}
-	// Check this first: JSON replaces invalid UTF-8, so two decisions could look the same.
+	// Check for invalid UTF-8 first: JSON encoding replaces the invalid bytes, so two different decisions could look
+	// the same.
 	if !isText(decision) {
 		return nil, malformedError("it contains invalid UTF-8")
 	}
@@ -208,7 +209,7 @@ func jsonSize(v any) int {
 	if err := enc.Encode(v); err != nil {
 		return MaxBytes + 1
 	}
-	return text.Len() - 1 // the line break that ends it
+	return text.Len() - 1 // without the line break that the encoder appends
 }
 
 const hint = "docs/reference/decision.md lists the fields and bounds of a decision; `assize policy schema decision` prints its JSON Schema"

@@ -23,7 +23,7 @@ import (
 // A File is a parsed exceptions file. An invalid one has an Err and no entries.
 type File struct {
 	Path    string // as the user named it
-	Digest  string // of its bytes; "" when they could not be read
+	Digest  string // digest of the file's bytes; "" if they could not be read
 	Entries []Entry
 	Err     error
 
@@ -83,7 +83,8 @@ func (e Entry) coversFinding(f api.Finding) bool {
 
 var lineSuffix = lazy.Regexp(`:\d+$`)
 
-// coversFile matches only the findings of checks: a policy's position is in the policy itself.
+// coversFile reports whether a finding is in one of the exception's files. It matches only the findings of checks, such
+// as scanners, because a policy finding's position is in the policy itself.
 func (e Entry) coversFile(f api.Finding) bool {
 	if f.Engine != api.Checks || len(f.Positions) == 0 {
 		return false
@@ -153,7 +154,7 @@ func (f File) Verdict(p *plan.Plan, used map[string]bool, now time.Time) api.Ver
 	return policy.Scrub(v, p)
 }
 
-// evaluator versions the semantics of exceptions.
+// evaluator is the name and version of the rules by which exceptions are matched.
 const evaluator = "assize exceptions 1"
 
 func (e Entry) expiredFinding(file string) api.Finding {

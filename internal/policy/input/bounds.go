@@ -12,17 +12,18 @@ import (
 // (docs/reference/policy-input.md#limits). They can be raised, not lowered, because a policy may
 // rely on seeing every plan within them.
 type Bounds struct {
-	Bytes            int // of the text
+	Bytes            int // size of the JSON text
 	Nodes            int // values of any kind
 	Changes          int
 	SensitivityNodes int // values in sensitivity maps
-	Keys             int // of one object
-	Items            int // of one list other than resource_changes
-	StringBytes      int // of one text or key
+	Keys             int // keys of any one object
+	Items            int // elements of any one list other than resource_changes
+	StringBytes      int // size of any one string or key
 	Depth            int // containers inside each other
 }
 
-// DefaultBounds returns the bounds of the v1 contract, which does not specify the last four.
+// DefaultBounds returns the limits of the v1 policy input contract. The contract does not specify Keys, Items,
+// StringBytes and Depth.
 func DefaultBounds() Bounds {
 	return Bounds{
 		Bytes: 2 << 20, Nodes: 50_000, Changes: 5_000, SensitivityNodes: 20_000,
@@ -138,7 +139,7 @@ func (found *Bounds) countValues(v any, depth int) {
 		found.Keys = max(found.Keys, len(v))
 		for k, e := range v {
 			found.StringBytes = max(found.StringBytes, len(k))
-			// Only at the top level: a map inside a value may have the same key.
+			// Only the top-level resource_changes is the list of changes. A map inside a value may have the same key.
 			if list, ok := e.([]any); ok && depth == 1 && k == "resource_changes" {
 				found.countChanges(list)
 				continue
@@ -148,7 +149,8 @@ func (found *Bounds) countValues(v any, depth int) {
 	}
 }
 
-// countChanges leaves the length of the list out: it has a bound of its own.
+// countChanges measures the elements of resource_changes. The list's length does not count towards Items, because
+// Changes limits it.
 func (found *Bounds) countChanges(list []any) {
 	found.Nodes++
 	found.Depth = max(found.Depth, 2)

@@ -76,7 +76,8 @@ func checkSource(kind api.RunKind, s api.InputSource) error {
 		if s.CommitSHA == nil || !commit().MatchString(*s.CommitSHA) {
 			return invalidError("source.commit_sha", "must be 40 lower-case hexadecimal digits for a %s run", kind)
 		}
-		// An upload must not impersonate a repository, which policies may trust more.
+		// The prefix cfg_ identifies uploaded configurations. Keep those IDs apart from repository IDs, because
+		// policies may trust a repository more than an upload.
 		if !identifier().MatchString(s.RepositoryID) || strings.HasPrefix(s.RepositoryID, "cfg_") {
 			return invalidError("source.repository_id", "must be a repository id for a %s run", kind)
 		}
@@ -192,7 +193,7 @@ func isTuple(actions []string) bool {
 	case "no-op", "create", "read", "update", "delete", "forget":
 		return len(actions) == 1
 	case "delete,create", "create,delete", "create,forget", "forget,create":
-		return len(actions) == 2 // one element may hold a comma
+		return len(actions) == 2 // the single element "delete,create" would join to the same text
 	}
 	return false
 }

@@ -17,7 +17,7 @@ type Contract struct {
 	EntryPoint   string // the rule that gives the decision
 	Subject      string // the member that names the plan's subject: stack or workspace
 
-	// bare contracts have the fields of the v1 contract and no others.
+	// bare is true if the input has only the fields that the v1 contract specifies.
 	bare bool
 }
 

@@ -11,13 +11,13 @@ import (
 // It shows whether removing them changed a decision. Never print or store it.
 type Copies struct {
 	Text      []byte
-	Addresses []string // of the resources with such values, sorted
+	Addresses []string // sorted addresses of the resources that hold unmarked copies of secrets
 }
 
 // WithCopies returns the [Copies] of an input that was built from p, or the zero value
 // if there are none. Marked and declared secrets stay hidden.
 func (in *Input) WithCopies(p *plan.Plan, from Provenance) (Copies, error) {
-	if len(in.Notes) == 0 { // every removal is noted
+	if len(in.Notes) == 0 { // every removed copy of a secret adds a note, so none was removed
 		return Copies{}, nil
 	}
 	finder, addresses := p.CopyFinder(), map[string]bool{}

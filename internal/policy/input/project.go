@@ -38,8 +38,8 @@ func projectInput(c Contract, p *plan.Plan, from Provenance, keep copyFilter) (a
 	return d, slices.Compact(s.removed)
 }
 
-// planFacts reports whether the plan covers the whole change. Lists are never null, because counting
-// null is undefined and a policy would pass.
+// planFacts returns the facts that tell a policy whether the plan is partial, such as its targets. Targets and Replace
+// are never null, because count(null) is undefined in Rego and a policy would then pass.
 func planFacts(p *plan.Plan) *api.InputPlan {
 	return &api.InputPlan{
 		Complete: p.Complete, Deferred: len(p.Deferred), Destroy: p.Flags.Destroy, RefreshOnly: p.Flags.RefreshOnly,
@@ -85,7 +85,7 @@ func projectInvocation(s *sanitizer, in *plan.Invocation) api.InputInvocation {
 // before and after may share a value. If in doubt it removes too much and marks that in the map.
 type redactor struct {
 	secret    func(any) bool
-	attribute func(name string) redactor // set only at the top level of a resource
+	attribute func(name string) redactor // returns an attribute's redactor; set only at a resource's top level
 }
 
 // memberRedactor returns the redactor for the value at key.
@@ -128,7 +128,7 @@ func (r redactor) redactAttributes(v, marks any) (any, any) {
 	switch {
 	case v == nil && marks != true:
 		return nil, r.redactResourceMarks(marks)
-	case !mark.Any(marks) && !r.secret(v): // nearly every change
+	case !mark.Any(marks) && !r.secret(v): // the fast path: most changes hold no secret
 		return v, r.redactResourceMarks(marks)
 	case ok && (fits || !mark.Any(marks)):
 		return r.redactObject(object, m, marks)
@@ -153,7 +153,7 @@ func (r redactor) redactValue(v, marks any) (any, any) {
 		l, fits := marks.([]any)
 		fits = fits && len(l) == len(v)
 		if !fits && mark.Any(marks) {
-			return nil, true // marks on sets cannot be matched to elements
+			return nil, true // redact the whole value: a set's marks cannot be matched to its elements
 		} else if !fits {
 			l = nil
 		}
@@ -165,8 +165,8 @@ func (r redactor) redactValue(v, marks any) (any, any) {
 	return v, r.redactMarks(marks)
 }
 
-// redactObject redacts the members of v using m, which is nil if marks is not an object. The map keeps
-// its entries and gains one for each unmarked secret.
+// redactObject redacts the members of v. m is the sensitivity marks as a map, or nil if they are not an object. The
+// returned marks keep their entries and gain one for each unmarked secret.
 func (r redactor) redactObject(v, m map[string]any, marks any) (any, any) {
 	values, found := make(map[string]any, len(v)), map[string]any{}
 	for k, e := range m {
@@ -181,7 +181,7 @@ func (r redactor) redactObject(v, m map[string]any, marks any) (any, any) {
 			found[k] = own
 		}
 	}
-	// Preserve a plan's false for the whole object.
+	// If the plan has a single mark, such as false, for the whole object and no member is secret, keep that mark.
 	if m == nil && len(found) == 0 {
 		return values, r.redactMarks(marks)
 	}
@@ -204,8 +204,8 @@ func (r redactor) redactList(v, l []any, marks any) (any, any) {
 	return values, found
 }
 
-// redactResourceMarks is like redactMarks for a map that belongs to a whole resource, whose keys are
-// the schema's.
+// redactResourceMarks is like redactMarks, for the marks of a whole resource. Their top-level keys come from the
+// schema, so they are kept.
 func (r redactor) redactResourceMarks(marks any) any {
 	m, ok := marks.(map[string]any)
 	if !ok {

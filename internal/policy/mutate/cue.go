@@ -77,7 +77,8 @@ func (r *cueReader) mutateField(f *ast.Field, droppable bool) {
 	}
 	if !private {
 		if droppable {
-			// Disable it rather than delete it: its references must stay in use, or the file would not load.
+			// Wrap the field in `if false` instead of deleting it. Whatever it refers to must stay in use, or CUE would
+			// not load the file.
 			r.replaceNode(f, "if false {"+r.sourceText(f)+"}", "dropped "+briefQuote(r.sourceText(f)), breaksOnlyConstraint)
 		}
 		label := r.sourceText(f.Label)

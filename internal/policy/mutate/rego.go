@@ -91,7 +91,7 @@ func (r *regoReader) mutateExpression(e *ast.Expr, droppable bool) {
 		operator = string(e.OperatorTerm().Location.Text)
 	}
 	assigns := operator == ":=" || operator == "="
-	if droppable && !assigns && operator != "walk" { // walk is needed for its bindings
+	if droppable && !assigns && operator != "walk" { // walk binds variables, so it cannot be dropped
 		r.replaceText(e.Location, "true", "dropped "+briefQuote(text), passesByCondition)
 	}
 	if rest, ok := strings.CutPrefix(text, "not "); e.Negated && ok {
@@ -156,7 +156,7 @@ func (r *regoReader) mutateReferences(e *ast.Expr) {
 		switch x := x.(type) {
 		case ast.Body:
 			return true
-		case ast.Call: // its name is a reference, too
+		case ast.Call: // visit only the operands, because the function's name is a reference too
 			for _, operand := range x[1:] {
 				visitor.Walk(operand)
 			}
@@ -184,7 +184,8 @@ func (r *regoReader) mutateReference(ref ast.Ref) {
 		if _, ok := ref[i].Value.(ast.String); !ok || loc == nil || len(loc.Text) == 0 {
 			continue
 		}
-		// An infix call's operator is also a reference, but is not written as one.
+		// Mutate only a part of a reference that the source spells out. OPA also represents an infix operator as a
+		// reference, but the source does not write it that way.
 		if text := string(loc.Text); strings.Trim(text, "\"`") == string(ref[i].Value.(ast.String)) && loc.Offset > ref[0].Location.Offset {
 			r.replaceText(loc, misspell(text), "changed "+briefQuote(text)+" to "+briefQuote(misspell(text))+" in "+briefQuote(ref.String()), nearBoundary)
 		}

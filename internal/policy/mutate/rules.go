@@ -92,7 +92,8 @@ func listWeakenings(r rules.Rule) []weakening {
 func droppedConditions(r rules.Rule) (out []weakening) {
 	for i, clause := range r.When {
 		for j, c := range clause {
-			// The rule passes on a missing value anyway, so no plan could kill this mutant.
+			// Do not drop a condition that only tests for the value's presence. The rule passes on a missing value
+			// anyway, so no test plan could kill that mutant.
 			if len(clause) == 1 && c.Op == rules.Declared && !r.NeedsValue() && slices.Equal(c.Path, r.Path[:min(len(c.Path), len(r.Path))]) {
 				continue
 			}

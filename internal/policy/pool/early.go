@@ -20,7 +20,8 @@ func startEarly(args []string) <-chan *confine.Process {
 	}
 	go func() {
 		defer close(started)
-		if child, err := (confine.Task{Work: Work, Words: evaluationMessages}).Start(); err == nil { // the next start reports the error
+		// An error is dropped here. The session then starts its own child, and reports any error from that start.
+		if child, err := (confine.Task{Work: Work, Words: evaluationMessages}).Start(); err == nil {
 			started <- child
 		}
 	}()

@@ -18,11 +18,11 @@ func (e *Engine) Prepare(src policy.Source) (policy.Prepared, error) {
 
 // A session is a child that compiles one policy once and evaluates plan after plan.
 type session struct {
-	key    string // in the pool
+	key    string // the session's key in the pool
 	engine *Engine
 	src    policy.Source
 	child  *confine.Process // nil before the first request
-	number int              // of the last request to the child
+	number int              // the sequence number of the last request to the child
 	used   bool             // the child has evaluated a plan
 
 	checked  bool
@@ -102,7 +102,8 @@ func (s *session) sendWithRetry(next step, raw []byte) (response, error) {
 // startChild gives the session a new child.
 func (s *session) startChild() (err error) {
 	if s.engine.task.Limits == (Limits{}) {
-		// The early child may have timed out while a plan was read from a pipe.
+		// The child that was started in advance may have timed out while the plan was read from a pipe. If it does not
+		// accept the policy, start a new child.
 		if s.child = <-early; s.child != nil && s.sendPolicy() == nil {
 			return nil
 		}
@@ -116,7 +117,7 @@ func (s *session) startChild() (err error) {
 func (s *session) sendPolicy() error {
 	s.number, s.used = 0, false
 	src := s.src
-	src.Run, src.Mocks = policy.Run{}, nil // the child outlives the run
+	src.Run, src.Mocks = policy.Run{}, nil // the child is reused for later runs, so omit this run's data
 	_, err := s.engine.exchangeRequest(s.child, request{Op: opSession, Source: src}, nil, opSession, 0)
 	if err != nil {
 		s.Close()

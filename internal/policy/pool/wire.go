@@ -29,8 +29,8 @@ type request struct {
 	Op         string
 	Source     policy.Source
 	Flags      plan.Flags
-	Expression string          // of a query
-	Parts      []policy.Source // to link
+	Expression string          // the expression to evaluate, for opQuery
+	Parts      []policy.Source // the policies to link
 }
 
 // A step is one request in a session. The plan's bytes follow.
@@ -43,13 +43,13 @@ type step struct {
 
 // A response is the response to one request: a result, an error, or neither for a successful check.
 type response struct {
-	Number   int             `json:"number,omitempty"` // of a session's plan
+	Number   int             `json:"number,omitempty"` // the number of the plan within its session
 	Verdict  *api.Verdict    `json:"verdict,omitempty"`
 	Findings []api.Finding   `json:"findings,omitempty"` // sent separately, because a verdict's JSON omits findings
 	Tests    []api.RegoTest  `json:"tests,omitempty"`
 	Lines    []api.FileLines `json:"lines,omitempty"`
 	Contract *api.Contract   `json:"contract,omitempty"`
-	Value    json.RawMessage `json:"value,omitempty"` // of a query
+	Value    json.RawMessage `json:"value,omitempty"` // the result of a query
 	Linkage  policy.Linkage  `json:"linkage,omitzero"`
 	Error    *failure        `json:"error,omitempty"`
 
@@ -108,7 +108,7 @@ func (a response) validate(op string) error {
 		}
 	}
 	for _, f := range a.Findings {
-		// An unknown level would block nothing.
+		// Reject a finding with an unknown level, because it would never block an apply.
 		if f.Level != api.Deny && f.Level != api.Warn {
 			return fmt.Errorf("invalid level")
 		}

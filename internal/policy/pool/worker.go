@@ -16,7 +16,8 @@ type worker struct {
 	load    func() (loadedPolicy, error) // compiles on the first call
 }
 
-// A loadedPolicy handles the two kinds of step.
+// A loadedPolicy is a policy in the child process. It handles both requests of a session: checking the policy and
+// evaluating a plan.
 type loadedPolicy struct {
 	check    func() (*api.Contract, error)
 	evaluate func(step, []byte) (api.Verdict, error)

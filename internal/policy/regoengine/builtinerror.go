@@ -31,7 +31,8 @@ type failedCall struct {
 	addresses []string // of the resources in scope at the first failure
 }
 
-// message omits OPA's text, which may quote part of a secret that cannot be redacted.
+// message describes the failed built-in call. It omits OPA's error text, which may quote part of a secret, and a part
+// cannot be redacted.
 func (f *failedCall) message() string {
 	return fmt.Sprintf("%s failed on a value of %s (%s)", f.builtin, cmp.Or(strings.Join(f.addresses, " or "), "the plan"), formatPosition(f.at))
 }
@@ -85,7 +86,7 @@ func (c *compiledPolicy) traceFailures(failures []topdown.Error, e evaluation) (
 	}
 	t.pending = len(calls)
 	e.tracer, e.cancel = t, t.cancel
-	_, _, _ = c.run(e) // ends by cancellation; the first run's result stands
+	_, _, _ = c.run(e) // only the trace matters: the tracer cancels this run, and the first result stands
 	return calls
 }
 

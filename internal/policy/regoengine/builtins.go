@@ -91,7 +91,7 @@ func decisionCapabilities() (*ast.Capabilities, error) {
 	if caps.AllowNet == nil || len(caps.AllowNet) != 0 || len(caps.FutureKeywords) != 0 || !slices.Equal(caps.Features, []string{ast.FeatureRegoV1}) {
 		return nil, problem.New(api.Internal, "could not evaluate: the manifest of built-ins allows more than it should")
 	}
-	caps.AllowNet = []string{} // regardless of how a later OPA reads the manifest
+	caps.AllowNet = []string{} // allow no hosts, however a later OPA version reads the manifest
 	return caps, nil
 }
 

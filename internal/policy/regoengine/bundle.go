@@ -21,7 +21,7 @@ import (
 type bundleContents struct {
 	Modules      map[string]*ast.Module // by the file's name
 	Data         map[string]any         // under data; nil without data files
-	Capabilities string                 // digest of the built-ins that it may call
+	Capabilities string                 // digest of the built-ins that the policy may call
 }
 
 // describeForOPA returns the metadata for OPA's manifest.
@@ -139,7 +139,8 @@ func (p bundleContents) checkRoots(claim *policy.OPA) error {
 		if err != nil {
 			return inconsistentError("invalid manifest entry for %s: %v", name, err)
 		}
-		// A file parsed as v1 has the same meaning in v0, if it is valid there.
+		// Only a v0 file must be declared as such. A file that parses as Rego v1 means the same in v0, if it is valid
+		// in v0.
 		if isV0(module) && declared != ast.RegoV0 {
 			return inconsistentError("%s is Rego v0, but the manifest does not declare that", name)
 		}
@@ -147,7 +148,8 @@ func (p bundleContents) checkRoots(claim *policy.OPA) error {
 	return checkDataRoots(owned, "", p.Data)
 }
 
-// checkDataRoots checks the documents below path, as far down as roots lie inside.
+// checkDataRoots checks that every data document below path lies within one of the roots that the bundle's manifest
+// declares.
 func checkDataRoots(owned []string, path string, node map[string]any) error {
 	for _, key := range slices.Sorted(maps.Keys(node)) {
 		at := strings.TrimPrefix(path+"/"+key, "/")

@@ -22,7 +22,7 @@ type compiledPolicy struct {
 	contract *input.Contract // nil for conftest's convention
 	compiler *ast.Compiler
 	options  policy.RegoOptions
-	rules    []rule // of conftest's convention, by namespace, then by name
+	rules    []rule // the conftest-style rules, sorted by namespace and then by name
 	notes    []string
 
 	query         ast.Body // evaluates all rules, or the decision, into the variable "answers"
@@ -31,8 +31,8 @@ type compiledPolicy struct {
 
 	data, facts map[string]any
 	store       storage.Store
-	legacyStore storage.Store // the data as YAML 1.1 reads it; nil if that is the same
-	ambiguous   []string      // the words that differ
+	legacyStore storage.Store // the data as YAML 1.1 reads it; nil if that equals store
+	ambiguous   []string      // the words, such as yes, that YAML 1.1 reads as booleans
 
 	bindings map[string]*binding // by the document's top-level keys
 }
@@ -57,7 +57,8 @@ func compilePolicy(src policy.Source) (*compiledPolicy, error) {
 		if caps, err = decisionCapabilities(); err != nil {
 			return nil, err
 		}
-		if modules, err = parsePolicy(src.Files, caps); err != nil { // decisions allow less syntax
+		// Parse again, because a policy with a decision contract may use less of Rego's syntax.
+		if modules, err = parsePolicy(src.Files, caps); err != nil {
 			return nil, err
 		}
 	}
@@ -124,7 +125,7 @@ func parsePolicy(files []policy.File, caps *ast.Capabilities) (map[string]*ast.M
 			return modules, nil
 		}
 	}
-	// conftest passes this with "0 tests".
+	// Reject a policy that has only tests. conftest would pass it with "0 tests".
 	return nil, evaluationError("the policy contains only tests").WithHint("files that end in _test.rego test a policy; name the policy too")
 }
 
@@ -198,7 +199,7 @@ func parseFile(f policy.File, caps *ast.Capabilities) (*ast.Module, error) {
 	if errV0 == nil {
 		return m, nil
 	}
-	// A file without v1's keywords is meant as v0, so the v0 error is the useful one.
+	// A file that lacks the keywords of Rego v1 was written as v0, so report the v0 parser's error.
 	if strings.Contains(errV1.Error(), "keyword is required") {
 		return nil, explainErrors(errV0, f)
 	}
@@ -272,8 +273,8 @@ func forbiddenBuiltin(e *ast.Error, files []policy.File) (name, at string) {
 			loc.Col = start + i + 1
 		}
 	} else if e.Code == ast.UnsafeVarErr || strings.HasPrefix(e.Message, "with keyword") {
-		// For "with f as http.send" OPA reports a variable http, and for a target of that name, a
-		// missing document.
+		// OPA's error does not name a forbidden built-in in a `with` clause, so search the line for it. For "with f as
+		// http.send" OPA reports an unsafe variable http, and for "with http.send as f", a missing document.
 		for _, m := range mention().FindAllStringSubmatchIndex(line, -1) {
 			if mentioned := line[m[2]:m[3]]; !inManifest(mentioned) && isBuiltin(mentioned) {
 				name, loc.Col = mentioned, m[2]+1

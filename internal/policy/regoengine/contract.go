@@ -72,7 +72,7 @@ func checkContract(modules map[string]*ast.Module, present []string, c input.Con
 	}
 	requested, err := chosenPackages(present, opts)
 	if err != nil {
-		return nil // the requested namespaces are meant for other policies
+		return nil // this policy lacks the requested namespaces, so they are meant for others
 	}
 	for _, ns := range requested {
 		if rules, err := rulesOf(modules, ns); err != nil || len(rules) > 0 {
@@ -89,7 +89,8 @@ const example = `write decision := {"findings": findings} and findings contains 
 
 // buildDecisionQuery builds the query for the decision.
 func (c *compiledPolicy) buildDecisionQuery() error {
-	// A data document at that path would become the decision when the rule is undefined.
+	// Reject data at the decision rule's path, because that data would become the decision whenever the rule is
+	// undefined.
 	var below any = c.data
 	path := strings.Split(c.contract.Package(), ".")
 	for _, name := range path {

@@ -24,10 +24,10 @@ import (
 // A definition is one "deny contains msg if { ... }".
 type definition struct {
 	at     *ast.Location
-	digest string // of its code
+	digest string // digest of the definition's code
 
 	resourceType string // set if the definition can report only on resources of this type
-	isAnonymous  bool   // it can add results that do not name a rule of their own
+	isAnonymous  bool   // the definition can add findings that have no rule name of their own
 }
 
 // traceDefinitions lists the definitions of each rule. If a set has several, each gets a last
@@ -145,7 +145,7 @@ func digestCode(code []byte) string {
 	return fmt.Sprintf("%x", h.Sum(nil)[:4])
 }
 
-// origins holds, for one evaluation, the indexes of the definitions that added each element.
+// origins maps each element of a rule's set to the indexes of the rule definitions that added it, for one evaluation.
 type origins map[element][]int
 
 // An element is one member of a rule's set.
@@ -155,11 +155,12 @@ type element struct {
 }
 
 func newElement(rule int, value any) element {
-	text, _ := json.Marshal(value) // it came out of JSON
+	text, _ := json.Marshal(value) // the value was decoded from JSON, so it always encodes
 	return element{rule, string(text)}
 }
 
-// builtin returns the function through which definitions report their elements. A nil map discards them.
+// builtin returns the Rego built-in that records in o which definition of a rule added each element to the rule's set.
+// If o is nil, it records nothing.
 func (o origins) builtin() *topdown.Builtin {
 	record := func(_ topdown.BuiltinContext, operands []*ast.Term, yield func(*ast.Term) error) error {
 		rule, _ := operands[0].Value.(ast.Number).Int()
@@ -175,8 +176,9 @@ func (o origins) builtin() *topdown.Builtin {
 	return &topdown.Builtin{Decl: decl, Func: record}
 }
 
-// attribute gives a finding its identity and the position of its definition. Without indexes, every definition
-// counts. If several add the same message, the identity names them all, so that the exception of one cannot waive another.
+// attribute sets a finding's rule ID and position from the rule definitions that produced it. indexes selects those
+// definitions; empty means all. If several definitions add the same message, the ID names them all, so that an
+// exception for one cannot waive another.
 func (r rule) attribute(f *api.Finding, indexes []int) {
 	var sources []definition
 	for i, d := range r.definitions {
@@ -197,7 +199,7 @@ func (r rule) attribute(f *api.Finding, indexes []int) {
 
 // qualifyDefinitions puts the policy's path before the file of each finding's definition.
 func qualifyDefinitions(findings []api.Finding, src policy.Source) {
-	isMerged := strings.Contains(src.Path, ",") // its files are named by their whole paths
+	isMerged := strings.Contains(src.Path, ",") // a merged policy's files already have their full paths
 	for _, f := range findings {
 		if f.RuleID == "" || len(f.Positions) == 0 || isMerged {
 			continue

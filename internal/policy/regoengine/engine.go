@@ -93,8 +93,8 @@ func (Engine) EvaluateWith(program policy.Program, src policy.Source, p *plan.Pl
 	}
 	locateFindings(v.Findings, p)
 	v.Contract, v.Matched, v.Notes = contract, len(p.Changes), append(v.Notes, doc.Notes...)
-	// Rego cannot tell which changes a rule read, so each counts all of them. An empty
-	// plan has no counts, because a rule may have read something else.
+	// Rego cannot tell which changes a rule read, so each rule counts every change as matched. For an empty plan the
+	// counts are dropped, because a rule may have read something other than changes.
 	for i := range v.Rules {
 		v.Rules[i].Matched = v.Matched
 	}

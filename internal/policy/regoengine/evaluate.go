@@ -130,7 +130,7 @@ func (c *compiledPolicy) checkAmbiguousData(e evaluation, findings []api.Finding
 	e.store = c.legacyStore
 	other, otherFailures, err := c.queryFindings(e)
 	if err != nil || len(otherFailures) > failures {
-		return nil // the policy fails with booleans, so the words are meant as strings
+		return nil // the policy fails if yes and no are booleans, so they are meant as strings
 	}
 	if slices.EqualFunc(findings, other, func(a, b api.Finding) bool { return a.Level == b.Level && a.Excepted == b.Excepted }) {
 		return nil

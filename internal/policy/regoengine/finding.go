@@ -65,8 +65,8 @@ func attachDetails(f *api.Finding, result map[string]any) {
 	}
 }
 
-// readPosition reads the position that a policy attaches for conftest to show. It is
-// reserved there: never part of the metadata, even when it is malformed.
+// readPosition reads the file and line that a policy attaches to a result for conftest to show. conftest reserves that
+// field, so it is never part of the metadata, even when it is malformed.
 func readPosition(loc map[string]any) []string {
 	file, _ := loc["file"].(string)
 	line, _ := loc["line"].(json.Number)

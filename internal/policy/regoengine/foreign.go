@@ -51,8 +51,9 @@ func isPlanOnly(rest []string) bool {
 // isCollection reports whether a rule is an empty set or object when no body holds.
 func isCollection(r *ast.Rule) bool { return r.Head.Key != nil || !r.Head.Ref()[1:].IsGround() }
 
-// bodyResult returns the effect of a finished rule body. If the body is for another kind of input, its other gaps do
-// not matter. If it also reads the plan, it fits no input, so the foreign key counts as missing.
+// bodyResult returns how missing paths affect an analysed rule body. If the body reads a key of another kind of input,
+// such as a state, its other missing paths do not matter. If it also reads a key that only plans have, it fits no
+// input, so the foreign key counts as missing.
 func (f *frame) bodyResult() effect {
 	switch {
 	case f.never == nil:
@@ -65,8 +66,8 @@ func (f *frame) bodyResult() effect {
 	return effect{never: f.never}
 }
 
-// addNested adds the effect of a comprehension or every, which is defined even if its
-// body never holds.
+// addNested adds to f the effect of missing paths on a comprehension or an `every` expression. Unlike a rule, such an
+// expression is defined even if its body never holds.
 func (a *analysis) addNested(body ast.Body, f *frame) {
 	inner := &frame{vars: f.vars, at: f.at}
 	a.analyseBody(body, inner)

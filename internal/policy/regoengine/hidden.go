@@ -7,9 +7,9 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// hiddenFindings evaluates a decision with the unmarked copies of secrets in place and
-// denies the resources whose findings their removal suppressed. No text from that
-// evaluation is used, because it may encode a secret.
+// hiddenFindings evaluates a policy again on an input that still has the unmarked copies of secrets, and denies the
+// resources that get a finding only with those copies. No text from that evaluation is used, because it may encode a
+// secret.
 func hiddenFindings(program policy.Program, doc policy.Document, reported []api.Finding) (out []api.Finding) {
 	if len(doc.Copies.Addresses) == 0 {
 		return nil

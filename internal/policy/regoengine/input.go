@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
 )
 
-// convertInput converts a document into OPA's input, once for all rules. Parts outside of
-// seen are skipped, because OPA needs about 13 bytes of memory per byte of JSON.
+// convertInput converts a document into OPA's input, once for all rules. It skips the parts outside seen, the tree of
+// paths that the policy can read, because OPA needs about 13 bytes of memory per byte of JSON.
 func (l layout) convertInput(doc policy.Document, seen *reach.Tree) (ast.Value, error) {
 	read := func(seen *reach.Tree) (*ast.Term, error) {
 		r := newReader(doc.JSON)
@@ -33,7 +33,7 @@ func (l layout) convertInput(doc policy.Document, seen *reach.Tree) (ast.Value, 
 		}
 		var ok bool
 		if input, ok = term.Value.(ast.Object); !ok {
-			return term.Value, nil // combined plans
+			return term.Value, nil // with --combine, the input is a list of plans
 		}
 	}
 	for _, key := range l.wrappers {
@@ -77,7 +77,8 @@ func topLevelKeys(text []byte) (keys []string, err error) {
 // names or bad UTF-8, because plan.Decode has rejected them.
 type reader struct {
 	dec *jsontext.Decoder
-	// apart is true if addresses alone distinguish and order the changes.
+	// apart is true if every change in the plan has a different address, so that addresses alone distinguish and order
+	// the changes.
 	apart bool
 	whole reach.Tree
 	// scalars interns short strings, since a large plan repeats a few hundred of them a million
@@ -134,9 +135,9 @@ func (r *reader) readObject(seen *reach.Tree) (*ast.Term, error) {
 	return object, err
 }
 
-// memberTree returns the visible part of an object's member. OPA orders objects by comparing keys and
-// their values in key order. The keys up to address therefore decide the order of two changes with
-// different addresses.
+// memberTree returns the paths to keep below an object's member. Where changes must stay distinct and in order, it
+// keeps whole every member whose key sorts before "address": OPA orders objects by comparing keys and values in key
+// order, so those members and the address decide the order of two changes with different addresses.
 func (r *reader) memberTree(seen *reach.Tree, name *ast.Term) *reach.Tree {
 	text, _ := name.Value.(ast.String) // keys are always strings
 	// Addresses are always kept, to name the resource in a built-in error.

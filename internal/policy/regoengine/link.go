@@ -24,14 +24,14 @@ func (Engine) Link(parts []policy.Source) (policy.Linkage, error) {
 	for i, part := range parts {
 		modules, err := parseModules(policy.Merge(parts[i:i+1]).Files, caps)
 		if err != nil {
-			continue // reported when the part is evaluated
+			continue // the parse error is reported when this policy is evaluated
 		}
 		if contract, err := selectContract(modules, part.Rego); contract != nil || err != nil {
 			continue
 		}
 		candidates, incomplete = append(candidates, i), incomplete || needsOtherRules(modules, part.Rego)
 		for name, m := range modules {
-			// If two parts share a file and stayed separate, its findings would count twice.
+			// Policies that share a file must be compiled together, or the file's findings would count twice.
 			overlap = overlap || all[name] != nil
 			all[name], owner[name] = m, i
 		}
@@ -87,7 +87,8 @@ func isUnconditional(r *ast.Rule) bool {
 	return !slices.ContainsFunc(r.Body, func(e *ast.Expr) bool { return e.String() != "true" })
 }
 
-// partsInteract reports whether a rule uses, or makes exceptions for, another part's rules.
+// partsInteract reports whether a rule of one policy uses, or makes exceptions for, the rules of another policy that is
+// compiled with it.
 func partsInteract(c *ast.Compiler, owner map[string]int) (found bool) {
 	for file, m := range c.Modules {
 		foreign := func(r *ast.Rule) bool { return owner[r.Location.File] != owner[file] }

@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// patternOperand returns the index of a built-in's regular expression operand. Built-ins that take
-// a template are checked at evaluation.
+// patternOperand returns the index of a built-in's regular expression operand. It omits the built-ins that take a
+// template of patterns, whose errors are found only during evaluation.
 func patternOperand(builtin string) (int, bool) {
 	switch builtin {
 	case "regex.match", "regex.split", "regex.find_n", "regex.find_all_string_submatch_n", "re_match":

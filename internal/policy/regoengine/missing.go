@@ -14,23 +14,23 @@ import (
 // evaluating them, by following constant paths through variables, rules and
 // function arguments (docs/reference/rego.md, "Missing input and data").
 
-// A gap is a reference to a path that is not supplied.
+// A gap is a policy's reference to a path that the input or the data does not supply.
 type gap struct {
 	path      docPath
 	at        *ast.Location
-	defaulted bool // the policy expects that it may be absent
+	defaulted bool // the policy expects that the path may be absent
 	constant  bool // object.get has a default that is not another document
-	foreign   bool // it belongs to another kind of input, such as a state
+	foreign   bool // the path belongs to another kind of input, such as a state
 }
 
-// An effect describes how gaps influence a rule or an expression.
+// An effect describes how references to missing input or data influence a rule or an expression.
 type effect struct {
-	needs     *gap // it may fail, or lack elements, because of this gap
-	assumes   *gap // it may hold only because of this gap
-	never     *gap // it is undefined for every plan, because of this foreign gap
+	needs     *gap // the rule may fail, or lack elements, because this path is missing
+	assumes   *gap // the rule may hold only because this path is missing
+	never     *gap // the result is undefined for every plan, since it reads this key of another input kind
 	readsPlan bool
-	sensitive bool    // it depends on the input in some way
-	alias     docPath // the document that is its value, if known
+	sensitive bool    // the result depends on the input in some way
+	alias     docPath // the path in input or data that the value refers to, if known
 }
 
 func (e *effect) add(other effect) {
@@ -43,7 +43,7 @@ func (e *effect) add(other effect) {
 type frame struct {
 	effect
 	vars map[ast.Var]docPath
-	at   *ast.Location // of the current expression
+	at   *ast.Location // the position of the current expression
 
 	onlyPlans bool // the body itself reads a key that only plans have
 }
@@ -55,11 +55,11 @@ type analysis struct {
 	done     map[string]effect
 
 	gaps      []*gap
-	blocker   *gap // the first gap that can suppress a finding
+	blocker   *gap // the first missing path that can suppress a finding
 	readsPlan bool
 }
 
-// analyseGaps finds the gaps that the evaluated rules can reach.
+// analyseGaps finds the references to missing input or data that the evaluated rules can reach.
 func (c *compiledPolicy) analyseGaps(l layout) *analysis {
 	a := &analysis{policy: c, layout: l, done: map[string]effect{}}
 	visit := func(ref ast.Ref) effect {
@@ -84,7 +84,7 @@ func (c *compiledPolicy) analyseGaps(l layout) *analysis {
 	return a
 }
 
-// gapNotes lists the gaps that do not block.
+// gapNotes returns a note for each missing path that the policy refers to, but that does not stop its evaluation.
 func (a *analysis) gapNotes() (notes []string) {
 	noted := map[string]bool{}
 	for _, g := range a.gaps {
@@ -101,7 +101,7 @@ func (a *analysis) gapNotes() (notes []string) {
 	return capList(notes, "%d more paths are not supplied")
 }
 
-// A branch is one body of a rule with its effect.
+// A branch is one body of a rule, with the effect that missing input or data has on it.
 type branch struct {
 	effect
 	rule     *ast.Rule
@@ -149,8 +149,8 @@ func (a *analysis) definitionsEffect(node *ast.TreeNode, args []docPath) effect 
 	return sum
 }
 
-// replacesBranch reports whether b is the author's explicit alternative for a branch
-// that needs a missing path.
+// replacesBranch reports whether b is the fallback that the policy's author wrote for failing, a branch of the same
+// rule that needs a missing path.
 func (b branch) replacesBranch(failing branch) bool {
 	value := b.rule.Head.Value
 	if failing.needs == nil || b.needs != nil || value == nil {
@@ -160,12 +160,13 @@ func (b branch) replacesBranch(failing branch) bool {
 	case b.assumes != nil && failing.needs.path.hasPrefix(b.assumes.path):
 		return true
 	case failing.needs.path.isPlanLocation():
-		// Looking for the plan in several places is fine if one of them has it.
+		// A policy may look for the plan at several paths of the input, if one of those paths has the plan.
 		return value.String() != "true" && (b.readsPlan || b.alias != nil)
 	case !b.fallback:
 		return false
 	}
-	// `default too_large := false` is the result of a check, not a default for its limit.
+	// A fallback such as `default too_large := false` only gives a check's result. It does not supply a default for the
+	// missing data, such as a limit, that the check reads.
 	switch value.String() {
 	case "false":
 		return !failing.readsPlan && len(b.rule.Head.Args) == 0
@@ -259,7 +260,7 @@ func (a *analysis) analyseCall(operator ast.Ref, operands []*ast.Term, f *frame)
 		f.bindVariable(operands[1], args[0])
 	case name == ast.ObjectGet.Name && len(operands) == 4 && args[0] != nil:
 		f.bindVariable(operands[3], a.objectGet(args[0], operands[1], args[2], f))
-	default: // a built-in such as walk can find the plan in the whole input
+	default: // a built-in that gets the whole input, such as walk, can reach the plan
 		f.sensitive = f.sensitive || slices.ContainsFunc(args, func(p docPath) bool { return slices.Equal(p, docPath{"input"}) })
 	}
 }
@@ -305,7 +306,7 @@ func (a *analysis) analyseTerm(t *ast.Term, f *frame) docPath {
 	case ast.Object:
 		v.Foreach(func(key, value *ast.Term) { visit(key); visit(value) })
 	case *ast.ArrayComprehension:
-		a.addNested(v.Body, f) // the compiler has moved the head's references into the body
+		a.addNested(v.Body, f) // OPA's compiler has moved the head's references into the body
 	case *ast.SetComprehension:
 		a.addNested(v.Body, f)
 	case *ast.ObjectComprehension:
@@ -348,7 +349,8 @@ func (a *analysis) resolvePath(p docPath, f *frame) docPath {
 		if rest, ok := a.layout.inPlan(p); ok {
 			a.readsPlan, f.readsPlan, f.sensitive = true, true, true
 			f.onlyPlans = f.onlyPlans || isPlanOnly(rest)
-			// Only a note: a newer tool may write the field.
+			// A field that plans are not known to have causes only a note, not an error, because a newer tool may write
+			// it.
 			if a.policy.contract == nil && unknownField(rest) {
 				a.gaps = append(a.gaps, &gap{path: p, at: f.at})
 			}
@@ -374,7 +376,7 @@ func (a *analysis) resolveVirtual(node *ast.TreeNode, p docPath, i int, f *frame
 	case len(node.Values) > 0:
 		e := a.definitionsEffect(node, nil)
 		if i == len(p) && isCollection(node.Values[0]) {
-			e.never = nil // it is empty, but defined
+			e.never = nil // a set or object rule is defined, though empty, if no body holds
 		}
 		f.add(e)
 		if e.alias == nil {

@@ -14,7 +14,7 @@ var pack embed.FS
 // Covered lists the providers that have rules. Their files start with their names.
 var Covered = []string{"aws", "azurerm", "google", "kubernetes"}
 
-// utilities manage no infrastructure, so they need no rules.
+// utilities lists the providers that manage no infrastructure, and so need no starter rules.
 var utilities = []string{"archive", "cloudinit", "external", "http", "local", "null", "random", "template", "terraform", "time", "tls"}
 
 // Files yields the name and content of the rule files for some providers, sorted by name. If none

@@ -20,7 +20,7 @@ import (
 // A Source is a place from which a run learns a secret.
 type Source string
 
-// The sources.
+// The sources from which a run learns a secret.
 const (
 	Environment Source = "environment" // a variable with a secret-like name
 	Server      Source = "server"      // a sensitive variable on the server
@@ -31,7 +31,7 @@ const (
 	Stored      Source = "stored"      // an attribute of the state
 )
 
-// Value returns the source's secret, which every encoding changes.
+// Value returns the test secret for this source. It is chosen so that every encoding changes its text.
 func (s Source) Value() string { return `<"it's>&/ ${x}???Kx81` + string(s) + "Vb27" }
 
 // Readable must never be masked. Its words are also settings in [Configuration]'s sensitive object,
