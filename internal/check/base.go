@@ -42,7 +42,8 @@ func (r Result) withoutPosition() Result {
 	return r
 }
 
-// counts reports whether a result is a finding for one of its targets.
+// counts reports whether a scanner's result becomes a finding for the resource instance t. By default, a result that
+// the base commit has too counts only if the plan changes t.
 func (s Subject) counts(r Result, t target) bool {
 	if s.Deleted && (r.Located || tfconfig.HasExtension(r.File)) {
 		return false
@@ -50,12 +51,14 @@ func (s Subject) counts(r Result, t target) bool {
 
 	isOwnBase := s.Changed != nil && len(s.Changed) == 0
 	isOld := r.InBase || isOwnBase && r.isComparable()
-	isRemoved := r.InBase && t.change != nil && t.change.Action == plan.Delete // the base shows that the result is not about the delete
+	// The plan deletes the resource, and the base commit had the result too, so the delete did not cause it.
+	isRemoved := r.InBase && t.change != nil && t.change.Action == plan.Delete
 	isPlanned := t.unknown || t.change != nil && t.change.Action != plan.NoOp && !isRemoved
 	return !isOld || isPlanned || s.BlockUnchanged
 }
 
-// mayAddSuppression reports whether the pull request may have suppressed a result in a way that [Ignores] does not know.
+// mayAddSuppression reports whether the pull request may have suppressed a scanner's result by other means than the
+// ignore comments that [Ignores] recognises.
 func (s Subject) mayAddSuppression(r Result) bool {
 	_, changed := s.Changed[r.File]
 	return changed && r.Suppressed && !r.Commented && !r.InBase

@@ -27,7 +27,8 @@ type Subject struct {
 	isExcepted func(api.Finding) bool // may be nil
 }
 
-// The limits on resource instances in one report. Later findings name the block.
+// The limits on resource instances in one scanner report. Beyond them, a finding names the resource block instead of
+// each instance.
 const (
 	maxInstances = 250_000 // the number of instances that findings may name
 	maxExamined  = 5_000_000
@@ -36,8 +37,8 @@ const (
 // configAction is the action of a finding on something that the plan does not list.
 const configAction = "config"
 
-// Findings returns a finding for each result and faulty instance of its resource, and the
-// results that it leaves out because they are on unchanged or deleted code.
+// Findings turns a scanner's results into findings, one for each resource instance that has the fault. It also returns
+// the results that it leaves out because they are on unchanged or deleted code.
 func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) {
 	index := indexPlan(s.Plan, s.Dir)
 	distinct, instances := groupResults(r.Results)
@@ -78,7 +79,7 @@ type target struct {
 
 func newFinding(r Result, t target) api.Finding {
 	f := api.Finding{Rule: r.Rule, Level: r.Level, Address: t.address, Message: r.Message, Excepted: r.Suppressed}
-	if f.Level != api.Warn { // a stored report may hold anything
+	if f.Level != api.Warn { // a stored report may hold any level, so treat every other level as a denial
 		f.Level = api.Deny
 	}
 	if t.change != nil {
@@ -93,11 +94,12 @@ func newFinding(r Result, t target) api.Finding {
 	if r.Lines.First > 0 {
 		position = fmt.Sprintf("%s:%d", r.File, r.Lines.First)
 	}
-	// An exception for a file of that name may have been meant for another file.
+	// Give no position if the file is uncertain. Otherwise an exception for another file of the same name could match
+	// the finding.
 	if !r.hasUnknownFile() {
 		f.Positions = []string{position}
 	}
-	if f.Address == "" { // see [api.Finding.PositionSuffix]
+	if f.Address == "" { // without an address, the message names the position; see [api.Finding.PositionSuffix]
 		f.Message += " (" + position + ")"
 	}
 	return f
@@ -176,7 +178,7 @@ func (index planIndex) listDeclaringModules() map[string][]string {
 // the root module, whose address is "".
 func ModuleDirs(p *plan.Plan, root string) map[string]string {
 	dirs := map[string]string{"": root}
-	for _, call := range p.Modules { // sorted, so parents come first
+	for _, call := range p.Modules { // the calls are sorted, so a parent module comes before its children
 		if parent, isLocal := dirs[moduleOf(call.Address)]; isLocal && tfconfig.IsLocalSource(call.Source) {
 			dirs[call.Address] = path.Join(parent, call.Source)
 		}
@@ -193,13 +195,14 @@ func moduleOf(block string) string {
 	return strings.Join(steps[:n], ".")
 }
 
-// findTargets returns at least one target. Without expand, it returns exactly one.
+// findTargets returns the resource instances that a scanner's result applies to. It always returns at least one target,
+// which may be empty, and exactly one if expand is false.
 func (index planIndex) findTargets(r Result, expand bool) (targets []target) {
 	if r.Address != "" {
 		return []target{{address: r.Address, change: index.byAddress[r.Address]}}
 	}
 	prefixes := index.modules[path.Dir(r.File)]
-	if r.File == "" && r.Block != "" { // see [PlanLines.Locate]
+	if r.File == "" && r.Block != "" { // [PlanLines.Locate] gives such a result a block but no file, so search all modules
 		prefixes = index.declaring()[r.Block]
 	}
 	if r.Block == "" || len(prefixes) == 0 {

@@ -12,14 +12,15 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// ignoreMarker matches the comments that silence common scanners. Only checkov and Semgrep
-// report what was silenced, so a report cannot reveal the others.
+// ignoreMarker matches the ignore comments of common scanners. Only checkov and Semgrep report the results that such
+// comments suppress, so a scanner's report cannot reveal the other scanners' comments.
 var ignoreMarker = lazy.Regexp(`(checkov|bridgecrew|cortex|\bts):skip|(checkov|bridgecrew|cortex)\.io/skip|tflint-ignore|(trivy|tfsec):(ignore|exp)|gitleaks:allow|kics-scan +(ignore|disable|enable)|(?i:\bnosem(grep)?\b)`)
 
 // lineMarker matches the start of a comment that silences one attribute or nested block, and not all of the block around it.
 var lineMarker = lazy.Regexp(`^(tflint-ignore:|trivy:|tfsec:|gitleaks:|(?i:nosem))`)
 
-// HasIgnores reports whether text has an ignore comment. The expression alone is slow on large files.
+// HasIgnores reports whether text has a scanner's ignore comment. It looks for substrings first, because the regular
+// expression alone is slow on large files.
 func HasIgnores(text []byte) bool {
 	lower := bytes.ToLower(text)
 	return slices.ContainsFunc([]string{":skip", "/skip", "-ignore", ":ignore", ":exp", ":allow", "kics-scan", "nosem"},
@@ -32,20 +33,22 @@ const fileWideIgnore = "ignore-file"
 // Ignores names the ignore comments that a pull request adds. A check runs first with these comments disabled, and then
 // on the code as committed.
 type Ignores struct {
-	Lines   map[string][]int `json:"lines,omitempty"`   // by file
-	Unknown bool             `json:"unknown,omitempty"` // every comment may be new
-	Unread  []string         `json:"unread,omitempty"`  // files in which every comment may be new
+	Lines map[string][]int `json:"lines,omitempty"` // the line numbers of the new ignore comments, by file
+	// Unknown is set if the new comments could not be determined, so every ignore comment may be new.
+	Unknown bool `json:"unknown,omitempty"`
+	// Unread lists files that were too large to compare, so that any ignore comment in them may be new.
+	Unread []string `json:"unread,omitempty"`
 }
 
-// FindNewIgnores returns the ignore comments that their blocks did not have before. before
-// and after hold, by path, all code of the edited modules, or edited files of other kinds.
+// FindNewIgnores returns the scanner ignore comments that a change adds to a block. The arguments before and after hold
+// file contents by path: all code of the edited modules, or edited files of other kinds.
 func FindNewIgnores(before, after map[string][]byte) Ignores {
 	before = followRenamedFiles(before, after)
 	existed, remains := listDirectories(before), listDirectories(after)
 	existing := map[ignoreKey]int{}
 	for name, text := range before {
 		for _, c := range listIgnores(name, text) {
-			if !remains[c.dir] { // the module may have been moved
+			if !remains[c.dir] { // the directory is gone, so its module may have moved; match the comment without its directory
 				c.dir = ""
 			}
 			existing[c.ignoreKey]++
@@ -100,7 +103,7 @@ func listIgnores(name string, text []byte) (comments []ignoreComment) {
 			blocks = blocks[1:]
 		}
 		scope := path.Base(name)
-		if len(blocks) > 0 && !strings.Contains(line, fileWideIgnore) { // the block around or below the comment
+		if len(blocks) > 0 && !strings.Contains(line, fileWideIgnore) { // the comment belongs to the block around or below it
 			scope = fmt.Sprint(blocks[0].Type, blocks[0].Labels)
 		}
 		if !tfconfig.HasExtension(name) {
@@ -113,8 +116,8 @@ func listIgnores(name string, text []byte) (comments []ignoreComment) {
 	return comments
 }
 
-// findCommentedLine returns the text before a comment or, if it stands alone, the next line. In
-// a file without blocks, that tells whether the comment has moved.
+// findCommentedLine returns the code that an ignore comment applies to: the text before the comment, or the next line
+// if the comment stands alone. In a file without HCL blocks, this text shows whether the comment has moved.
 func findCommentedLine(before string, below []string) string {
 	if strings.Trim(before, " \t#/*;<!-") != "" {
 		return strings.TrimSpace(before)
@@ -127,8 +130,8 @@ func findCommentedLine(before string, below []string) string {
 	return ""
 }
 
-// findCommentedName returns the name of the attribute, or the header of the block, that a comment
-// stands beside or above. A line that is inserted below the comment must not inherit it.
+// findCommentedName returns the name of the attribute, or the header of the block, that an ignore comment stands beside
+// or above. It keeps a line that is inserted below an existing comment from inheriting the suppression.
 func findCommentedName(before string, below []string) string {
 	isComment := func(line string) bool {
 		line = strings.TrimSpace(line)
@@ -201,8 +204,9 @@ func (n Ignores) Warnings() (warnings []string) {
 // code as committed has. The new comments therefore suppress nothing in the returned report.
 func (r Report) WithCommitted(committed Report) Report {
 	identify := func(result Result) Result {
-		result.Instance = ""   // the instance depends on the order of the results
-		result.Code = Digest{} // the digest covers the ignore comments too
+		result.Instance = "" // ignore the instance name, which depends on the order of the scanner's results
+		// Ignore the code's digest, which differs between the two runs because it covers the ignore comments.
+		result.Code = Digest{}
 		return result
 	}
 	known := map[Result]int{}
@@ -250,7 +254,8 @@ func followRenamedFiles(before, after map[string][]byte) map[string][]byte {
 	return renamed
 }
 
-// hidesOtherCode reports whether a file's name can give it precedence over other files.
+// hidesOtherCode reports whether a file can take precedence over other configuration files, as an override file or an
+// OpenTofu-only file does.
 func hidesOtherCode(name string) bool {
 	return tfconfig.IsTofuOnly(name) || strings.HasSuffix(strings.TrimSuffix(name, ".json"), "override.tf")
 }

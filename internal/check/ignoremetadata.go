@@ -75,7 +75,8 @@ func (r *templateReader) collectSkips(n *yaml.Node, keys []string, owner *yaml.N
 		}
 	default:
 		for i, item := range n.Content {
-			if n.Kind == yaml.SequenceNode && owner == nil { // ARM lists its resources
+			// An ARM template has its resources in a list, so use the index as the key.
+			if n.Kind == yaml.SequenceNode && owner == nil {
 				r.collectSkips(item, append(keys, strconv.Itoa(i)), nil, followed)
 			} else {
 				r.collectSkips(item, keys, owner, followed)
@@ -85,7 +86,8 @@ func (r *templateReader) collectSkips(n *yaml.Node, keys []string, owner *yaml.N
 }
 
 func (r *templateReader) addSkip(id *yaml.Node, keys []string, owner *yaml.Node) {
-	for _, n := range []*yaml.Node{id, owner} { // an ID may be escaped, or continue on other lines
+	// Fall back to the owner key's line, because the check ID may be escaped or span several lines.
+	for _, n := range []*yaml.Node{id, owner} {
 		if n.Line <= len(r.lines) && strings.Contains(r.lines[n.Line-1], n.Value) {
 			r.skips = append(r.skips, metadataSkip{strings.Join(keys, "\n"), id.Value, n.Line, n.Value})
 			return

@@ -20,7 +20,7 @@ type Cost struct {
 	Proposed string `json:"proposed"`
 	Delta    string `json:"delta"`
 
-	Exact *api.CostEstimate `json:"exact,omitempty"` // as in [api.Cost]
+	Exact *api.CostEstimate `json:"exact,omitempty"` // the unrounded amounts, as in [api.Cost]
 
 	Priced    []string `json:"priced,omitempty"`     // addresses that have a price
 	FreeTypes []string `json:"free_types,omitempty"` // resource types that cost nothing
@@ -35,7 +35,7 @@ type infracostReport struct {
 	} `json:"metadata"`
 	Projects list[infracostProject] `json:"projects"`
 	Summary  struct {
-		Total *string `json:"total_monthly_cost"` // only in version 2
+		Total *string `json:"total_monthly_cost"` // only version 2 of Infracost reports this field
 	} `json:"summary"`
 }
 
@@ -68,7 +68,7 @@ type infracostBreakdown struct {
 
 type infracostResource struct {
 	Name         string                   `json:"name"`
-	Monthly      *string                  `json:"monthlyCost"` // null if all of it depends on usage
+	Monthly      *string                  `json:"monthlyCost"` // null if the resource's whole cost depends on usage
 	Components   list[infracostComponent] `json:"costComponents"`
 	Subresources list[infracostResource]  `json:"subresources"`
 }
@@ -86,7 +86,7 @@ func (r *Report) addInfracost(text []byte) error {
 	var cost *Cost
 	err := decodeDocuments(Infracost, text, func(report *infracostReport) (err error) {
 		switch {
-		case report.Projects == nil: // a log line
+		case report.Projects == nil: // this JSON object is a line of Infracost's log, not an estimate
 		case cost != nil:
 			err = malformedError(Infracost, "the output has more than one estimate")
 		default:
@@ -175,7 +175,7 @@ func (p *infracostProject) checkComplete(command string) error {
 	if p.Proposed == nil {
 		return malformedError(Infracost, "a project has no breakdown")
 	}
-	// The breakdown of a directory counts every resource as new.
+	// Infracost's breakdown of a directory counts every resource as new, so it gives no prior cost.
 	ofDirectory := command == "breakdown" && strings.HasSuffix(p.Metadata.Type, "_dir")
 	if p.Past == nil || ofDirectory && len(p.Past.Resources) == 0 {
 		return NoPriorCost()
@@ -186,12 +186,13 @@ func (p *infracostProject) checkComplete(command string) error {
 const infracostHint = "print the output of `infracost scan \"$ASSIZE_PLAN_JSON\" --json`, " +
 	"or with Infracost 0.10, of `infracost breakdown --path \"$ASSIZE_PLAN_JSON\" --format json`"
 
-// NoPriorCost returns the error for an estimate that is not of the plan.
+// NoPriorCost returns the error for a cost estimate that lacks the cost before the change, and so cannot show the
+// plan's effect.
 func NoPriorCost() error {
 	return problem.New(api.Invalid, "the cost estimate has no prior cost to compare with").WithHint(infracostHint)
 }
 
-// addTo adds the total to sum, and reports whether it is valid. It may be null only if no
+// addTo adds the breakdown's total to sum, and reports whether the total is valid. The total may be null only if no
 // resource has a price.
 func (b *infracostBreakdown) addTo(sum *big.Rat) bool {
 	if b.Total == nil {

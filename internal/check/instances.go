@@ -25,8 +25,8 @@ func groupResults(results []Result) (distinct []Result, instances map[Result][]s
 	return distinct, instances
 }
 
-// splitTargets returns the instances that a report shows to be at fault, and the suspects: instances of which the
-// report does not say which are at fault. reported has an entry for each repetition of the result.
+// splitTargets returns the resource instances that a scanner's report shows to be at fault, and the suspects: instances
+// among which the report does not say which are at fault. reported has an entry for each repetition of the result.
 func splitTargets(targets []target, reported []string) (faulty, suspects []target) {
 	if len(reported) == 1 && reported[0] != "" { // the scanner may name the module call without an instance key
 		inCall := slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return blockOf(t.address) != reported[0] })
@@ -49,14 +49,16 @@ func splitTargets(targets []target, reported []string) (faulty, suspects []targe
 	remaining, agrees := 0, true
 	for address, n := range unmatched {
 		remaining += n
-		agrees = agrees && !strings.Contains(address, "[") // the scanner may have used other variables
+		// An unknown instance key suggests that the scanner used other variable values than the plan.
+		agrees = agrees && !strings.Contains(address, "[")
 	}
 	switch {
 	case remaining == 0:
 		return faulty, nil
 	case len(suspects) == 1 && !strings.Contains(suspects[0].address, "["):
 		return targets, nil
-	case agrees && (len(suspects) == 1 || remaining == len(suspects)): // scanners report an instance once
+	// A scanner reports each instance only once, so the remaining reports cover all suspected instances.
+	case agrees && (len(suspects) == 1 || remaining == len(suspects)):
 		return targets, nil
 	}
 	return faulty, suspects
@@ -69,9 +71,9 @@ func blockOf(address string) string {
 	return (&plan.Change{Address: address}).BlockAddress()
 }
 
-// blockFindings handles a result that is about some of the suspects, without saying which. It returns one finding on
-// their block, or nil if the result counts for no suspect. If exceptions cover every suspect for which the result
-// counts, it returns the findings of those suspects instead.
+// blockFindings handles a scanner result that is about some of the instances in suspects, without saying which. It
+// returns one finding on their resource block, or nil if the result counts for none of them. If exceptions cover every
+// instance for which the result counts, it returns a finding for each of those instances instead.
 func (s Subject) blockFindings(r Result, suspects []target) []api.Finding {
 	counts := func(t target) bool { return s.counts(r, t) }
 	first := slices.IndexFunc(suspects, counts)
@@ -83,7 +85,8 @@ func (s Subject) blockFindings(r Result, suspects []target) []api.Finding {
 	// The suspects are ordered by module call, so comparing the first and the last is enough.
 	if blockOf(suspects[len(suspects)-1].address) != address {
 		address = "module.*." + r.Block
-		// No single address covers both the root module and the called modules.
+		// No address pattern covers a block in both the root module and called modules, so name the block in the
+		// message.
 		if slices.ContainsFunc(suspects, func(t target) bool { return blockOf(t.address) == r.Block }) {
 			address, r.Message = "", r.Message+" (in "+r.Block+")"
 		}
@@ -111,8 +114,8 @@ type stateModule struct {
 	Children  []stateModule `json:"child_modules"`
 }
 
-// listStateInstances returns the addresses of the managed resources in a plan's prior state, by
-// block. A targeted plan has no changes for most of them.
+// listStateInstances returns the addresses of the managed resources in a plan's prior state, by block. The state is
+// needed because a targeted plan lists no change for most resources.
 func listStateInstances(p *plan.Plan) map[string][]string {
 	var document struct {
 		State struct {
@@ -122,7 +125,7 @@ func listStateInstances(p *plan.Plan) map[string][]string {
 		} `json:"prior_state"`
 	}
 	if json.Unmarshal(p.Raw, &document) != nil {
-		return nil // findings then name the block
+		return nil // without the instances, findings name the resource block instead
 	}
 	instances := map[string][]string{}
 	seen := map[string]bool{} // a deposed object repeats its address
@@ -160,7 +163,8 @@ func coverBlocks(matcher policy.ExceptionMatcher) policy.ExceptionMatcher {
 	}
 }
 
-// withAnyKeys returns a block's address with each combination of keys that only * matches.
+// withAnyKeys returns variants of a block's address, with a placeholder instance key in each combination of the places
+// that can have a key. Only the wildcard * in an exception matches the placeholder.
 func withAnyKeys(block string) []string {
 	const anyKey, maxAddresses = "[(every instance)]", 32
 	steps := strings.Split(block, ".")

@@ -46,10 +46,11 @@ type source struct {
 	digests map[Lines]Digest
 
 	HasIgnores bool
-	unread     bool // it is too large
+	unread     bool // the file was too large to read
 }
 
-// locateResult leaves a result's place unknown if several files fit it, or if its path may start anywhere.
+// locateResult finds the repository file that a scanner's result refers to. The file stays unknown if several files fit
+// the result, or if the reported path may be relative to any directory.
 func (l *locator) locateResult(r *Result) {
 	files, certain := l.listCandidates(*r)
 	if len(files) > 1 {
@@ -67,7 +68,8 @@ func (l *locator) locateResult(r *Result) {
 	matches := file.matchesResult(*r)
 	quoted := matches && r.Snippet != "" && r.Lines.First > 0
 	switch {
-	case path.IsAbs(r.File) && !certain && !quoted: // only the end of the path matches, as it would for any main.tf
+	// Only the end of the absolute path matches, as it would for any main.tf, so leave the result unlocated.
+	case path.IsAbs(r.File) && !certain && !quoted:
 		return
 	case path.IsAbs(r.File):
 	case !certain && !quoted:
@@ -83,7 +85,8 @@ func (l *locator) locateResult(r *Result) {
 	r.Commented = r.Suppressed && file.blocks != nil && (r.Commented || file.HasIgnores)
 }
 
-// listCandidates returns the files that a result may be in, and whether it is known where its path starts.
+// listCandidates returns the files that a scanner's result may be in. certain is true if it is known which directory
+// the result's path is relative to.
 func (l *locator) listCandidates(r Result) (files []*source, certain bool) {
 	if path.IsAbs(r.File) {
 		for _, root := range l.origin.Roots {
@@ -107,7 +110,7 @@ func (l *locator) listCandidates(r Result) (files []*source, certain bool) {
 		if len(found) > 0 && (r.Exact || strings.HasPrefix(r.File, "../")) {
 			found = found[:1]
 			if !strings.Contains(r.File, "/") && path.Dir(found[0].path) != path.Clean(dir) {
-				continue // tflint names a file that the module lacks
+				continue // tflint names a file that the module lacks, so do not match a parent directory's file
 			}
 		}
 		for _, file := range found {
@@ -134,7 +137,8 @@ func (l *locator) findSources(dir, name string) []*source {
 	return files
 }
 
-// matchesResult reports whether the file has a result's lines, with the code that it quotes.
+// matchesResult reports whether the file has the line numbers that a scanner's result names, and whether those lines
+// contain the code that the result quotes.
 func (s *source) matchesResult(r Result) bool {
 	if r.Lines.First < 1 || s.lines == nil {
 		return true
@@ -147,8 +151,8 @@ func (s *source) matchesResult(r Result) bool {
 	return r.Snippet == "" || strings.Contains(compact(strings.Join(code, "")), compact(r.Snippet))
 }
 
-// matchesHeader reports whether a result's quote starts with the first line of the block at its
-// lines. The rest may differ, because scanners mask secrets.
+// matchesHeader reports whether the code that a scanner's result quotes starts with the header of the block at the
+// result's lines. The rest of the quote may differ from the file, because scanners mask secrets.
 func (s *source) matchesHeader(r Result) bool {
 	b := blockAt(s.blocks, r.Lines)
 	header, _, _ := strings.Cut(r.Snippet, "\n")
@@ -161,13 +165,13 @@ func candidatePaths(dir, name string) (paths []string) {
 	if len(name) > maxName {
 		return nil
 	}
-	if path.IsAbs(name) { // the checkout's own location is unknown
+	if path.IsAbs(name) { // the checkout's own location is unknown, so try every suffix of the absolute path
 		for rest, more := path.Clean(name)[1:], true; more; _, rest, more = strings.Cut(rest, "/") {
 			paths = append(paths, rest)
 		}
 		return paths
 	}
-	// checkov removes the leading ../ from the path of a module.
+	// Try the name in every parent directory too, because checkov removes the leading ../ from the path of a module.
 	for dir = path.Clean(dir); ; dir = path.Dir(dir) {
 		if joined := path.Join(dir, name); joined != ".." && !strings.HasPrefix(joined, "../") {
 			paths = append(paths, joined)
@@ -183,7 +187,8 @@ func (l *locator) openSource(name string) *source {
 	if seen {
 		return file
 	}
-	// Downloaded modules are not in a pull request's diff, so they would always seem unchanged.
+	// Treat the files of downloaded modules as missing. They are not in a pull request's diff, so their results would
+	// always seem to be on unchanged code.
 	downloaded := strings.Contains("/"+name, "/.terraform/") || strings.Contains("/"+name, "/.external_modules/")
 	if !downloaded {
 		if data, exists := l.read(name); exists {
@@ -203,7 +208,8 @@ func newSource(name string, data []byte) *source {
 	return s
 }
 
-// digestCode covers a result's resource, data source or module call, or else its lines, or else its file.
+// digestCode returns a digest of the source code that a scanner's result is about: its resource, data source or module
+// call, or else its lines, or else the whole file.
 func (s *source) digestCode(r Result) Digest {
 	lines, scope := r.Lines, ""
 	switch b := blockAt(s.blocks, lines); {

@@ -15,7 +15,7 @@ import (
 // and a line number is all that checkov's SARIF says about a result's resource.
 type PlanLines struct {
 	JSON      []byte
-	addresses map[int]string // by line
+	addresses map[int]string // resource addresses, by line number
 }
 
 // SplitPlan adds line breaks to a plan's JSON. It leaves a document that it cannot read as it is.
@@ -29,14 +29,16 @@ func SplitPlan(raw []byte) PlanLines {
 	return s.PlanLines
 }
 
-// Locate returns the report with the address of each result in the plan's file, whose path ends with name.
+// Locate returns r with a resource address for each result that the scanner found in the plan's JSON file. That file's
+// path ends with name.
 func (p PlanLines) Locate(r Report, name string) Report {
 	r.Results = slices.Clone(r.Results)
 	for i := range r.Results {
 		result := &r.Results[i]
-		if strings.HasSuffix("/"+result.File, "/"+name) { // the file is temporary, so its position helps nobody
-			// With plan enrichment, checkov names the plan's file but gives the lines of an unnamed source file.
-			// It finds those by type and name alone, so they say nothing about the module.
+		// The plan's JSON file is temporary, so replace the position in it with a resource.
+		if strings.HasSuffix("/"+result.File, "/"+name) {
+			// With plan enrichment, checkov names the plan's file but gives the lines of an unnamed source file. It
+			// finds those lines by the resource's type and name alone, so they do not identify the module.
 			header, _, _ := strings.Cut(strings.TrimSpace(result.Snippet), "{")
 			if m := resourceHeader().FindStringSubmatch(header); m != nil {
 				result.Block = strings.TrimPrefix(strings.Join(m[1:], "."), "resource.")
@@ -56,7 +58,8 @@ var (
 	resourceHeader = lazy.Regexp(`^(resource|data)\s+"?([\w-]+)"?\s+"?([\w-]+)"?\s*$`)
 )
 
-// findAddress returns the resource at lines, or "" if they reach another one.
+// findAddress returns the address of the resource at the given lines of the plan's JSON, or "" if the lines reach into
+// another resource.
 func (p PlanLines) findAddress(lines Lines) string {
 	const gap = 2 // lines between two resources
 	address := p.addresses[lines.First]
@@ -64,7 +67,7 @@ func (p PlanLines) findAddress(lines Lines) string {
 	for address != "" && p.addresses[end+1] == address {
 		end++
 	}
-	if lines.Last > end+gap+1 { // the next resource starts with a blank line
+	if lines.Last > end+gap+1 { // the range reaches into the next resource, beyond that resource's leading blank line
 		return ""
 	}
 	return address
@@ -74,8 +77,8 @@ type planSplitter struct {
 	PlanLines
 	dec    *jsontext.Decoder
 	raw    []byte
-	copied int // bytes of raw
-	line   int // at the end of JSON
+	copied int // the number of bytes of raw that have been copied to JSON
+	line   int // the number of the line at which the field JSON currently ends
 }
 
 func (s *planSplitter) write(text []byte) {
@@ -131,7 +134,7 @@ func (s *planSplitter) readResource() error {
 	end := int(s.dec.InputOffset())
 	s.write(s.raw[s.copied : end-len(value)])
 	s.write([]byte("\n\n"))
-	first := s.line - 1 // the blank line is the resource's too, for scanners that count from 0
+	first := s.line - 1 // map the preceding blank line to the resource too, for scanners that count lines from 0
 	s.write(value)
 	for line := first; line <= s.line; line++ {
 		s.addresses[line] = resource.Address

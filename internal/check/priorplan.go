@@ -12,8 +12,8 @@ type valuesModule struct {
 	Children  []valuesModule               `json:"child_modules,omitempty"`
 }
 
-// PriorPlan returns the JSON of a plan without changes, whose planned values are the prior ones of raw.
-// Like a targeted plan, it leaves out the resources that raw does not cover.
+// PriorPlan turns the plan JSON raw into the JSON of a plan without changes, whose planned values are the values from
+// before raw's changes. Like a targeted plan, it leaves out the resources that raw does not cover.
 func PriorPlan(raw []byte) ([]byte, error) {
 	var p struct {
 		Format                   string `json:"format_version"`
@@ -26,7 +26,7 @@ func PriorPlan(raw []byte) ([]byte, error) {
 			}
 		} `json:"prior_state"`
 	}
-	if json.Unmarshal(raw, &p) != nil { // its message could quote a secret
+	if json.Unmarshal(raw, &p) != nil { // drop the decoder's error, whose message could quote a secret
 		return nil, errors.New("cannot read the prior state in the plan's JSON")
 	}
 

@@ -24,7 +24,7 @@ import (
 // A Format is a check's output format.
 type Format string
 
-// The formats.
+// The supported output formats of a check.
 const (
 	SARIF     Format = "sarif"
 	Infracost Format = "infracost"
@@ -54,21 +54,23 @@ type Report struct {
 	Warnings int    `json:"warnings,omitempty"`
 	Warning  string `json:"warning,omitempty"`
 
-	BaseFailed bool `json:"base_failed,omitempty"` // the command gave no report for the base
+	BaseFailed bool `json:"base_failed,omitempty"` // the check gave no report for the base commit
 
 	Tool   string `json:"-"` // the tool that wrote the last SARIF run, for [Report.WithExitCode]
-	Origin Origin `json:"-"` // for [Report.Locate]
+	Origin Origin `json:"-"` // where the report's paths start, for [Report.Locate]
 }
 
-// An Origin holds the base against which a report's paths are resolved.
+// An Origin holds the directories against which the file paths in a scanner's report are resolved.
 type Origin struct {
 	Roots []string // the absolute paths of the repository
 
-	// Dirs holds the directories in which a scanner was seen to start, by its name in lower case.
-	// "" stands for one outside the repository.
+	// Dirs holds the directories in which each scanner was seen to start, by the scanner's lower-case name. The
+	// directory "" stands for any directory outside the repository.
 	Dirs map[string][]string
 
-	ChangesDir bool // another scanner may have started anywhere
+	// ChangesDir is set if the check's command or scripts change directory. A scanner that is not in Dirs may then have
+	// started anywhere.
+	ChangesDir bool
 }
 
 // A Result is one message of a scanner.
@@ -76,33 +78,35 @@ type Result struct {
 	Rule    string    `json:"rule"`
 	Level   api.Level `json:"level"`
 	Message string    `json:"message"`
-	File    string    `json:"file,omitempty"` // as reported; relative to the repository once Located
-	Lines   Lines     `json:"lines,omitzero"`
+	// File is the path as the scanner reported it; relative to the repository if Located is true.
+	File  string `json:"file,omitempty"`
+	Lines Lines  `json:"lines,omitzero"`
 
 	Severity Severity `json:"severity,omitempty"` // set if a severity threshold can change Level
 
-	Address  string `json:"address,omitempty"`  // of the resource, for a result in the plan's JSON
+	Address  string `json:"address,omitempty"`  // the resource's address, for a result in the plan's JSON
 	Instance string `json:"instance,omitempty"` // the scanner's name for the instance of Block, if it gives one
 
-	Suppressed bool `json:"suppressed,omitempty"` // by the scanner's own ignore comment or file
+	Suppressed bool `json:"suppressed,omitempty"` // the scanner's own ignore comment or ignore file suppresses the result
 	// Commented is set if the result is suppressed by a comment that [Ignores] would disable if the comment were new.
 	Commented bool `json:"commented,omitempty"`
 
 	// The following fields help to choose between files of the same name. [Report.Locate] clears them.
 	Snippet string `json:"-"` // the code at Lines, which may hold secrets
 	Exact   bool   `json:"-"` // the tool keeps the leading ../ of a path
-	Scanner string `json:"-"` // as in [Origin.Dirs]
+	Scanner string `json:"-"` // the scanner's lower-case name, the key in [Origin.Dirs]
 
-	// Set by [Report.Locate].
+	// [Report.Locate] sets the following fields.
 	Located   bool   `json:"located,omitempty"`   // File is a file of the repository
-	Block     string `json:"block,omitempty"`     // such as aws_s3_bucket.logs or module.net
+	Block     string `json:"block,omitempty"`     // the block that contains the result, such as aws_s3_bucket.logs or module.net
 	Attribute string `json:"attribute,omitempty"` // names of nested blocks and the attribute, joined by dots
-	Code      Digest `json:"-"`                   // never stored, because the code may hold a short secret
+	Code      Digest `json:"-"`                   // a digest of the result's source code; never stored, because the code may hold a short secret
 
-	Unverified  bool `json:"unverified,omitempty"`   // File is only the best guess
-	UnknownFile bool `json:"unknown_file,omitempty"` // several files fit, or the path may start anywhere
+	Unverified bool `json:"unverified,omitempty"` // File is only the best guess
+	// UnknownFile is set if several files fit the reported path, or the directory that it is relative to is unknown.
+	UnknownFile bool `json:"unknown_file,omitempty"`
 
-	InBase bool `json:"in_base,omitempty"` // see [Report.WithBase]
+	InBase bool `json:"in_base,omitempty"` // the scan of the base commit has this result too; see [Report.WithBase]
 }
 
 // A Digest identifies the code that a result is about.
@@ -151,7 +155,7 @@ func Parse(format Format, r io.Reader) (Report, error) {
 	text, err := textfile.ToUTF8(data)
 	report := Report{Format: format}
 	switch {
-	case format == ExitCode && err != nil: // any output is valid
+	case format == ExitCode && err != nil: // an exit-code check may print anything, even text that cannot be decoded
 		return report, nil
 	case format == ExitCode:
 		report.Output = ansi.Strip(lastLines(text, outputLines))
@@ -205,7 +209,8 @@ func (r Report) WithExitCode(code int) (Report, error) {
 	return r, nil
 }
 
-// explainsExitCode reports whether the tool exits with a nonzero code for such results.
+// explainsExitCode reports whether the scanner's nonzero exit code is the one it uses for having results, and not a
+// sign of a crash.
 func (r Report) explainsExitCode(code int) bool {
 	switch r.Tool {
 	case "tflint", "tflint-errors":
@@ -224,7 +229,7 @@ func lastLines(text []byte, n int) string {
 	start := len(text)
 	for ; n > 0 && start > 0; n-- {
 		previous := max(0, bytes.LastIndexByte(text[:start], '\n'))
-		if len(text)-previous > maxBytes { // a cut inside a line could defeat the masking of a secret
+		if len(text)-previous > maxBytes { // keep only whole lines, because a secret that is cut in two would not be masked
 			break
 		}
 		start = previous

@@ -13,7 +13,7 @@ import (
 )
 
 type sarifLog struct {
-	Version any            `json:"version"` // a log line may have a number
+	Version any            `json:"version"` // of any type, because a JSON log line among the output may have a numeric version
 	Runs    list[sarifRun] `json:"runs"`
 }
 
@@ -110,7 +110,7 @@ func (r *Report) addSARIF(text []byte) error {
 	runs := 0
 	err := decodeDocuments(SARIF, text, func(log *sarifLog) error {
 		if log.Runs == nil && log.Version != "2.1.0" {
-			return nil // a log line
+			return nil // this JSON object is a line of the scanner's log, not a SARIF report
 		}
 		if log.Version != "2.1.0" {
 			return malformedError(SARIF, "version must be 2.1.0")
@@ -160,7 +160,7 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		}
 	}
 	results := make([]Result, 0, len(run.Results))
-	seen := map[string]bool{} // rules
+	seen := map[string]bool{} // the IDs of the rules that already have a result
 	scanner := strings.TrimSuffix(strings.ToLower(run.Tool.Driver.Name), "-errors")
 	for i := range run.Results {
 		from := &run.Results[i]
@@ -169,7 +169,7 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		}
 		id := cmp.Or(from.RuleID, from.Rule.ID, elementAt(run.Tool.Driver.Rules, from.RuleIndex).ID, run.Tool.Driver.Name, "result")
 		rule, listed := rules[id]
-		if !listed { // an ID may add a part to its rule's, as in R1/case
+		if !listed { // a result's rule ID may extend a listed rule's ID, as R1/case extends R1
 			rule = rules[path.Dir(id)]
 		}
 		r := Result{Rule: id, Message: from.formatMessage(rule)}
@@ -177,14 +177,16 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		if run.Tool.Driver.Name == "Trivy" {
 			r.Message = trivyMessage(r.Message)
 		}
-		if run.Tool.Driver.Name == "Checkov" && !seen[id] { // a rule's help names the resource of its first result
+		// Checkov names the resource of a rule's first result in the rule's help text.
+		if run.Tool.Driver.Name == "Checkov" && !seen[id] {
 			_, r.Instance, _ = strings.Cut(rules[id].Help.Text, "\nResource: ")
 			seen[id] = true
 		}
 		if from.isSuppressed() {
 			// Checkov's ignore comment may be on a module call, outside the result's file.
 			r.Suppressed, r.Commented = true, run.Tool.Driver.Name == "Checkov"
-			if r.Commented && r.Severity == Warning { // checkov gives this level to a skipped error
+			// Checkov reports a skipped error as a warning, so the real severity is unknown.
+			if r.Commented && r.Severity == Warning {
 				r.Severity = ""
 			}
 			r.Message += " (suppressed in the scanner: " + cmp.Or(strings.TrimSpace(from.Suppressions[0].Justification), "no reason given") + ")"
@@ -218,8 +220,8 @@ func (run *sarifRun) withLocation(r Result, location sarifLocation) Result {
 	return r
 }
 
-// resolvePath returns a file's path, which is absolute if the run says where it starts. Trivy's
-// paths start at the directory that it scans.
+// resolvePath returns the path of a file in a SARIF run. The path is absolute if the run gives its base directory.
+// Trivy's paths are relative to the directory that it scans.
 func (run *sarifRun) resolvePath(file sarifArtifact) string {
 	if file.URI == "" {
 		file = elementAt(run.Artifacts, file.Index).Location
@@ -275,7 +277,8 @@ func (run *sarifRun) formatPosition(locations []sarifLocation) string {
 	}
 }
 
-// findingLevel denies for errors, warnings and levels that SARIF does not define.
+// findingLevel returns a SARIF result's finding level and severity. Errors, warnings and levels that SARIF does not
+// define all deny.
 func (r *sarifResult) findingLevel(rule sarifRule) (api.Level, Severity) {
 	level := Severity(cmp.Or(r.Level, rule.Defaults.Level, string(Warning)))
 	switch {
@@ -292,7 +295,9 @@ func (r *sarifResult) findingLevel(rule sarifRule) (api.Level, Severity) {
 var placeholder = lazy.Regexp(`\{\d{1,3}\}`)
 
 func (r *sarifResult) formatMessage(rule sarifRule) string {
-	const maxTemplate = 4 << 10 // a rule's text is repeated for each result, and so is an argument
+	// maxTemplate limits expansion, because a rule's text is repeated for each result, and an argument for each
+	// placeholder.
+	const maxTemplate = 4 << 10
 	text := cmp.Or(r.Message.Text, rule.Messages[r.Message.ID].Text, rule.Short.Text, "no message")
 	if len(text) > maxTemplate && r.Message.Text == "" {
 		return "the message is too long; " + logHint

@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// evaluator names this package in verdicts. Raise the number when a report can give another verdict.
+// evaluator names this package and its version in verdicts. Increase the number whenever a code change can turn the
+// same scanner report into a different verdict.
 const evaluator = "assize-checks/12"
 
 // The limits of a verdict, which apply after exceptions and masking.
@@ -19,7 +20,7 @@ const (
 	maxShown   = 500  // findings of each kind: denied, warned and excepted
 	maxMessage = 2000 // characters
 	maxRule    = 200
-	maxNoted   = 20 // names in a note
+	maxNoted   = 20 // the number of names that one note lists
 )
 
 // Verdict returns the verdict of a check, with exceptions applied and the plan's secrets masked.
@@ -40,7 +41,8 @@ func Verdict(src policy.Source, r Report, s Subject, exceptions ...policy.Except
 	return v
 }
 
-// An engine presents a report as a policy, so that both get their verdicts the same way.
+// An engine presents a scanner's report as a policy, so that reports and policies get their verdicts from the same
+// code.
 type engine struct {
 	report  Report
 	subject Subject
@@ -99,7 +101,7 @@ func limitFindings(v *api.Verdict) {
 		v.Notes[i] = strings.Join(strings.Fields(clipText(note, maxMessage)), " ")
 	}
 	counts := map[string]int{}
-	used := map[string]bool{} // one finding of each exception stays, or it would be reported as unused
+	used := map[string]bool{} // keep at least one finding for each exception, or the exception would be reported as unused
 	var kept []api.Finding
 	for _, f := range v.Findings {
 		kind := string(f.Level)

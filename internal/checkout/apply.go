@@ -37,7 +37,8 @@ type ApplyOptions struct {
 	Confirm func([]SavedDestroy) error
 	// CheckShown refuses a plan or preview, by the digest of its file, that the requester has not seen. It may be nil.
 	CheckShown func(k stack.Key, planDigest string) error
-	// RefuseHalfway refuses a rollout that would apply the dependencies of a stack which cannot be applied.
+	// RefuseHalfway makes the apply refuse a rollout that would stop halfway, by applying the dependencies of a stack
+	// that cannot itself be applied.
 	RefuseHalfway bool
 
 	warrantChecksum string        // if set, the apply refuses a warrant with any other checksum
@@ -109,7 +110,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	result, err := j.applyPlan(ctx, o)
 	after.At = j.driver.timestamp()
 	switch {
-	case j.hasWarrant(o.File): // the warrant is unused, so the apply never started
+	case j.hasWarrant(o.File): // the saved plan still has its warrant, so the apply never started
 		after = before
 	case err != nil:
 		after = j.driver.concludeStack(after, err)
@@ -133,7 +134,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 func (j *Job) warnOfPendingDependencies(own api.StackResult) {
 	isPending := func(r api.StackResult) bool { return r.Status != "" && r.Wave < own.Wave && rollout.Unfinished(r) }
 	if j.record.isDestroy() || !slices.ContainsFunc(j.record.state.Stacks, isPending) {
-		// Returning here avoids a scan of the repository.
+		// No earlier stack can be pending, so return before the dependency graph needs a scan of the repository.
 		return
 	}
 	for _, k := range j.driver.graph.get(j.Config).Dependencies(j.Key) {
@@ -188,7 +189,8 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 		return result, err
 	}
 	if names := j.Stack.Variables.DropUndeclared(); len(names) > 0 {
-		// Refuse now, because the tool's own error would use up the saved plan.
+		// Refuse an undeclared variable before the tool starts, because a failure in the tool would use up the saved
+		// plan.
 		return result, undeclaredVariable(names[0])
 	}
 	a := attempt{Job: j, options: o, result: &result}
@@ -351,7 +353,8 @@ func (a *attempt) Execute(ctx context.Context) error {
 func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 	if _, w, missing := j.savedPreview(); missing == nil && o.File == "" {
 		command := "assize apply"
-		if j.Key.Instance != "" { // the rollout may hold other environments too
+		// Limit the suggested command to this instance, because the rollout may hold other environments too.
+		if j.Key.Instance != "" {
 			command += " '**:" + j.Key.Instance + "'"
 		}
 		return problem.New(api.Stale, "the plan is a preview, based on the planned outputs of %s", strings.Join(w.Upstream, " and ")).

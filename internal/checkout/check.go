@@ -58,7 +58,8 @@ func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) c
 	if !spec.BeforePlan {
 		c.PlanJSON = p.Raw
 	}
-	if spec.Scans != nil && !spec.BlockUnchanged { // other checks count old findings too, and pipelines rely on that behaviour
+	// Only these checks compare with the base commit; the others count old findings too, and pipelines rely on that.
+	if spec.Scans != nil && !spec.BlockUnchanged {
 		c.FormerDir = j.formerDir
 		c.CopyBase = func(ctx context.Context, dir string) error { return j.Config.CopyBase(ctx, j.freshness.Ref, dir) }
 	}

@@ -37,7 +37,7 @@ func (l *lazyFormerCode) get(ctx context.Context, j *Job) codeedit.Former {
 
 // findAppliedCommit returns the commit of the stack's last complete apply in this checkout, or "".
 func (j *Job) findAppliedCommit() string {
-	entries, _ := j.Stack.Entries() // assize audit verify reports a damaged log
+	entries, _ := j.Stack.Entries() // ignore a damaged audit log here; assize audit verify reports it
 	for _, e := range slices.Backward(entries) {
 		if e.Action == "apply" && e.Outcome == "done" {
 			return e.Detail["commit"]

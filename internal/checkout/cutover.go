@@ -13,18 +13,19 @@ import (
 
 // This file finds the dependencies that a change removes (docs/reference/rollouts.md#removed-dependencies).
 
-// carryFormerDependencies returns the removed dependencies that a new rollout of keys takes over from the last
-// rollout, by the stack that used to read them. After that stack's apply has failed, the record may be the
-// only trace of them, because the stack's state already shows the new read.
+// carryFormerDependencies returns the removed dependencies that a new rollout of keys inherits from the last rollout,
+// keyed by the stack that used to read them. If that stack's apply has failed, only the stored rollout may still know
+// these dependencies, because the stack's state already shows what it reads now.
 func (r *Rollout) carryFormerDependencies(keys []stack.Key) map[string][]string {
-	last, _ := LastRollout(r.Repository.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(r.Repository.Config.Root) // if the last rollout cannot be read, treat it as empty
 	former := map[string][]string{}
 	for reader, dependencies := range last.FormerDependencies {
 		k, _ := stack.ParseKey(reader) // an invalid key is not in the graph, so it is skipped below
 		_, exists := r.Repository.Graph.Stack(k)
 		result := rollout.Find(&last, k)
 		pending := exists && result.Status != "" && rollout.Unfinished(result)
-		// The reader's plan may have been applied from another checkout.
+		// Forget a successfully planned reader that the new rollout leaves out, because its plan may have been applied
+		// from another checkout.
 		abandoned := result.Status.Good() && !slices.Contains(keys, k)
 		if !pending || abandoned {
 			continue
@@ -153,7 +154,8 @@ func (st *surveyedStack) hasLosses() bool {
 	return st.Applies && st.Changes.Destroy+st.result.RemovedOutputs > 0
 }
 
-// listAwaitedReaders returns, by stack, the former readers that must be applied first, as [stack.Graph.WithOrder] takes them.
+// listAwaitedReaders returns, for each stack, the stacks that used to read its outputs and must be applied before it.
+// The result has the form that [stack.Graph.WithOrder] takes.
 func (s *survey) listAwaitedReaders() map[string][]string {
 	awaited := map[string][]string{}
 	for key, st := range s.stacks {

@@ -30,10 +30,10 @@ func (d *Driver) savedWarrant(cfg repo.Config, k stack.Key) (api.Warrant, error)
 	return saved.Warrant, err
 }
 
-// pendingDestroys returns the stacks whose saved plans the last rollout made, if it is a destroy.
-// A plan that cannot be read now is included, because it may be applicable later.
+// pendingDestroys returns the stacks that still have a saved plan from the last rollout, if that rollout is a destroy.
+// A stack whose plan cannot be read now is included, because the plan may be applicable later.
 func (r *Rollout) pendingDestroys() []stack.Key {
-	last, _ := LastRollout(r.Repository.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(r.Repository.Config.Root) // if the last rollout cannot be read, no destroy is pending
 	if last.Kind != api.RolloutDestroy {
 		return nil
 	}
@@ -70,8 +70,8 @@ func (d *Driver) findOrdinaryPlan(cfg repo.Config, last api.Rollout, keys []stac
 	return "", replanned
 }
 
-// refuseFinishedDestroy refuses to resume a destroy that has finished, for stacks that have since got ordinary plans.
-// It leaves the record as it is, so that the destroy stays finished.
+// refuseFinishedDestroy returns an error if the last rollout is a finished destroy and one of keys has since got an
+// ordinary plan. It does not change the stored rollout, so that the destroy stays finished.
 func (r *Rollout) refuseFinishedDestroy(keys []stack.Key, start applyStart) error {
 	if !r.record.isDestroy() || slices.ContainsFunc(r.record.state.Stacks, rollout.Unfinished) {
 		return nil
@@ -128,7 +128,7 @@ func (j *Job) refuseUnrecordedApply(lockErr error) error {
 	if lockErr == nil {
 		return nil
 	}
-	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, no destroy is pending
 	if last.Kind == api.RolloutDestroy && rollout.Find(&last, j.Key).Status != "" {
 		return lockErr
 	}

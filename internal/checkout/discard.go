@@ -52,7 +52,7 @@ func (r *Rollout) DiscardAll() (Discarded, error) {
 		if dir.Instance != "" {
 			continue
 		}
-		// These plans belong to keys of the form PATH:WORKSPACE.
+		// Also discard the plans that were saved for the directory's workspaces, under keys of the form PATH:WORKSPACE.
 		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) {
 			keys = append(keys, stack.Key{Path: dir.Path, Instance: workspace})
 		}
@@ -115,7 +115,8 @@ func (r *Rollout) AbandonDestroy(keys []stack.Key) (warnings []string, err error
 	})
 }
 
-// voidPlans is [Rollout.removePlans] for plans that are no longer wanted. A server's run that waits for an override stays.
+// voidPlans is [Rollout.removePlans] for plans that are no longer wanted. It does not end a run on a server that is
+// waiting for a policy override.
 func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error) {
 	return r.removePlans(keys, (*runner.Stack).Void)
 }
@@ -127,7 +128,7 @@ func (r *Rollout) removePlans(keys []stack.Key, remove func(s *runner.Stack, fil
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
 		if err == nil {
-			j.Warnings = nil // drop the warnings about the stack's settings
+			j.Warnings = nil // drop the warnings about the stack's settings, to report only those of the removal
 			_, err = remove(j.Stack, "")
 			for _, warning := range j.Warnings {
 				warnings = append(warnings, k.String()+": "+warning)

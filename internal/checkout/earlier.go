@@ -39,7 +39,7 @@ func (j *Job) holdPlan(file string) *earlierPlan {
 	if e.backup, err = j.Stack.Plans.BackUp(file); err != nil {
 		return nil
 	}
-	var noSecrets input.Canaries // the apply checks the overrides for secrets
+	var noSecrets input.Canaries // no secrets to search for here, because the apply checks the overrides for secrets
 	if e.overrides, _ = j.readOverrides(ApplyOptions{File: file}, noSecrets); len(e.overrides) > 0 {
 		e.plan = j.Stack.Plans.CachedPlan(saved.Taken, r.Warrant.Binding)
 	}

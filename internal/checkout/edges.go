@@ -34,7 +34,7 @@ func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, pending prev
 		if r.record.isDestroy() {
 			first, second, key = reader, owner, d.To
 		}
-		_, outputsChange := pending[d.To.String()] // always false in a destroy
+		_, outputsChange := pending[d.To.String()] // a destroy has no pending outputs, so this is false there
 		switch {
 		case reader == nil:
 		case owner != nil && rollout.Unfinished(*first) && (outputsChange || rollout.Unfinished(*second)):

@@ -27,7 +27,8 @@ type footprint struct {
 	Lineage string      `json:"lineage,omitempty"`
 	Edited  bool        `json:"edited,omitempty"` // the state was edited after the plan, for example by an import
 
-	// Awaited stands for the inputs of the rollout's own plan, even if a separate plan of the stack has replaced that plan.
+	// Awaited is a digest of the inputs with which the last rollout planned the stack. It is kept even if a separate
+	// plan of the stack has replaced the rollout's plan.
 	Awaited inputsDigest `json:"awaited,omitzero"`
 
 	inventory.Objects

@@ -27,10 +27,11 @@ type Forecast struct {
 	mu     sync.Mutex
 	change approvalrule.Change
 
-	otherState bool // see NoteOtherState
+	otherState bool // a pull request would be planned with another state; see [Forecast.NoteOtherState]
 }
 
-// NewForecast returns nil unless a rule of the base concerns an affected stack. It reads nothing if the work tree has no rules.
+// NewForecast returns a Forecast, or nil if no approval rule of the base commit concerns an affected stack. It returns
+// nil at once if the work tree has no approval rules.
 func NewForecast(ctx context.Context, cfg repo.Config, base string) *Forecast {
 	if len(cfg.Settings.ApprovalRules.Value) == 0 {
 		return nil
@@ -60,7 +61,7 @@ func NewForecast(ctx context.Context, cfg repo.Config, base string) *Forecast {
 	return f
 }
 
-// readBase reads the base's rules, and the work tree's edits.
+// readBase reads the approval rules of the base commit, and the work tree's changes since that commit.
 func (f *Forecast) readBase(ctx context.Context, root string, base git.Base) error {
 	checkout, err := git.Open(ctx, root)
 	if err != nil {
@@ -95,7 +96,8 @@ func (f *Forecast) readBase(ctx context.Context, root string, base git.Base) err
 	return nil
 }
 
-// listEditedFiles leaves out the uncommitted new files that are not code, because plans leave such files behind.
+// listEditedFiles returns the changed files for evaluating approval rules. It leaves out uncommitted new files that are
+// not code, because plans leave such files behind.
 func listEditedFiles(names []string, before, committed, after fs.FS) (files []approvalrule.File) {
 	has := func(tree fs.FS, name string) bool { _, err := fs.Stat(tree, name); return err == nil }
 	for _, name := range names {
@@ -111,7 +113,7 @@ func listEditedFiles(names []string, before, committed, after fs.FS) (files []ap
 	return files
 }
 
-// observe takes the result of a stack's plan.
+// observe adds the result of a stack's plan to the forecast.
 func (f *Forecast) observe(j *Job, result PlanResult, failure error) {
 	if f == nil {
 		return

@@ -65,7 +65,9 @@ func (r *Rollout) blockSuccessors(keys []stack.Key, results map[string]*api.Stac
 	ordered := r.Repository.Graph.Ordered()
 	for _, k := range slices.Concat(stack.Waves(ordered, keys)...) {
 		result, g := results[k.String()], ordered
-		if !rollout.Unfinished(*result) { // a stack without changes is blocked only by a dependency, not by a mere ordering
+		// A stack without changes is blocked only by a real dependency, not by a stack that is merely ordered before
+		// it.
+		if !rollout.Unfinished(*result) {
 			g = r.Repository.Graph
 		}
 		for _, first := range g.Dependencies(k) {

@@ -128,7 +128,7 @@ func (d *Driver) concludeStack(r api.StackResult, err error) api.StackResult {
 // newID returns prefix and 32 random hexadecimal digits.
 func newID(prefix string) string {
 	var id [16]byte
-	_, _ = rand.Read(id[:]) // never fails
+	_, _ = rand.Read(id[:]) // rand.Read never fails
 	return prefix + hex.EncodeToString(id[:])
 }
 
@@ -196,7 +196,8 @@ func (j *Job) pathFromRoot(file string) string {
 // publishedReport returns the tool's diagnostics so far, without their values if the settings forbid publishing them.
 func (j *Job) publishedReport() diagnostic.Report {
 	if j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
-		return j.Stack.Report().WithoutValues() // the report becomes annotations and a job summary
+		// In GitHub Actions, the diagnostics are published as annotations and in the job summary.
+		return j.Stack.Report().WithoutValues()
 	}
 	return j.Stack.Report()
 }

@@ -20,9 +20,10 @@ const newestName = "newest.json"
 // it failed or has been applied, because an apply without arguments is then just as likely to be a mistake.
 type newestPlan struct {
 	Rollout string `json:"rollout"`
-	Outside bool   `json:"outside,omitempty"` // false once the user has returned to the rollout
-	Stack   string `json:"stack,omitempty"`   // the planned stack; "" if the command ended before it selected a stack
-	Saved   bool   `json:"saved,omitempty"`   // the plan was saved in the stack's default location
+	// Outside is set if the latest plan is outside the rollout; false again once the user has returned to the rollout.
+	Outside bool   `json:"outside,omitempty"`
+	Stack   string `json:"stack,omitempty"` // the planned stack; "" if the command ended before it selected a stack
+	Saved   bool   `json:"saved,omitempty"` // the plan was saved in the stack's default location
 }
 
 func writeNewest(root string, n newestPlan) error {
@@ -117,7 +118,7 @@ func (r *Rollout) FindAmbiguity(keys []stack.Key) (_ Ambiguity, found bool) {
 // FindAmbiguity reports whether an apply in the stack's directory would run a destructive plan of the last
 // rollout, although the user has since planned something else.
 func (j *Job) FindAmbiguity() (_ Ambiguity, found bool) {
-	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
 	newest, _ := readNewest(j.Config.Root, last)
 	a := newAmbiguity(j.Config.Root, newest)
 	if !newest.Outside {

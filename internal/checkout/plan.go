@@ -108,7 +108,8 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 		return
 	}
 	if rollout.CheckReplacement(before, p.Warrant) != nil {
-		// The rollout's apply reports that this plan cannot replace the rollout's plan.
+		// This plan cannot replace the plan in the last rollout. Record nothing; the rollout's apply reports the
+		// reason.
 		return
 	}
 	// The stack counts as planned even without changes, because only its apply lets its dependents continue.

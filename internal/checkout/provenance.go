@@ -131,7 +131,8 @@ func (p Provenance) readSecrets() (secrets input.Canaries, err error) {
 	return secrets, nil
 }
 
-// readBounds leaves unset bounds at zero, which selects the default.
+// readBounds parses the --bound flags, which limit the size of policy input. A limit that is not given stays zero,
+// which selects its default.
 func (p Provenance) readBounds() (input.Bounds, error) {
 	var b input.Bounds
 	for _, pair := range p.Bounds {

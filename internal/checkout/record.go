@@ -73,7 +73,8 @@ func Busy(root string) bool { return privatedir.IsLocked(root, lockName) }
 // otherwise returns nil. The only error is a failure of [lockRecord].
 func (j *Job) openOwnRecord() (*record, error) {
 	root := j.Config.Root
-	if _, err := LastRollout(root); err != nil { // check first, because locking would create the private directory
+	// Check that a rollout exists first, because taking the lock would create the private directory.
+	if _, err := LastRollout(root); err != nil {
 		return nil, nil
 	}
 	r, err := lockRecord(root)
@@ -90,7 +91,8 @@ func (j *Job) openOwnRecord() (*record, error) {
 // rolloutVersion returns the ID and version of the checkout's last rollout, if any.
 func (j *Job) rolloutVersion() (string, int) {
 	if j.record == nil {
-		last, _ := LastRollout(j.Config.Root) // without a last rollout, an apply replans the stack
+		// If the last rollout cannot be read, the empty version makes an apply replan the stack.
+		last, _ := LastRollout(j.Config.Root)
 		return last.ID, last.Version
 	}
 	j.record.mu.Lock()

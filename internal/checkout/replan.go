@@ -203,7 +203,7 @@ func (j *Job) decryptPreview(ctx context.Context, b api.Binding) (*plan.Plan, er
 		return j.Stack.Prepare(ctx)
 	})
 	if err == nil && p.Digest != b.Document {
-		// This happens, for example, if only the planned upstream outputs tell which values are sensitive.
+		// The digests can differ, for example, if only the planned upstream outputs tell which values are sensitive.
 		return nil, problem.New(api.Stale, "the encrypted preview of %s cannot be shown as it was planned", j.Key).WithHint(hint)
 	}
 	return p, err

@@ -33,7 +33,8 @@ type Rollout struct {
 	Parallel   int
 	Observer   Observer
 
-	// Hold is for a CI pipeline, whose apply runs in another checkout. It may be nil.
+	// Hold, which may be nil, lets a CI pipeline refuse planned stacks, because the pipeline's apply runs in another
+	// checkout.
 	Hold HoldFunc
 	// CheckStart returns the reason not to start the apply of another stack. It may be nil.
 	CheckStart func() error
@@ -149,8 +150,8 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	return out, errors.Join(reviewErr, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) }))
 }
 
-// newScheduler returns a scheduler for a task that sends its events to the observer. The events take the
-// rollout's details from out.
+// newScheduler returns a scheduler for a task. The scheduler sends its events to the observer, with the rollout's
+// details taken from out.
 func (r *Rollout) newScheduler(t task, out api.Rollout) *scheduler {
 	watch := func(e api.RolloutEvent) {
 		if e.Rollout != nil {

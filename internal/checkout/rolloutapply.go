@@ -51,8 +51,9 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 	return keys, nil
 }
 
-// selectPlanned returns the stacks that the patterns select for an apply. A pattern may also match stacks that the change
-// does not affect. So if a planned match has work left, the matches that need a plan and have none are left out.
+// selectPlanned returns the stacks that the patterns select for an apply. A pattern may also match stacks that the
+// change does not affect, and that therefore have no plan. Such stacks are left out if any matching stack has a plan
+// left to apply.
 func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
 	selected := map[stack.Key]bool{}
 	for _, pattern := range patterns {
@@ -86,8 +87,8 @@ func (r *Rollout) Incomplete() bool { return r.record.state.Incomplete }
 
 // PlannedSince returns the stacks whose saved plan is newer than the resumed rollout, and not part of it.
 func (r *Rollout) PlannedSince() []stack.Key {
-	// Created has only whole seconds. The modification time of the record's file is more precise, until the record
-	// is rewritten.
+	// Find out when the rollout began. Created has only whole seconds; the modification time of the record's file is
+	// more precise, unless the record has been rewritten since.
 	since, _ := time.Parse(time.RFC3339, r.record.state.Created)
 	since = since.Add(time.Second)
 	if info, err := os.Stat(r.record.filePath()); err == nil && info.ModTime().Before(since) {
@@ -199,7 +200,8 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 			return j.checkCurrent(ctx)
 		}
 		j.snapshot = snapshots[j.Key]
-		// An empty graph ignores the order, because the stacks that go first get a forecast of their own.
+		// Pass an empty graph, so that the forecast ignores the order. The stacks that must go first get a forecast of
+		// their own.
 		step, _, err := r.chooseStep(j, stack.Graph{}, start)
 		if err != nil || step != rollout.ApplySaved && step != rollout.ReplanSaved {
 			return err

@@ -71,7 +71,8 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 		if planned || st.Applies {
 			s.addJob(j)
 		}
-		// The apply refuses an ordinary plan in a destroy, and a destroy plan in an ordinary rollout.
+		// Skip a plan of the wrong kind: the apply refuses an ordinary plan in a destroy, and a destroy plan in an
+		// ordinary rollout.
 		if planned && rollout.Destroys(w) == st.DestroysAll {
 			jobs[st], warrants[st], destroys = j, w, destroys || w.Summary.Destroy > 0
 		}
@@ -80,8 +81,8 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 	for st, w := range warrants {
 		f := *s.footprintOf(st)
 		if f.Run != w.Run {
-			// The footprint describes another plan: an earlier release made this plan, or a later plan was saved to
-			// another file.
+			// Ignore a footprint (the record of a plan's state and objects) that describes another plan. Either an
+			// earlier release made this plan, or a later plan was saved to another file.
 			f = footprint{}
 		}
 		if f.Run == "" && destroys {
@@ -123,8 +124,9 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 		return err
 	}
 
-	// Two violations do not refuse a plan. After a failed preview, the reading stack already has the error, and the
-	// upstream's plan can still be applied by name. A former reader may be applied in the meantime, or by another job.
+	// Two kinds of violation do not refuse a plan. BrokenReader: the stack whose preview failed already has the error,
+	// and its upstream's plan can still be applied by name. FormerReader: the stack that used to read this one may be
+	// applied in the meantime, or by another job.
 	violations = slices.DeleteFunc(violations, func(v rollout.Violation) bool {
 		return v.Code == rollout.BrokenReader || v.Code == rollout.FormerReader
 	})
@@ -157,7 +159,7 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error) {
 	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
 	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
-	if len(pending) > 1 { // a single stack's apply starts with the same checks
+	if len(pending) > 1 { // skip the forecast for a single stack, whose apply starts with the same checks
 		r.addUnready(ctx, s, *t, pending)
 	}
 
@@ -248,7 +250,7 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 			err = j.Stack.VerifyPreviewAddress(ctx, w.Binding, variables.OfPlan(p))
 		}
 	} else {
-		uncached := p == nil // for example, another job of the pipeline made the plan
+		uncached := p == nil // the plan is not cached if, for example, another job of the pipeline made it
 		p, w.Binding, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
 		if err == nil && uncached {
 			j.Stack.Plans.CachePlan(p, w.Binding)
@@ -263,10 +265,10 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 // checkAlone runs the rollout check on the plan of a single-stack command. A plan that only adds objects can
 // harm no other stack, so it needs no scan of the repository.
 func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode settings.Mode) error {
-	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
 	if mode == settings.Plan {
-		last.FailedPreviews = nil     // the apply may name the stack, which overrides a failed preview
-		last.FormerDependencies = nil // the former readers may be applied before this stack
+		last.FailedPreviews = nil     // do not refuse the plan: its apply may name the stack, which overrides a failed preview
+		last.FormerDependencies = nil // do not refuse the plan: stacks that used to read this one may still be applied before it
 	}
 	if !rollout.AltersObjects(w.Summary) && !rollout.Destroys(w) && len(last.FailedPreviews)+len(last.FormerDependencies)+len(w.Binding.Moves) == 0 {
 		return nil
@@ -275,14 +277,15 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 	cfg := j.Config
 	cfg.Destroying = rollout.Destroys(w)
 	cfg.External.AddOptions(cfg.Root, j.driver.Options)
-	cfg.External.Defaults = cfg.Destroying // a reader may have been applied with a --var that this command lacks
+	// A stack that reads the destroyed stack may have been applied with a --var that this command lacks.
+	cfg.External.Defaults = cfg.Destroying
 	repository, err := repo.Load(ctx, cfg)
 	if err != nil {
 		return err
 	}
 
 	s := j.driver.newSurvey(repository, last, mode)
-	for _, other := range s.stacks { // only the rollout's apply finishes a move
+	for _, other := range s.stacks { // a single-stack apply cannot finish a move between stacks; only the rollout's apply can
 		other.Joins = mode == settings.Plan && (other.Joins || other.isPending() || rollout.AwaitsRelease(other.result))
 	}
 	st, f := s.addJob(j), readFootprint(cfg.Root, j.Key)

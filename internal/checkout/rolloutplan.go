@@ -35,7 +35,8 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	}
 	started := r.newRecord(kind)
 	checkReferences := r.Repository.CheckReferences
-	if r.Hold != nil { // Hold refuses just the stacks whose references name nothing, so only a cycle stops the whole plan
+	// In a pipeline, Hold refuses each stack that depends on a missing stack, so only a cycle stops the whole plan.
+	if r.Hold != nil {
 		checkReferences = r.Repository.Graph.CheckDeclaredCycles
 	}
 	if err := checkReferences(keys); err != nil {
@@ -52,7 +53,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	defer release()
 	warnings, err := r.voidPlans(r.pendingDestroys())
 	r.Repository.Warnings = append(r.Repository.Warnings, warnings...)
-	if err != nil { // the old record must stay, to guard the plans that remain
+	if err != nil { // keep the last rollout's record, which guards the destroy plans that could not be removed
 		return started, err
 	}
 	started.Stacks = rollout.NewSchedule(r.Repository.Graph, kind, keys).Results(api.StackSkipped)
@@ -103,7 +104,7 @@ type planner struct {
 	files    fs.FS
 	stacks   stack.Graph
 	owners   map[stack.State]stack.Key // the rollout's stacks, by the address of their state
-	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
+	provider *preview.Provider         // supplies planned upstream outputs to previews; nil in a destroy, where upstream stacks go last
 
 	mu       sync.Mutex
 	pending  preview.Pending
@@ -153,7 +154,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if err != nil && planned.Plan == nil && ctx.Err() == nil {
 		use = j.Stack.ClassifyOutputUse(reading, pending)
 		if upstream, reason := p.findDeferral(j, pending, use, err); reason != "" {
-			j.output.Reset() // the tool's advice does not fit a deferred stack; the output stays in the log
+			j.output.Reset() // hide the failed plan's output, whose advice does not fit a deferred stack; the log keeps it
 			j.warn(reason)
 			return p.deferStack(j, upstream)
 		}
@@ -192,7 +193,7 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 		return "", p.scannedReads(j.Key), p.checkUnitOrder(j)
 	}
 	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil {
-		// The plan itself reports a failure to find the tool.
+		// If the tool cannot be found, return no error here, because the plan reports it.
 		return "", reading, nil
 	}
 	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Work.ToolDir()); err != nil {
@@ -234,7 +235,8 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 	pending, dependencies := p.pending.ReadBy(reading), p.stacks.Dependencies(j.Key)
 	upstreams := p.passedUpstreams(j)
 	maps.Copy(pending, p.pending.Of(upstreams))
-	// Keep only the dependencies. Whether any other stack has been planned by now is a matter of chance.
+	// Keep only the planned outputs of the stack's dependencies. Whether any other stack has been planned by now is a
+	// matter of chance.
 	maps.DeleteFunc(pending, func(key string, _ preview.PendingStack) bool {
 		return !slices.ContainsFunc(dependencies, func(k stack.Key) bool { return k.String() == key })
 	})

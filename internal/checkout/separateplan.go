@@ -10,7 +10,7 @@ import (
 
 // This file decides whether a stack's separate plan can replace its plan in the rollout (docs/reference/rollouts.md#resuming).
 
-// An inputsDigest stands for the code, settings and variables of a plan. States and upstream outputs are
+// An inputsDigest is a salted digest of the code, settings and variables of a plan. States and upstream outputs are
 // left out, because the rollout itself changes them.
 type inputsDigest struct {
 	Salt   string `json:"salt"`
@@ -32,7 +32,7 @@ func (j *Job) findAwaitedInputs() inputsDigest {
 	if !j.standalone {
 		return inputsDigest{}
 	}
-	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
 	result, f := rollout.Find(&last, j.Key), readFootprint(j.Config.Root, j.Key)
 	needsCorrection := result.Denied > 0 || result.Apply != nil && result.Status == api.StackFailed
 	if f.Rollout != last.ID || !rollout.Unfinished(result) || needsCorrection {

@@ -43,7 +43,8 @@ func (d *Driver) ReadStatus(cfg repo.Config, last api.Rollout) Status {
 	return status
 }
 
-// describeReplacement returns a stack's result with the changes of its newer plan.
+// describeReplacement returns a stack's result in the last rollout, updated with the change counts of the newer saved
+// plan that has replaced the rollout's plan.
 func describeReplacement(last *api.Rollout, result api.StackResult, saved api.Warrant) api.StackResult {
 	result.Summary, result.At = &saved.Summary, saved.Created
 	result.OutputChanges = 0 // a warrant does not count changes to outputs

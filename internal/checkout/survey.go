@@ -91,7 +91,7 @@ func (st *surveyedStack) isPending() bool {
 func (s *survey) addJob(j *Job) *surveyedStack {
 	st := s.findStack(j.Key)
 	st.Applies = true
-	// A path alone names the directory's only instance.
+	// A directory path without an instance name also counts as naming the directory's only instance.
 	st.Named = slices.Contains(s.driver.Named, j.Key) || slices.Contains(s.driver.Named, stack.Key{Path: j.Key.Path})
 	st.SharesWith, st.IgnoreDependents = j.settings.SharesWith, s.driver.IgnoreDependents
 	if s.mode == settings.Apply && !s.driver.LossesReviewed { // at plan time, a suspected move is only a warning

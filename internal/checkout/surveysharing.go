@@ -107,7 +107,8 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 			st.Keeps = slices.DeleteFunc(st.Keeps, func(object string) bool { return slices.Contains(f.Forgotten, object) })
 			st.Keeps = append(st.Keeps, f.Imported...)
 			if st.Applies && !st.DestroysAll && st.isPending() && f.Run != st.result.Run {
-				// A destroy or a targeted plan has replaced the rollout's plan.
+				// A destroy plan or a targeted plan has replaced the rollout's plan, so read the stack's imports from
+				// its code.
 				st.MayImport = s.readImports(st.key)
 			}
 		case st.isPending() && s.last.Kind != api.RolloutDestroy:
@@ -117,7 +118,8 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 	s.addDeclaredImports()
 }
 
-// addNames adds the objects that only a plain name identifies, from the plans to apply and the other plans of the same rollout.
+// addNames records the objects that are identified only by a plain name. It takes them from the plans to apply and from
+// the other plans of the same rollout.
 func (s *survey) addNames() {
 	for _, st := range s.stacks {
 		if st.Applies || st.result.Status != "" && s.footprintOf(st).Rollout == s.last.ID {
@@ -157,7 +159,7 @@ func (s *survey) addDeclaredImports() {
 func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed map[string]string) []string {
 	destroys := func(k stack.Key) bool { return len(s.findStack(k).Destroys) > 0 }
 	if slices.ContainsFunc(s.repository.Graph.StateSharers(st.key), destroys) {
-		// A shared state would only show the destroying stack's own objects.
+		// Do not read a state that is shared with a destroying stack: it would only show that stack's own objects.
 		return nil
 	}
 

@@ -22,7 +22,7 @@ func (p *planner) passedUpstreams(j *Job) (keys []string) {
 		return p.stacks.InputSources(j.Key)
 	}
 	unit, err := j.Stack.Unit.Scan()
-	if err != nil { // the unit's plan reports the error
+	if err != nil { // ignore the error here, because the Terragrunt unit's plan reports it
 		return nil
 	}
 
@@ -45,7 +45,8 @@ func (j *Job) noteFormerInputs(ctx context.Context, o PlanOptions) {
 	switch {
 	case !j.Stack.IsUnit():
 	case o.verified != nil && o.verified.Unit != nil:
-		// A replan reuses the earlier list, because the comparison of the two plans includes their sensitive marks.
+		// A replan reuses the earlier plan's list of formerly secret inputs. The two plans are compared, and must mark
+		// the same values as sensitive.
 		j.Stack.UnitDetails.SetFormerInputs(o.verified.Unit.FormerInputs)
 	default:
 		j.Stack.UnitDetails.SetFormerInputs(j.Config.FormerSecretInputs(ctx, j.Key.Path))

@@ -49,7 +49,8 @@ func (s *survey) explain(violations []rollout.Violation) error {
 	return run.RefuseAs(err, notices)
 }
 
-// pipelineHint returns the way on in CI for a violation whose usual hint names a command, or "".
+// pipelineHint returns the hint to show in CI for a violation whose usual hint names a local command. It returns "" for
+// other violations.
 func pipelineHint(v rollout.Violation) string {
 	others := stack.Abbreviate(v.Others, rollout.NamesMax)
 	switch v.Code {
@@ -100,7 +101,8 @@ func (s *survey) dependentsHint(v rollout.Violation) string {
 	}
 
 	if _, listed := s.repository.Graph.Stack(s.stacks[v.Stack].key); !listed {
-		// The graph lacks the stack, so no rollout can include it.
+		// The stack is not in the dependency graph, so no rollout can include it, and its dependents must be destroyed
+		// one by one.
 		return "first destroy each of them, with assize plan --destroy KEY and assize apply KEY" + wayOn
 	}
 
@@ -158,7 +160,8 @@ func listBreakingUpstreams(r api.Rollout) []string {
 	return slices.Concat(slices.Collect(maps.Values(r.FailedPreviews))...)
 }
 
-// HeldByReaders returns the next step for a rollout that failed previews keep from being applied, or "".
+// HeldByReaders returns the hint for a rollout that cannot be applied because a dependent stack's preview failed
+// against the planned outputs of an unfinished stack. It returns "" for other rollouts.
 func HeldByReaders(r api.Rollout) string {
 	upstreams := listBreakingUpstreams(r)
 	for _, result := range r.Stacks {
@@ -172,7 +175,7 @@ func HeldByReaders(r api.Rollout) string {
 // AdviseAfterSeparatePlan returns the next step if a single stack's plan hides a problem that the last rollout
 // found in that stack, or "". Applying the stack by name would bypass the rollout's guards.
 func (j *Job) AdviseAfterSeparatePlan(p PlanResult) string {
-	last, _ := LastRollout(j.Config.Root) // without a last rollout, nothing is pending
+	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
 	own := rollout.Find(&last, j.Key)
 	if !rollout.Unfinished(own) || rollout.Destroys(p.Warrant) {
 		return ""

@@ -37,7 +37,7 @@ func (j *Job) FindPending(ctx context.Context, r *repo.Repository, h History, ke
 	slices.SortStableFunc(groups, func(a, b repo.BaseGroup) int { return cmp.Compare(ages[a.Commit], ages[b.Commit]) })
 	if len(groups) > 0 {
 		oldest = groups[len(groups)-1].Commit
-	} else { // compare anyway, to detect a sparse checkout or the deletion of the last stack
+	} else { // with no stack to compare, still compare commits, to detect a sparse checkout or the last stack's deletion
 		groups = []repo.BaseGroup{{Commit: cmp.Or(h.Base(""), j.Commit)}}
 	}
 
@@ -60,7 +60,7 @@ func (j *Job) findPredecessorBases(ctx context.Context, r *repo.Repository, h Hi
 		return nil, nil
 	}
 
-	missingDirs, ages := map[string][]string{}, map[string]int{} // by commit
+	missingDirs, ages := map[string][]string{}, map[string]int{} // both maps are keyed by commit
 	for _, key := range h.Record.Keys() {
 		k, err := stack.ParseKey(key)
 		commit := cmp.Or(h.Record.Of(key).Existed, h.Record.Started)
@@ -80,7 +80,7 @@ func (j *Job) findPredecessorBases(ctx context.Context, r *repo.Repository, h Hi
 
 	bases := map[stack.Key]string{}
 	for _, commit := range commits {
-		compared := *r // the job's own comparison stays
+		compared := *r // work on a copy, so that r keeps its comparison with the job's own base commit
 		if _, err := compared.Affected(ctx, commit); err != nil {
 			return nil, err
 		}

@@ -30,21 +30,22 @@ type Deletions struct {
 	Selects   func(key string) bool
 	PullState func(context.Context, repo.Config, stack.Key) ([]byte, error)
 
-	graphs map[string]stack.Graph // by commit
+	graphs map[string]stack.Graph // the dependency graphs of earlier commits, by commit
 }
 
 // Remains describes the state of a deleted stack.
 type Remains struct {
 	inventory.Contents
-	Err    error  // the state cannot be read
-	Keeper string // a stack that has taken the state over, or abandons it
+	Err    error  // the error from reading the state, or nil
+	Keeper string // another stack that has taken over the deleted stack's state, or that abandons that state
 	Taker  string // a stack that may take the resources with its pending apply
 	Rival  string // a new stack that may have the same state, but whose state cannot be read
 
 	HasNewStacks bool // a stack has been added with the deletion, or since
 }
 
-// AdviseMove returns the end of a warning about resources that a new stack may have been meant to keep, or "".
+// AdviseMove returns text to append to the warning about a deleted stack's resources: how to keep them if the stack was
+// only renamed. It returns "" if no stack was added.
 func (r Remains) AdviseMove() string {
 	if !r.HasNewStacks {
 		return ""
@@ -65,7 +66,7 @@ func (r Remains) String() string {
 // Review examines the deleted stacks that the job selects. It returns the stacks that need no entry in the record any
 // more, and a description of each stack that has left resources. branch lists the stacks that the job's branch applies.
 func (d *Deletions) Review(ctx context.Context, branch, accepted []string) (released, left []string, _ error) {
-	if len(d.Repository.Scan.Problems) > 0 { // a stack that cannot be read is not deleted
+	if len(d.Repository.Scan.Problems) > 0 { // a stack that cannot be read would look deleted, so examine nothing
 		return nil, nil, nil
 	}
 	for _, key := range d.History.ListMissing(branch) {
@@ -100,7 +101,8 @@ func (d *Deletions) Review(ctx context.Context, branch, accepted []string) (rele
 	return released, left, ctx.Err()
 }
 
-// keepCode returns the code that releases a deleted stack with its resources, until the stack is applied again.
+// keepCode returns the code that a user supplies to make the pipeline forget a deleted stack and leave its resources in
+// place. The code changes when the stack is applied again.
 func keepCode(key string, p rollout.StackProgress) string {
 	return fmt.Sprintf("keep-%.6x", sha256.Sum256([]byte(key+"\n"+p.Applied)))
 }
@@ -109,7 +111,8 @@ func discardHint(key string) string {
 	return "restore the stack and then that state, or discard the state with a manual run that sets recover, and stacks to " + key
 }
 
-// IsDeleted reports whether a former stack is gone, and not just left to another branch or out of the settings' selection.
+// IsDeleted reports whether a stack of an earlier commit was really deleted. It is false if another branch now applies
+// the stack, or if the settings merely no longer select it.
 func (d *Deletions) IsDeleted(k stack.Key) (bool, error) {
 	if _, exists := d.Repository.Graph.Stack(k); exists || d.Job.OtherBranch(k) != "" {
 		return false, nil
@@ -194,7 +197,8 @@ func (j *Job) CheckOutFormer(ctx context.Context, commit string) (f Former, err 
 	return f, nil
 }
 
-// Examine reads the state of a deleted stack with the files of former, unless another stack answers for that state.
+// Examine reads the state of a deleted stack, using its configuration in the earlier commit former. It does not read a
+// state that another stack has taken over.
 func (d *Deletions) Examine(ctx context.Context, former *repo.Repository, k stack.Key) Remains {
 	if remains, isMoved := d.findMove(k); isMoved {
 		return remains
@@ -220,7 +224,8 @@ func (d *Deletions) Examine(ctx context.Context, former *repo.Repository, k stac
 		return remains
 	}
 
-	// Only the lineage shows that a new stack has a copy of the state, or the state itself under an unknown address.
+	// Compare the state lineage of each new stack. Only the lineage shows that a new stack has a copy of the deleted
+	// stack's state, or the same state under an address that the scan does not know.
 	for _, s := range added {
 		own, err := d.pullOwnState(ctx, s.Key)
 		if err != nil && mayShareState(s, deleted) {
@@ -283,7 +288,8 @@ func (d *Deletions) pullFormerState(ctx context.Context, former *repo.Repository
 	return state, err
 }
 
-// findFileOutOfReach returns the file of a local state if its relative path leads elsewhere in another work tree, or "".
+// findFileOutOfReach returns the path of a local backend's state file if the same relative path names a different file
+// in the former work tree. Otherwise it returns "".
 func (d *Deletions) findFileOutOfReach(former *repo.Repository, state stack.State) string {
 	if state.Type != "local" || state.ID == "" {
 		return ""

@@ -101,7 +101,8 @@ func (r Remains) checkUnclaimed(k stack.Key) error {
 	return nil
 }
 
-// checkReaders refuses a destroy while a remaining stack reads the deleted one, or is not yet applied without that read.
+// checkReaders refuses to destroy a deleted stack while a remaining stack still reads its state, or while the change
+// that removes such a read is not applied yet.
 func (d *Deletions) checkReaders(former stack.Graph, deleted stack.Stack) error {
 	dependents := former.Dependents(deleted.Key)
 	for _, k := range d.Repository.Keys() {
@@ -127,7 +128,7 @@ func (d *Deletions) checkDeletedDependents(ctx context.Context, keys []stack.Key
 			continue
 		}
 		commit, unknown := d.FindLastCommit(ctx, k)
-		if unknown != nil { // without its last commit, no run could destroy that stack first
+		if unknown != nil { // skip a deleted stack whose last commit is unknown, because no run could destroy it first
 			continue
 		}
 		for _, dependency := range d.graphs[commit].Dependencies(k) {

@@ -8,7 +8,7 @@ import (
 	"filippo.io/age"
 )
 
-const workFactor = 14 // of scrypt; a long, random key needs little
+const workFactor = 14 // scrypt's work factor; a low one is enough, because the key is long and random
 
 // encrypt compresses and encrypts the output of write.
 func encrypt(out io.Writer, key string, write func(io.Writer) error) error {

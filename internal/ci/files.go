@@ -14,7 +14,8 @@ const OutputDir = ".assize-ci"
 // Stamps identify the versions of a checkout's files by size and time.
 type Stamps map[string][2]int64
 
-// StampFiles lists the files below dir, without the working directories that an apply makes for itself.
+// StampFiles returns the size and modification time of each file below dir. It skips .git and working directories such
+// as .terraform, which an apply creates for itself.
 func StampFiles(checkout fs.FS, dir string) (Stamps, error) {
 	stamps := Stamps{}
 	err := fs.WalkDir(checkout, dir, func(name string, entry fs.DirEntry, err error) error {

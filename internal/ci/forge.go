@@ -31,11 +31,13 @@ type Forge struct {
 	Token                 string // "" if the job cannot comment
 }
 
-// A dialect has one forge's paths below a repository.
+// A dialect holds the API paths of one forge (GitHub or GitLab), relative to a repository's path.
 type dialect struct {
 	pull, comments, pullsOfCommit string
-	editMethod, comment           string // the path takes the pull request and the comment
-	jobUser                       string // the author of comments made with a job's own token
+	// editMethod and comment are the HTTP method and path that edit a comment; the path takes the pull request and the
+	// comment's ID.
+	editMethod, comment string
+	jobUser             string // the author of comments made with a job's own token
 }
 
 var dialects = map[string]dialect{
@@ -44,7 +46,7 @@ var dialects = map[string]dialect{
 	gitLab: {"/merge_requests/%d", "/merge_requests/%d/notes", "/repository/commits/%s/merge_requests", http.MethodPut, "/merge_requests/%d/notes/%d", ""},
 }
 
-// Each of these types has GitHub's and Gitea's fields first, and then GitLab's.
+// These types decode the responses of several forges. Each lists GitHub's and Gitea's fields first, and then GitLab's.
 type (
 	user struct{ Login, Username string }
 	note struct {
@@ -126,7 +128,7 @@ func (f Forge) MergedBy(ctx context.Context, commits []string) (numbers []int, _
 func (f Forge) listComments(ctx context.Context, number int) (_ []note, self string, _ error) {
 	d := dialects[f.Kind]
 	var u user
-	// The forge refuses this request for a job's own token, which belongs to no user.
+	// Ignore a refusal: the forge refuses to name the user of a CI job's own token, which belongs to no user.
 	if err := f.callAPI(ctx, http.MethodGet, "/user", nil, &u); err != nil && problem.Code(err) != api.Refused {
 		return nil, "", err
 	}
@@ -134,7 +136,7 @@ func (f Forge) listComments(ctx context.Context, number int) (_ []note, self str
 	const pageSize = 100
 	notes, err := forgehttp.List(func(page int) (items []note, more bool, err error) {
 		err = f.callAPI(ctx, http.MethodGet, f.repositoryPath(d.comments+"?per_page=%d&page=%d", number, pageSize, page), nil, &items)
-		return items, len(items) == pageSize && f.Kind != gitea, err // Gitea sends all at once
+		return items, len(items) == pageSize && f.Kind != gitea, err // Gitea returns all comments in one page
 	})
 	return notes, cmp.Or(u.name(), d.jobUser), err
 }

@@ -16,7 +16,7 @@ import (
 
 // HoldOptions are the user's choices about the stacks that a pipeline holds.
 type HoldOptions struct {
-	RequireReview   bool     // commits without a record count as unreviewed
+	RequireReview   bool     // commits without a record of a pull request's plan count as unreviewed
 	Accepted        []string // see [shown.AcceptCode]
 	AllowLocalState bool
 }
@@ -35,7 +35,8 @@ type Holds struct {
 	Notes []string // notes about the differences from the reviews that cause no hold
 }
 
-// Check returns the reason to hold a planned stack, or nil. declared lists the stack's variables; see [ListStored].
+// Check returns the reason why the pipeline must not apply a planned stack, or nil. declared lists the stack's
+// variables; see [ListStored].
 func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, state stack.State, changes []shown.Change, declared []string) error {
 	former := stack.Key{Path: h.Repository.FormerDirs[k.Path], Instance: k.Instance}
 	for _, key := range []string{k.String(), former.String()} {
@@ -93,7 +94,8 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	return nil
 }
 
-// checkReviewed holds a stack for its unreviewed losses. Its hint repeats variablesCode, which the next run needs too.
+// checkReviewed holds back a stack whose plan destroys objects that no merged pull request showed. The hint repeats
+// variablesCode, the accept code for changed variables, because the next run needs that code too.
 func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.Change, needsRecord bool, variablesCode string) error {
 	if len(changes) == 0 {
 		return nil
@@ -141,7 +143,8 @@ func listChanges(changes []shown.Change) string {
 	return stack.Abbreviate(texts, 10)
 }
 
-// DescribeLocalState warns of a stack that will be held for the state that its configuration names, or returns "".
+// DescribeLocalState returns a warning that a stack will not be applied because its state would not outlive the CI job.
+// It returns "" for other stacks.
 func (j *Job) DescribeLocalState(g stack.Graph, k stack.Key) string {
 	s, _ := g.Stack(k)
 	if err := j.checkStateOutlives(s.State); err != nil {
@@ -150,7 +153,8 @@ func (j *Job) DescribeLocalState(g stack.Graph, k stack.Key) string {
 	return ""
 }
 
-// checkStateOutlives refuses a state that is a file in the job's clone, or anywhere on a disposable runner.
+// checkStateOutlives refuses a local state file that would be lost when the job ends: one in the job's clone, or
+// anywhere on a disposable runner.
 func (j *Job) checkStateOutlives(state stack.State) error {
 	if state.Type != "local" {
 		return nil

@@ -20,7 +20,8 @@ func (h *Holds) checkVariables(ctx context.Context, k stack.Key, declared []stri
 		return "", nil
 	}
 	base := h.History.Base(k.String())
-	reviews, _ := h.Reviews.VariablesSince(ctx, base) // the comparison of the changes reports an unreadable forge
+	// If the forge cannot be read, the check of the reviewed changes reports that.
+	reviews, _ := h.Reviews.VariablesSince(ctx, base)
 	difference := shown.CompareVariables(reviews, k.String(), declared, h.Variables.Names())
 	text := describeDifference(difference)
 	if text == "" {

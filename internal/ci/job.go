@@ -37,7 +37,7 @@ var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-(\d+)-\w+$`)
 type Job struct {
 	Branch  string // the branch that the job applies
 	Target  string // the branch into which the job's change is to be merged
-	Stacked bool   // Target is not the branch that is applied
+	Stacked bool   // the pull request targets another branch than the one that pipelines apply
 
 	ByHand bool // a person started the job's pipeline
 
@@ -57,11 +57,11 @@ type Job struct {
 
 	disposable    bool // the runner is known to end with the job
 	defaultBranch string
-	pushed        string // the job's own branch, if it is applied only when the branches setting lists it
+	pushed        string // the pushed branch, which the job applies only if the branches setting lists it
 	branches      []settings.Branch
 }
 
-// Detect completes the facts that flags have not given.
+// Detect fills in the job's fields that flags have not set, from the CI service's environment.
 func (j *Job) Detect(getenv func(string) string) error {
 	e, err := git.ReadEvent(getenv)
 	if err != nil {
@@ -82,7 +82,7 @@ func (j *Job) Detect(getenv func(string) string) error {
 		j.Branch = applies
 	case queued != nil:
 		j.Branch, j.Target = "", queued[1]
-	default: // another branch or a tag
+	default: // a push of a tag, or of a branch that is not applied
 		j.Branch, j.Target, j.pushed = "", applies, e.Branch
 	}
 	if e.InTrain {

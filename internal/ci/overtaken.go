@@ -86,7 +86,8 @@ func (j *Job) isRetired(ctx context.Context, r *repo.Repository, k stack.Key) (b
 	return len(tip.Scan.Problems) == 0 && !mayHaveSuccessor(r, tip, k), nil
 }
 
-// scanCommit returns the stacks of another commit. Their files are gone when it returns.
+// scanCommit scans another commit in a temporary work tree, and returns its stacks. The work tree is removed before
+// scanCommit returns.
 func (j *Job) scanCommit(ctx context.Context, commit string) (*repo.Repository, error) {
 	top, remove, err := j.Checkout.AddWorkTree(ctx, commit)
 	if err != nil {
@@ -104,7 +105,8 @@ func (j *Job) openWorkTree(ctx context.Context, top string) (*repo.Repository, e
 	return repo.Open(ctx, dir)
 }
 
-// checkStillDeleted refuses a destroy of deleted stacks if the branch may have restored, continued or used one since its plan.
+// checkStillDeleted refuses to destroy deleted stacks if, since the plan, a newer commit of the branch may have
+// restored one of them, taken over its state or started to use it.
 func (j *Job) checkStillDeleted(ctx context.Context, w rollout.PipelineWork) error {
 	if j.Tip == j.Commit {
 		return nil

@@ -39,14 +39,16 @@ type Manifest struct {
 	Rollout v1.Rollout             `json:"rollout"`
 
 	Work      rollout.PipelineWork `json:"work"`
-	Selection string               `json:"selection"` // see [Job]
+	Selection string               `json:"selection"` // the plan job's stack selection; see [Job]
 	Named     []stack.Key          `json:"named"`     // the stacks that a manual run names
 
-	Withheld []string `json:"withheld,omitempty"` // see [SecretSearch]; the apply job may lack these variables
-	Left     []string `json:"left,omitempty"`     // describes each deleted stack that has or may have resources
+	// Withheld holds the secret values that the plans contain (see [SecretSearch]). The apply job must mask them, and
+	// may lack the variables that they came from.
+	Withheld []string `json:"withheld,omitempty"`
+	Left     []string `json:"left,omitempty"` // describes each deleted stack that has or may have resources
 }
 
-// LacksWork reports whether an earlier release wrote the manifest.
+// LacksWork reports whether the manifest is in the format of an earlier release, which has no Work field.
 func (m Manifest) LacksWork() bool { return m.Format == 1 }
 
 // InferWork fills in Work for a manifest that an earlier release wrote. The job of such a manifest selected all stacks,

@@ -24,7 +24,8 @@ func (j *Job) ReadQueue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The ref of a merged entry is deleted, so the branch must be read after the refs.
+	// Fetch the branch after listing the queue's refs. The forge deletes an entry's ref when it merges the entry, so
+	// the opposite order could miss that entry.
 	if j.Tip, err = j.Checkout.FetchBranch(ctx, j.Target); err != nil {
 		return err
 	}
@@ -50,8 +51,8 @@ func (j *Job) ReadQueue(ctx context.Context) error {
 	return nil
 }
 
-// readQueued returns the changes of a stack that the queued pull requests have shown. recorded
-// reports that each of them has a record.
+// readQueued returns the changes to a stack that the pull requests in the merge queue have shown for review. recorded
+// is true if every one of those pull requests has a record of its plan.
 func (r *Reviews) readQueued(ctx context.Context, k stack.Key, commits []string) (changes []shown.Change, recorded bool, _ error) {
 	recorded = true
 	for _, number := range r.job.Queued {
@@ -67,7 +68,8 @@ func (r *Reviews) readQueued(ctx context.Context, k stack.Key, commits []string)
 	return changes, recorded, nil
 }
 
-// CheckQueued returns an error if the plan of a queued job loses an object that no review showed.
+// CheckQueued returns an error if the plan of a merge queue job destroys an object whose destruction no pull request
+// showed for review.
 func (h *Holds) CheckQueued(ctx context.Context, k stack.Key, result api.StackResult, changes []shown.Change) error {
 	if !slices.ContainsFunc(changes, shown.Change.IsLoss) {
 		return nil

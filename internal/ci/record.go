@@ -19,7 +19,8 @@ import (
 // pushAttempts allows for the jobs of other environments, which write the same record.
 const pushAttempts = 5
 
-// recordRef is one path segment for each branch and directory, so that no two refs conflict.
+// recordRef returns the Git ref that stores which commits the branch has applied. The branch and directory are escaped
+// into one path segment, so that no two refs conflict.
 func (j *Job) recordRef() string {
 	name := cmp.Or(j.Branch, j.Target)
 	if j.Dir != "." {
@@ -45,7 +46,7 @@ func (j *Job) ReadHistory(ctx context.Context) (h History, err error) {
 			WithHint("run the job again; if the record is damaged, delete that ref, and every stack is planned")
 	}
 
-	// The record may name a commit that was pushed after the first fetch.
+	// Fetch the branch again, because the record may name a commit that was pushed after the first fetch.
 	tip, err := j.Checkout.FetchBranch(ctx, cmp.Or(j.Branch, j.Target))
 	if err != nil {
 		return h, err
@@ -75,7 +76,8 @@ func (j *Job) UpdateRecord(ctx context.Context, h *History, next func() (rollout
 		if err != nil {
 			return err
 		}
-		// Two attempts of a job must never make the same commit, which both could push.
+		// Add a random field. Otherwise two attempts of a job could make the identical commit, and both pushes would
+		// succeed.
 		text, err := json.Marshal(struct {
 			rollout.PipelineRecord
 			Attempt string `json:"attempt"`

@@ -24,7 +24,7 @@ import (
 type Report struct {
 	v1.Rollout
 	Verdicts   map[string][]api.Verdict  // by stack
-	Shown      map[string][]shown.Change // by stack
+	Shown      map[string][]shown.Change // the changes that the job shows for review, by stack
 	Variables  shown.Variables
 	HasNotices bool // a change is not planned, which deserves a comment even without stacks
 }
@@ -70,7 +70,8 @@ func (j *Job) WriteReports(dir string, r Report) error {
 	return err
 }
 
-// qualityIssue places a finding at the line that a scanner gives, or else at its stack.
+// qualityIssue returns a finding as an entry of GitLab's code quality report. The entry points at the line that a
+// scanner gives, or else at the stack's directory.
 func (j *Job) qualityIssue(key string, v api.Verdict, f api.Finding) map[string]any {
 	severity := "minor"
 	if f.Excepted {
@@ -108,7 +109,7 @@ const markerStart = "<!-- assize:ci "
 func (j *Job) Comment(ctx context.Context, r Report) error {
 	switch {
 	case j.Forge.Token == "":
-	case len(j.Queued) > 0: // the comment keeps the plan that was reviewed
+	case len(j.Queued) > 0: // in a merge queue, do not comment, so that the existing comment keeps the plan that was reviewed
 	case j.PullRequest != 0:
 		return j.commentOnProposal(ctx, r)
 	case j.Branch != "":
@@ -117,17 +118,19 @@ func (j *Job) Comment(ctx context.Context, r Report) error {
 	return nil
 }
 
-// commentOnProposal keeps one comment up to date, with the record of the changes that it shows.
+// commentOnProposal keeps one comment on the open pull request up to date. The comment includes a hidden record of the
+// changes that it shows.
 func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 	p, err := j.Forge.readPull(ctx, j.PullRequest)
-	if err != nil || p.isMerged() { // a plan after the merge was not reviewed
+	// Do not comment on a merged pull request, because a plan made after the merge was not reviewed.
+	if err != nil || p.isMerged() {
 		return err
 	}
 	current := p.head() == j.Head
 	if j.Head == "" {
 		current, err = j.Checkout.Contains(ctx, j.Commit, p.head())
 	}
-	if !current { // a newer job has the comment
+	if !current { // the pull request has a newer commit, whose job writes the comment
 		return err
 	}
 
@@ -138,7 +141,8 @@ func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 	return j.saveComment(ctx, j.PullRequest, "", record+"\n", r)
 }
 
-// commentOnMerges writes a comment for each commit that is applied, so that the reviewed plan and any failure stay.
+// commentOnMerges comments on the merged pull requests that the job applies. Each applied commit gets a new comment, so
+// that the comments with the reviewed plan and any earlier failure are not overwritten.
 func (j *Job) commentOnMerges(ctx context.Context, r Report) error {
 	commits, err := j.commitsSince(ctx, r.BaseCommit, caughtUpMax)
 	if err != nil {

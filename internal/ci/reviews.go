@@ -34,16 +34,17 @@ func (j *Job) NewReviews(r *repo.Repository) *Reviews {
 	}
 }
 
-// Since returns the changes of a stack that the pull requests merged after base, or queued with the job,
-// have shown. recorded reports that there is a record, and that no commit without one affects the stack.
+// Since returns the changes to a stack that were shown for review by the pull requests merged after base, or queued
+// with the job. recorded is true if a record of such a plan exists, and no commit without a record affects the stack.
 func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes []shown.Change, recorded bool, _ error) {
 	commits, err := r.readSince(ctx, base)
 	if err != nil || r.job.Forge.Token == "" {
 		return nil, false, err
 	}
 
-	// A pull request's plan includes the unapplied merges before it, so it withdraws the losses that it
-	// no longer shows. It may lack a replacement that an unapplied dependency causes.
+	// A later pull request's plan includes the unapplied merges before it, so a destroy that it no longer shows stops
+	// counting as reviewed. A replacement still counts if the stack has dependencies, because the later plan may lack a
+	// replacement that an unapplied dependency causes.
 	var bases []string
 	var unrecorded, superseded bool
 	independent := len(r.repository.Graph.Dependencies(k)) == 0
@@ -162,7 +163,8 @@ func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Reco
 	}
 
 	for _, n := range notes {
-		// Later lines hold users' text.
+		// Read only the comment's first two lines, the marker and the record, because later lines hold text that users
+		// control.
 		marker, rest, _ := strings.Cut(n.Body, "\n")
 		line, _, _ := strings.Cut(rest, "\n")
 		if n.author() != self || !strings.HasPrefix(marker, markerStart) {
@@ -173,7 +175,8 @@ func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Reco
 			return nil, fmt.Errorf("the record in comment %d is damaged: %w", n.ID, err)
 		}
 		if record.Head != p.head() || record.Target != cmp.Or(j.Branch, j.Target) {
-			record.Stacks, record.Variables = nil, shown.Variables{} // it shows something other than what was merged
+			// Ignore the record's contents, because it is for another commit or target branch than the merge.
+			record.Stacks, record.Variables = nil, shown.Variables{}
 		}
 		if found && record.Dir == j.Dir {
 			records = append(records, record)

@@ -26,7 +26,7 @@ func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
 	add("drift.schedule", root.Drift.Schedule.Value != "")
 
 	for _, k := range keys {
-		own, _ := cfg.Declared(k) // the stack's plan reports the error
+		own, _ := cfg.Declared(k) // invalid settings are reported by the stack's plan
 		names = append(names, root.UnenforcedFor(own)...)
 		add("plan.require_approval", own.Requirements.PlanApproval.Value)
 		add("plan.require_comment", own.Requirements.PlanComment.Value)

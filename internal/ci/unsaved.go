@@ -22,7 +22,7 @@ import (
 type UnsavedStates struct {
 	Job     *Job
 	History *History
-	Key     string // see [PlanFile]
+	Key     string // the encryption key, the same as for a [PlanFile]
 	Dir     string // the directory for a second copy of each state, in case the push fails
 }
 
@@ -41,9 +41,11 @@ func (j *Job) RecoverHint(key string) string {
 	return "restore it with a manual run that sets recover, and stacks to " + key + " (`" + line + "`); then run the pipeline again"
 }
 
-// Keep stores a file that a rollout has left in a stack's directory, and holds the stack.
+// Keep stores a state file that the tool could not write to its backend and left in a stack's directory, and puts the
+// stack on hold.
 func (u UnsavedStates) Keep(ctx context.Context, rolloutID, key, file string) error {
-	id := fmt.Sprintf("%.8x", sha256.Sum256([]byte(rolloutID+file))) // the instances of a directory see the same files
+	// Derive the ID from the file and not the stack, because all instances of a directory see the same files.
+	id := fmt.Sprintf("%.8x", sha256.Sum256([]byte(rolloutID+file)))
 	stored := u.store(ctx, id, file)
 	held := u.Job.UpdateRecord(ctx, u.History, func() (rollout.PipelineRecord, error) {
 		return u.History.Record.Edit([]string{key}, func(p *rollout.StackProgress) {
@@ -99,8 +101,8 @@ func (u UnsavedStates) Read(ctx context.Context, key string) (map[string][]byte,
 	return states, nil
 }
 
-// Choose returns the ID of the state that continues a stack's current one, or "" if that is uncertain.
-// The tool does not say which instance of a directory has left a file.
+// Choose returns the ID of the unsaved state that is a later version of a stack's current state, or "" if that is
+// uncertain. There may be several, because the tool does not say which instance of a directory has left a state file.
 func (u UnsavedStates) Choose(states map[string][]byte, current []byte) string {
 	lineage := lineageOf(current)
 	var found []string

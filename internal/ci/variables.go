@@ -70,8 +70,8 @@ func ListStored(m *rootmodule.Module) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return m.Variables[name].Ephemeral })
 }
 
-// PossibleSecrets returns all values, and the members of stored secrets. Comments and reports omit them
-// until the configuration is read.
+// PossibleSecrets returns the values of all input variables, and the parts of those that are stored as secrets.
+// Comments and reports omit all of them until the configuration shows which are not secret.
 func (v Variables) PossibleSecrets() secret.Catalog {
 	texts := slices.Collect(maps.Values(v.values))
 	for _, members := range v.members {
@@ -117,8 +117,9 @@ func (v Variables) ExceptPlain(possible secret.Catalog, modules iter.Seq[*rootmo
 	})
 }
 
-// StoredSecrets returns the withheld texts that a login has exported from the CI service's secrets, and their members.
-// Assize masks them in the job's log itself, because GitLab masks only whole values, and only those of one word.
+// StoredSecrets returns the values in withheld that `assize ci login` has exported from the CI service's secrets, and
+// their parts, such as the strings in a map. Assize masks them in the job's log itself, because GitLab masks only whole
+// values of one word.
 func (v Variables) StoredSecrets(withheld secret.Catalog) []string {
 	stored := map[string]bool{}
 	for name, members := range v.members {
@@ -170,9 +171,9 @@ func ExceptStackNames(possible secret.Catalog, keys []string) secret.Catalog {
 	return possible.Except(func(value string) bool { return names[value] }).Keeping(keys)
 }
 
-// A SecretSearch collects the possible secrets that occur in a job's plans. The plan file has these
-// anyway, and must not gain others, such as the value of an ephemeral variable.
-// It is safe for concurrent use.
+// A SecretSearch collects the possible secrets that occur in a job's plans. Only those may be listed in the plan file,
+// which contains them anyway; it must not gain others, such as the value of an ephemeral variable. It is safe for
+// concurrent use.
 type SecretSearch struct {
 	mu      sync.Mutex
 	missing []string
@@ -184,7 +185,7 @@ func NewSecretSearch(possible secret.Catalog) *SecretSearch {
 	return &SecretSearch{missing: possible.Texts()}
 }
 
-// ScanPlan looks in a plan's JSON for the values that no earlier plan had.
+// ScanPlan searches a plan's JSON for the secret values that have not been found in an earlier plan.
 func (s *SecretSearch) ScanPlan(planJSON []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

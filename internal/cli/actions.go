@@ -26,7 +26,7 @@ func summaryPath() string {
 
 // appendSummary adds Markdown to the job summary, if there is one, and links its references to the manual.
 func (g *globals) appendSummary(markdown string) error {
-	const linksMax = 4 << 10 // bytes
+	const linksMax = 4 << 10 // the number of bytes by which the links may lengthen the text
 	return appendStepFile(summaryVariable, "%s", g.ManualSite().LinkMarkdown(markdown, len(markdown)+linksMax))
 }
 
@@ -63,7 +63,7 @@ func (g *globals) handOn(e *repo.Repository, a api.Affected) error {
 	}
 	path := os.Getenv("GITHUB_OUTPUT")
 	if path == "" || len(problems) > 0 {
-		return nil // a partial matrix would silently skip stacks
+		return nil // after a scan problem, write no job matrix, because a partial one would silently skip stacks
 	}
 	if n := len(a.Stacks); n > graph.MatrixMax {
 		report.Problem(g.Err, "warning", "the matrix has "+page.Plural(n, "job")+", but GitHub Actions allows at most "+strconv.Itoa(graph.MatrixMax)+"; split it by wave")

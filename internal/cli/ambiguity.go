@@ -31,7 +31,7 @@ func (g *globals) chooseApply(ctx context.Context, a checkout.Ambiguity, dir, ro
 
 	if g.CanPrompt() && g.tool.Enabled("-input", true) {
 		fmt.Fprintf(g.Err, "assize: %s.\n%s: ", page.Visible(situation), page.Visible(question))
-		answer, _ := g.ReadLine(ctx, false) // a failure is no answer
+		answer, _ := g.ReadLine(ctx, false) // treat a read error as no answer
 		switch answer = strings.TrimSpace(answer); {
 		case answer == "rollout":
 			return false, nil

@@ -180,7 +180,7 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 		err = explainNoPlan(j, err)
 	}
 	err = o.explainOverrides(renderAction(problem.Apply, o.command, err))
-	if isDenial(err) { // a denial becomes a bare exit code below, so print its links now
+	if isDenial(err) { // the error of a policy denial is reduced to an exit code below, so print its links now
 		g.printRefusalLinks(err)
 	}
 	return result, asExitCode(err)

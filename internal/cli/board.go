@@ -79,7 +79,7 @@ func (b *board) showEvent(e api.RolloutEvent) {
 	case b.json:
 		b.recordWriteError(page.JSONLine(b.out, e))
 	case b.screen != nil:
-		b.known.Add(e) // there may be thousands a second; the next tick shows it
+		b.known.Add(e) // do not redraw yet: there may be thousands of events a second, and the next tick shows this one
 	default:
 		b.recordWriteError(b.known.Line(b.out, e, b.look))
 	}

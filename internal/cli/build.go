@@ -100,7 +100,7 @@ func runBuild(g *globals, o buildOptions, path string) error {
 	return nil
 }
 
-// isOwnBundle reports whether this command wrote data.
+// isOwnBundle reports whether data is a policy bundle that `assize policy build` wrote.
 func isOwnBundle(data []byte) bool {
 	_, b, err := bundle.Open(data)
 	return err == nil && b.Format != ""

@@ -22,12 +22,12 @@ import (
 
 // A stackSelection is the stack selection given on the command line.
 type stackSelection struct {
-	dir      string   // -C
+	dir      string   // the value of the -C flag
 	args     []string // keys of stacks, and patterns of keys
 	skip     []string // the keys and patterns of --skip
 	all      bool
 	base     string
-	changed  bool // --affected
+	changed  bool // the value of --affected
 	parallel int
 	deployed bool                   // also consider a directory that only its local state makes a stack
 	destroys func(root string) bool // reports whether the command destroys; may be nil
@@ -66,7 +66,7 @@ func (c stackSelection) commandArgs() string {
 	return args
 }
 
-// namedKeys returns the arguments that are keys.
+// namedKeys returns the command's arguments that are exact stack keys, not patterns.
 func (c stackSelection) namedKeys() (keys []stack.Key) {
 	for _, arg := range c.args {
 		if k, err := stack.ParseKey(arg); err == nil && !stack.IsPattern(arg) && !c.unnamed {
@@ -103,8 +103,8 @@ func holdsConfiguration(dir string) bool {
 		slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && tfconfig.IsConfiguration(e.Name()) })
 }
 
-// includeDeployed makes a stack of the current or named directory if it has a local state.
-// plan and apply work there without a backend block, so drift and destroy must too.
+// includeDeployed treats the current or named directory as a stack if it has a local state. The commands plan and apply
+// work in such a directory without a backend block, so drift and destroy must too.
 func (c stackSelection) includeDeployed(cfg repo.Config) {
 	stackDir, err := cfg.RelativeDir(c.dir)
 	if len(c.args) == 1 {
@@ -153,7 +153,7 @@ func (c stackSelection) validate() error {
 	return nil
 }
 
-// toPlan returns all stacks, the named ones, or the affected ones. [globals.narrow] follows it.
+// toPlan returns all stacks, the named ones, or the affected ones. The caller then filters them with [globals.narrow].
 func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack.Key, error) {
 	switch {
 	case c.all:

@@ -35,13 +35,13 @@ type ciCommand struct {
 	g      *globals
 	choice stackSelection
 	job    ci.Job
-	out    string // directory
+	out    string // the directory for the job's output files
 	plans  ci.PlanFile
 	folder string // the working directory, relative to assize.yaml
-	stacks string // the stacks input of a manual run
+	stacks string // the value of the pipeline input "stacks" in a manual run
 	holds  ci.HoldOptions
 	report ci.Report
-	silent bool // the comment belongs to another job
+	silent bool // write no pull request comment, because another job owns the comment
 
 	applyCommand string // the command that applies the plans of this job
 	nextStep     string // the advice after a failure that neither a fix nor another pipeline would resolve
@@ -84,7 +84,7 @@ func (c *ciCommand) addJobFlags(cmd *cobra.Command) {
 	flags.StringVar(&j.Forge.Repository, "repository", "", "`PATH` of the repository on the forge")
 }
 
-// run does a job's work and reports its outcome. failed is the verdict after an error.
+// run does a CI job's work and reports its outcome. failed is the verdict text to report if work returns an error.
 func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Context) error) error {
 	if err := c.choice.validate(); err != nil {
 		return err
@@ -124,7 +124,7 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 	c.variables = ci.ReadVariables(os.Environ())
 	c.withheld = c.variables.PossibleSecrets()
 	c.plans = ci.PlanFile{Path: filepath.Join(c.out, ci.PlansName), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
-	// Providers and hooks inherit the environment.
+	// Remove the plan key and the forge token from the environment, which providers and hooks would inherit.
 	if err := errors.Join(os.Unsetenv(ci.KeyVariable), os.Unsetenv(ci.TokenVariable), os.MkdirAll(c.out, 0o755)); err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 	}
 
 	c.job.Dir, c.folder = repo.PathInCheckout(c.choice.dir), "."
-	if cfg, err := repo.Settings(c.choice.dir); err == nil { // the rollout reports the error
+	if cfg, err := repo.Settings(c.choice.dir); err == nil { // invalid settings are reported later, when the rollout starts
 		c.job.Dir = repo.PathInCheckout(cfg.Root)
 		if c.folder, err = cfg.RelativeDir(c.choice.dir); err != nil {
 			return err
@@ -174,7 +174,8 @@ func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *r
 
 func explainInPipeline(j *checkout.Job, result *api.StackResult, err error) error {
 	switch {
-	// Replace the advice to override, including a preview's hint about its later override.
+	// A pipeline has no policy overrides, so replace any hint that advises one, including a preview's hint about a
+	// later override.
 	case result.NeedsOverride || isDenial(err) && result.Hint != "":
 		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
 	case j.Stack.LockWasHeld() && err != nil:
@@ -183,7 +184,8 @@ func explainInPipeline(j *checkout.Job, result *api.StackResult, err error) erro
 	return replaceCommands(err)
 }
 
-// replaceCommands rewords a hint whose commands would need the job's clone.
+// replaceCommands replaces a hint that suggests commands with advice to rerun the pipeline, because the commands would
+// work only in the CI job's clone.
 func replaceCommands(err error) error {
 	if len(problem.Actions(err)) > 0 {
 		return adviseRerun(err)
@@ -220,7 +222,7 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		if result.Summary != nil {
 			r.Shown[s.Key] = seen.outline
 		}
-		// Leave out an error that only repeats the diagnostics or the denials.
+		// Leave the stack's error out of the report if it only repeats the tool's diagnostics or the policy denials.
 		if len(s.Diagnostics) == 0 && (result.Denied == 0 || result.Exit != command.ExitPolicy) {
 			s.Error = result.Error
 		}
@@ -257,7 +259,8 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 	}
 }
 
-// adviseRerun replaces the hint of err, except for its advice on what to change first.
+// adviseRerun replaces the hint of err with advice to rerun the pipeline. It keeps any part of the old hint that says
+// what to change first.
 func adviseRerun(err error) error {
 	if advice := problem.Advice(err); advice != "" {
 		return replaceHint(err, advice+"; then "+rerunHint)

@@ -31,7 +31,7 @@ start near the job's time limit, which GitLab or $` + ci.MinutesVariable + ` giv
 Exits 3, before anything runs, if the plans are for another commit, if they include a
 stack outside this job's selection, or if another pipeline has applied their stacks since.`
 
-// errAlreadyApplied ends a repeated job.
+// errAlreadyApplied ends a rerun of an apply job whose plans were already applied.
 var errAlreadyApplied = errors.New("the plans have been applied")
 
 func newCIApplyCmd(g *globals) *cobra.Command {
@@ -126,8 +126,8 @@ func (c *ciApply) recordStart(ctx context.Context) error {
 	})
 }
 
-// applyReady returns the stacks that have nothing left to do. Without changes it runs nothing, and
-// so needs neither approval nor credentials.
+// applyReady applies the plans that are ready, and returns the stacks that have nothing left to do. If no plan has
+// changes it runs nothing, and so needs neither approval nor credentials.
 func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 	work := c.manifest.Work
 	if len(work.Changing) == 0 {
@@ -150,7 +150,8 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		return nil, err
 	}
 
-	// The CI service masks only the variables of this job in its log.
+	// Also mask the plan job's secret values that this job lacks, because the CI service masks only this job's own
+	// variables in its log.
 	own := c.withheld.Texts()
 	lacking := slices.DeleteFunc(slices.Clone(c.manifest.Withheld), func(value string) bool { return slices.Contains(own, value) })
 	c.withheld = c.withheld.With(secret.Given(lacking...))
@@ -165,7 +166,8 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		}
 		r.Driver.Named = c.manifest.Named
 		r.Driver.LossesReviewed = true
-		r.Driver.IgnoreDependents = work.DestroyAt != "" // see [ci.Deletions.CheckDestroy]
+		// [ci.Deletions.CheckDestroy] checks the dependents of deleted stacks instead.
+		r.Driver.IgnoreDependents = work.DestroyAt != ""
 		r.CheckStart = func() error { return c.limit.CheckStart(c.g.Now()) }
 		r.explain = func(j *checkout.Job, result *api.StackResult, err error) error {
 			return c.concludeStack(ctx, j, explainInPipeline(j, result, err))
@@ -183,8 +185,8 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 	return finished, err
 }
 
-// concludeStack takes an unsaved state off the runner as soon as its stack has failed. It replaces
-// the hints that would need this job's clone.
+// concludeStack handles a stack's failed apply. It saves any state that the tool could not write to its backend, before
+// the CI runner is gone, and replaces the hints that would work only in this job's clone.
 func (c *ciApply) concludeStack(ctx context.Context, j *checkout.Job, failure error) error {
 	if failure == nil {
 		return nil
@@ -210,7 +212,8 @@ func (c *ciApply) concludeStack(ctx context.Context, j *checkout.Job, failure er
 	return replaceHint(failure, "the unsaved state is kept on origin, encrypted; "+c.job.RecoverHint(j.Key.String()))
 }
 
-// reportLeft says what the job has recorded and what it leaves, and returns the job's error.
+// reportLeft prints which commit the CI job has recorded as applied and which work remains, and returns the job's
+// error.
 func (c *ciApply) reportLeft(finished []string, failure error) error {
 	work := c.manifest.Work
 	if later := slices.DeleteFunc(slices.Clone(work.Outdated), func(key string) bool { return slices.Contains(work.Planned, key) }); len(later) > 0 {

@@ -19,12 +19,13 @@ import (
 
 func (c *ciCommand) newDeletions(r *repo.Repository, h ci.History, pending []stack.Key) *ci.Deletions {
 	pullState := func(ctx context.Context, cfg repo.Config, k stack.Key) ([]byte, error) {
-		return c.g.newDriver().PullState(ctx, cfg, k) // a driver serves one work tree
+		return c.g.newDriver().PullState(ctx, cfg, k) // use a new driver each time, because a driver serves only one work tree
 	}
 	return &ci.Deletions{Job: &c.job, Repository: r, History: h, Pending: pending, Selects: c.selects, PullState: pullState}
 }
 
-// answersFor reports whether a stack belongs to the job's selection and branch, whatever a manual run names.
+// answersFor reports whether a stack belongs to the CI job's selection and branch. It ignores which stacks a manual run
+// names.
 func (c *ciCommand) answersFor(k stack.Key) bool {
 	return c.selects(k.String()) && c.job.OtherBranch(k) == ""
 }
@@ -32,7 +33,7 @@ func (c *ciCommand) answersFor(k stack.Key) bool {
 // noteProposedDeletions warns of the stacks that a pull request deletes with their resources. unapplied lists the
 // stacks that the target branch's pipeline has yet to apply.
 func (c *ciCommand) noteProposedDeletions(ctx context.Context, d *ci.Deletions, base *repo.Repository, unapplied []stack.Key) error {
-	if len(d.Repository.Scan.Problems) > 0 { // a stack that cannot be read is not deleted
+	if len(d.Repository.Scan.Problems) > 0 { // a stack that cannot be read would look deleted, so warn of nothing
 		return nil
 	}
 	for _, k := range keysWhere(base.Keys(), c.answersFor) {
@@ -57,7 +58,7 @@ func (c *ciCommand) noteProposedDeletions(ctx context.Context, d *ci.Deletions, 
 
 // reviewDeletions is [ci.Deletions.Review] for the pipeline of a merge.
 func (c *ciCommand) reviewDeletions(ctx context.Context, r *repo.Repository, h ci.History, s ciSelection, pending []stack.Key) (released, left []string, _ error) {
-	if len(splitList(c.stacks)) > 0 { // the manual run is for other stacks
+	if len(splitList(c.stacks)) > 0 { // a manual run that names stacks does not review deleted stacks
 		return nil, nil, nil
 	}
 	return c.newDeletions(r, h, pending).Review(ctx, keyNames(s.branch), c.holds.Accepted)
@@ -107,7 +108,7 @@ func (c *ciCommand) planDestroy(ctx context.Context, current *repo.Repository, h
 	c.report.Commit, c.report.NextStep = c.job.Commit, "The pipeline's apply job applies these plans."
 	return c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error {
 		r.BaseRef = commit
-		r.Driver.IgnoreDependents = true // the dependents at the former commit are not the current dependents
+		r.Driver.IgnoreDependents = true // the earlier commit's dependents are not the current ones, so do not check them
 		search := ci.NewSecretSearch(c.withheld)
 		r.overview.scanPlan = search.ScanPlan
 		planned, err := c.planStacks(ctx, r, s.deleted, o)
@@ -129,7 +130,8 @@ func (c *ciCommand) planDestroy(ctx context.Context, current *repo.Repository, h
 	})
 }
 
-// enterFormer makes the job's next rollout a destroy in the former work tree. It returns the policies of the job's own commit.
+// enterFormer makes the CI job's next rollout a destroy, run in the work tree of an earlier commit that still has the
+// deleted stacks. It returns the policies of the job's own commit.
 func (c *ciCommand) enterFormer(former ci.Former) (policies command.PolicyFlags, _ error) {
 	current, err := repo.Settings(c.choice.dir)
 	if err != nil {

@@ -96,7 +96,8 @@ func startRenewal(tokenPath string) error {
 	if err != nil {
 		return err
 	}
-	signal.Ignore(syscall.SIGHUP) // the child inherits this, and so outlives a step that has a terminal
+	// The renewal process inherits the ignored signal, and so survives when the CI step's terminal closes.
+	signal.Ignore(syscall.SIGHUP)
 	renewal := exec.Command(self, "ci", renewalCommand, tokenPath)
 	if err := renewal.Start(); err != nil {
 		return fmt.Errorf("cannot start the renewal of the OIDC token: %w", err)

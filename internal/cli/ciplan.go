@@ -49,7 +49,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 			// By default, take no state lock: the plan job's credentials may be read-only, and the apply checks the
 			// state.
 			if !cmd.Flags().Changed("lock") {
-				_ = cmd.Flags().Set("lock", "false") // a valid value
+				_ = cmd.Flags().Set("lock", "false") // cannot fail: false is a valid value for the flag
 			}
 			if err := cmp.Or(os.RemoveAll(filepath.Join(c.out, ci.PlansName)), os.RemoveAll(filepath.Join(c.out, outputsFile))); err != nil {
 				return err
@@ -112,7 +112,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	if err != nil {
 		return err
 	}
-	r.Repository.ReadsDeletedStates = h.Record.Stacks != nil // the earliest records list no stacks
+	r.Repository.ReadsDeletedStates = h.Record.Stacks != nil // the branch records that the earliest releases wrote list no stacks
 	keys, awaited, err := c.findDue(ctx, r.Repository, h, s)
 	if err != nil {
 		return err
@@ -147,7 +147,8 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 		return cmp.Or(failure, ctx.Err())
 	}
 
-	c.report.MaskMessages(c.withheld.ForMessage()) // the apply job repeats them, and may lack the variables
+	// Mask now, because the apply job prints these messages again and may lack the secret variables.
+	c.report.MaskMessages(c.withheld.ForMessage())
 	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Named: s.named, Seen: h.Record, Rollout: c.report.Rollout}
 	m.Work = listWork(r.Repository, s, planned)
 	m.Withheld = search.Found()
@@ -192,7 +193,8 @@ func (c *ciCommand) noteNeverApplied(keys, selected []stack.Key) {
 	}
 }
 
-// noteUnpreviewed warns of the plans that lack the changes of dependencies which other jobs plan.
+// noteUnpreviewed warns about each plan that cannot show the effect of a changing dependency, because another CI job
+// plans that dependency.
 func (c *ciCommand) noteUnpreviewed(g stack.Graph, planned api.Rollout, elsewhere []stack.Key) {
 	for _, k := range g.Dependents(elsewhere...) {
 		status := rollout.Find(&planned, k).Status
@@ -208,7 +210,7 @@ func (c *ciCommand) noteUnpreviewed(g stack.Graph, planned api.Rollout, elsewher
 	}
 }
 
-// planStacks plans the stacks, and completes the report.
+// planStacks plans the stacks, and adds the outcome to the CI job's report.
 func (c *ciCommand) planStacks(ctx context.Context, r *rolloutCommand, keys []stack.Key, o planOptions) (api.Rollout, error) {
 	if err := r.lockForPolicies(o.policies); err != nil {
 		return api.Rollout{}, err

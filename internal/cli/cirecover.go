@@ -31,7 +31,7 @@ const manualRecoveryHint = "get the file with --export DIR, repair the state wit
 type ciRecovery struct {
 	ciCommand
 	discard bool
-	export  string // directory
+	export  string // the directory to export the unsaved state to
 }
 
 func newCIRecoverCmd(g *globals) *cobra.Command {
@@ -44,7 +44,8 @@ func newCIRecoverCmd(g *globals) *cobra.Command {
 		Example: "  " + example,
 		Args:    command.RequireOneArg("stack", example),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.recoverStack(cmd.Context(), strings.TrimSpace(args[0])) // a manual run passes its input as typed
+			// Trim spaces, because a manual pipeline run passes its input exactly as typed.
+			return c.recoverStack(cmd.Context(), strings.TrimSpace(args[0]))
 		},
 	}
 	c.addJobFlags(cmd)
@@ -126,7 +127,8 @@ func (c *ciRecovery) exportStates(states map[string][]byte) error {
 	return nil
 }
 
-// restoreState returns the ID of the state that it has pushed. The tool checks lineage and serial.
+// restoreState pushes a stack's unsaved state to its backend, and returns that state's ID. The tool checks the state's
+// lineage and serial.
 func (c *ciRecovery) restoreState(ctx context.Context, key string, unsaved ci.UnsavedStates, states map[string][]byte) (string, error) {
 	j, err := stackRef{dir: c.choice.dir, key: key}.openJob(c.g, settings.Apply)
 	if err != nil {

@@ -29,7 +29,7 @@ func (c *ciCommand) planPullRequest(ctx context.Context) error {
 	defer remove()
 
 	dir = filepath.Join(dir, c.job.Dir)
-	if err := os.MkdirAll(dir, 0o700); err != nil { // the base lacks the directory if the pull request adds it
+	if err := os.MkdirAll(dir, 0o700); err != nil { // the base commit lacks the directory if the pull request adds it
 		return err
 	}
 	base, err := repo.Open(ctx, dir)
@@ -97,7 +97,8 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 	return c.checkQueued(ctx, r, h, keys, planned)
 }
 
-// checkQueued fails a job of a merge queue or train whose plans lose objects that no review showed.
+// checkQueued fails a merge queue or merge train job if its plans destroy objects whose destruction no pull request
+// showed for review.
 func (c *ciCommand) checkQueued(ctx context.Context, r *rolloutCommand, h ci.History, keys []stack.Key, planned api.Rollout) error {
 	holds := ci.Holds{HoldOptions: c.holds, Job: &c.job, Repository: r.Repository, History: h, Reviews: c.job.NewReviews(r.Repository)}
 	for _, k := range keys {
@@ -108,7 +109,8 @@ func (c *ciCommand) checkQueued(ctx context.Context, r *rolloutCommand, h ci.His
 	return nil
 }
 
-// findNeverApplied returns the stacks that the pipeline after the merge will plan for lack of a record.
+// findNeverApplied returns the selected stacks that have no recorded apply, and that the pipeline after the merge will
+// therefore plan.
 func (c *ciCommand) findNeverApplied(h ci.History, selected []stack.Key) []stack.Key {
 	keys := keysWhere(selected, func(k stack.Key) bool { return h.Record.Of(k.String()).Applied == "" && !c.job.Stacked })
 	c.noteNeverApplied(keys, selected)

@@ -13,11 +13,11 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A ciSelection holds the stacks that a job answers for (docs/reference/ci.md#selecting-stacks).
+// A ciSelection holds the stacks that a CI job is responsible for (docs/reference/ci.md#selecting-stacks).
 type ciSelection struct {
 	branch   []stack.Key // all stacks that the job's branch applies
-	selected []stack.Key // the stacks of branch that this job selects
-	forced   bool        // they are planned even if they have not changed
+	selected []stack.Key // the stacks in the field branch that this job selects
+	forced   bool        // the selected stacks are planned even if they have not changed
 	named    []stack.Key // the stacks that are named by key, whether or not this job selects them
 	deleted  []stack.Key // the deleted stacks that a manual run names and this job selects
 }
@@ -37,7 +37,8 @@ func (c *ciCommand) checkPatterns(r *repo.Repository, former []string) error {
 	return err
 }
 
-// selectStacks divides the stacks of r. former lists the keys of an earlier commit, because a pattern may match only deleted stacks.
+// selectStacks returns the stacks of r that the CI job is responsible for. former lists the stack keys of an earlier
+// commit, because a pattern may match only deleted stacks.
 func (c *ciCommand) selectStacks(r *repo.Repository, former []string, record rollout.PipelineRecord) (s ciSelection, err error) {
 	if err := c.checkPatterns(r, slices.Concat(former, record.Keys(), record.Retired)); err != nil {
 		return s, err
@@ -112,7 +113,8 @@ func (c *ciCommand) selects(key string) bool {
 	}
 }
 
-// describeSelection tells the job's comments from those of other environments. It is "" for all stacks.
+// describeSelection returns the job's stack selection as text, which distinguishes its pull request comments from those
+// of other environments. It returns "" if the job selects all stacks.
 func (c *ciCommand) describeSelection() string {
 	text := stackSelection{args: c.choice.args, skip: c.choice.skip}.commandArgs()
 	if c.folder != "." {

@@ -24,7 +24,7 @@ import (
 // Globals holds the streams, policy engines, version and clock that main supplies.
 type Globals = command.Globals
 
-// globals adds the state that local commands keep for one command line.
+// globals extends [Globals] with the state that local commands keep for one command line.
 type globals struct {
 	*Globals
 
@@ -33,7 +33,7 @@ type globals struct {
 	answers   map[string]string // the answers to prompts, by stack and variable
 	exchange  *mcp.Exchange     // nil unless assize mcp has started the command
 
-	annotated bool  // failures have their own annotations in GitHub Actions
+	annotated bool  // the failures were already printed as GitHub Actions annotations
 	helpErr   error // the error from --help, which cobra's help function cannot return
 }
 
@@ -49,7 +49,8 @@ func Run(ctx context.Context, shared *Globals, args []string) int {
 	root.SetErr(g.Err)
 	g.warnUnknown(os.Environ())
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
-		g.addCompletions(root) // cobra keeps the functions of flags for the life of the process
+		// Register completions only when needed, because cobra keeps flag completion functions until the process exits.
+		g.addCompletions(root)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
 	err = suggestOtherCommand(cmd, cmp.Or(err, g.helpErr))

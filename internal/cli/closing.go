@@ -29,7 +29,7 @@ type stackOutput struct {
 	capturing bool
 	captured  bytes.Buffer
 
-	denial     string // the captured text, once the job has ended
+	denial     string // the captured text of the policy denial, set when the job has ended
 	onlyDenied bool   // the stack's error would repeat the denial
 	hint       string // the job's own hint, without the additions of the rollout check
 }
@@ -58,7 +58,7 @@ func (s *stackOutput) endJob(j *checkout.Job, err error) {
 	s.onlyDenied = s.denial != "" && isDenial(err)
 }
 
-// isDenial reports whether the printed verdicts are all that there is to say about err.
+// isDenial reports whether err is only a policy denial, so that the printed verdicts explain it completely.
 func isDenial(err error) bool {
 	violation, ok := errors.AsType[*run.PolicyError](err)
 	return ok && violation.Err == nil
@@ -129,7 +129,8 @@ func suspectsMove(r api.Rollout) bool {
 	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return len(s.MayMoveTo) > 0 && rollout.Unfinished(s) })
 }
 
-// chooseNextStep returns the last line of a plan. It suggests applyCommand only if nothing speaks against any stack.
+// chooseNextStep returns the hint that ends a plan's output. It suggests applyCommand only if no stack has a problem to
+// resolve first.
 func chooseNextStep(planned api.Rollout, applyCommand string) string {
 	isBehind := func(s api.StackResult) bool { return s.Behind != nil }
 	hasError := func(s api.StackResult) bool { return !s.Status.Good() && s.Status != api.StackSkipped }

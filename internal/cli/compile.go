@@ -79,8 +79,8 @@ func runCompile(g *globals, o compileOptions, path string) error {
 	return nil
 }
 
-// readRules has a specific error for a policy that is not a rules file, since its author may expect
-// compile to work in the other direction.
+// readRules reads the rules file to compile. A policy in another language gets a specific error, because its author may
+// expect compile to convert Rego or CUE to rules.
 func readRules(path string) (policy.Source, error) {
 	src, err := repo.ReadPolicyAs(".", path, api.Rules)
 	if err == nil {

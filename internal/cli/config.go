@@ -94,7 +94,7 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 	}
 	full := filepath.Join(cfg.Root, filepath.FromSlash(key.Path))
 	if info, err := os.Stat(full); err != nil || !info.IsDir() {
-		if cfg.IsUnit(key.Path) { // a stack file has yet to generate it
+		if cfg.IsUnit(key.Path) { // the directory is a unit that a Terragrunt stack file has yet to generate
 			return key, nil
 		}
 		remark := suggestDirectory(cfg.Root, key.Path)
@@ -105,7 +105,7 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 			WithHint("use PATH or PATH:INSTANCE, relative to the directory of %s", repo.ConfigName)
 	}
 	key.Path = storedCase(cfg.Root, key.Path)
-	// A nearer configuration file governs the stack, so this one's values would be wrong.
+	// Refuse a stack that has a nearer assize.yaml, because the values of the loaded assize.yaml do not apply to it.
 	nearer, found, err := repo.FindConfig(full)
 	if err == nil && found && nearer.Root != cfg.Root {
 		err = problem.New(api.Invalid, "the %s in %s does not apply to %s, which has a nearer one", repo.ConfigName, cfg.Root, key.Path).

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
-// addSelectedTool fills the tool settings that a stack leaves to its files, with their
-// sources. It returns a warning if a plan would be refused.
+// addSelectedTool fills in the tool and its version, with their sources, if a stack's settings leave them to be
+// detected from its files. If detection fails, as it would for a plan, it returns the error as a warning.
 func addSelectedTool(root string, e *settings.Effective) (warnings []string) {
 	choice, err := selectTool(root, *e)
 	if err != nil {
@@ -30,8 +30,8 @@ func addSelectedTool(root string, e *settings.Effective) (warnings []string) {
 	return nil
 }
 
-// withSelectedTools completes the tool and exact version of the affected stacks, so that
-// a matrix job can install them. A stack whose selection fails is left to its plan.
+// withSelectedTools returns the repository's stacks, with the tool and its exact version filled in for each affected
+// stack, so that a CI matrix job can install them. If a stack's tool cannot be selected, its plan reports the error.
 func withSelectedTools(e *repo.Repository, a api.Affected) []api.Stack {
 	stacks, affected := e.Stacks(), slices.Sorted(slices.Values(slices.Concat(a.Waves...)))
 	for i, s := range stacks {

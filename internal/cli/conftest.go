@@ -28,7 +28,7 @@ func (o *checkOptions) applyConftest(g *globals) error {
 	if p.Explicit() {
 		return o.applyConftestToNamed(g)
 	}
-	if len(p.Added) > 0 { // its namespaces and no-fail would weaken them
+	if len(p.Added) > 0 { // ignore conftest.toml, because its namespaces and no-fail settings would weaken the added policies
 		return nil
 	}
 	if cfg, ok, err := repo.FindConfig(o.dir); err != nil || ok && cfg.Listed() > 0 {
@@ -49,7 +49,8 @@ func (o *checkOptions) applyConftest(g *globals) error {
 	return nil
 }
 
-// applyConftestToNamed uses the settings without which named policies could pass by mistake.
+// applyConftestToNamed applies conftest.toml to policies that flags name. It uses only the settings without which those
+// policies could pass by mistake, and ignores no-fail.
 func (o *checkOptions) applyConftestToNamed(g *globals) error {
 	p := &o.policies
 	if !repo.ConftestApplies(o.dir, slices.Concat(p.Any, p.Rego, p.Added)) {

@@ -93,7 +93,8 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 
 	o.plan.flags.Destroy, r.Driver.Destroy = true, true
 	err = r.checkDestroy(ctx, keys)
-	if scope := scopeArgs(o.plan.flags); problem.Code(err) == api.Conflict && scope != "" && len(keys) == 1 { // naming the dependents would destroy them whole
+	// With --target or --exclude, do not suggest naming the dependents, which would destroy them completely.
+	if scope := scopeArgs(o.plan.flags); problem.Code(err) == api.Conflict && scope != "" && len(keys) == 1 {
 		return problem.New(problem.Code(err), "%w", err).
 			WithHint("if they do not need these resources: assize plan --destroy%s%s, then assize apply%[1]s", quoteAll(keys[0].String()), scope)
 	}

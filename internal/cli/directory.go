@@ -21,8 +21,9 @@ import (
 // A directory that is not a stack selects the stacks below it (docs/reference/rollouts.md#selecting-stacks).
 // This file replaces such an argument by a pattern before the command starts, so every rule for patterns holds for it.
 
-// selectsDirectories reports whether a command takes directories. The arguments of assize ci are stored in
-// pipelines, and those of an AI assistant have been checked as keys, so neither may come to mean more stacks.
+// selectsDirectories reports whether a command's directory argument selects all stacks below that directory. It is
+// false for assize ci, whose arguments are stored in pipelines, and for an AI assistant, whose arguments were checked
+// as stack keys. Neither must come to select more stacks than before.
 func (g *globals) selectsDirectories(cmd *cobra.Command) bool {
 	return strings.Contains(cmd.Use, "STACK...") && cmd.Parent() == cmd.Root() && g.exchange == nil
 }
@@ -41,7 +42,8 @@ func (g *globals) expandDirectories(cmd *cobra.Command, args, skip []string) err
 		if pattern == "" {
 			continue
 		}
-		// In a script, an empty variable turns envs/$NAME into the directory of every environment.
+		// Do not expand a directory for an unconfirmed destroy. In a script, an empty variable turns envs/$NAME into
+		// envs/, which would select every environment.
 		if isDestroy(cmd, e.repository.Config.Root) && !g.canConfirm(cmd) {
 			return problem.New(api.Invalid, "%s is not a stack, and a destroy without confirmation does not select by directory", arg).
 				WithHint("for every stack below the directory, use%s", quoteAll(pattern))
@@ -77,7 +79,8 @@ func isEnabled(cmd *cobra.Command, name string) bool {
 	return flag != nil && flag.Value.String() == "true"
 }
 
-// isStackArgument reports whether args[i] cannot be the name of a plan file or of an output.
+// isStackArgument reports whether args[i] must be a stack, because it cannot be the name of a plan file or of an
+// output.
 func isStackArgument(cmd *cobra.Command, args []string, i int) bool {
 	dir := workingDir(cmd)
 	switch cmd.Name() {
@@ -92,9 +95,10 @@ func isStackArgument(cmd *cobra.Command, args []string, i int) bool {
 	return true
 }
 
-// A directoryExpander scans the repository at most once, and only for an argument that may be such a directory.
+// A directoryExpander turns a directory argument into a pattern for the stacks below it. It scans the repository at
+// most once, and only if an argument may be such a directory.
 type directoryExpander struct {
-	dir        string // -C
+	dir        string // the value of the -C flag
 	repository *repo.Repository
 }
 
@@ -131,7 +135,7 @@ func (e *directoryExpander) findPattern(ctx context.Context, arg string) (string
 	switch {
 	case err != nil:
 		return pattern, nil
-	case !info.IsDir(): // such as a plan file
+	case !info.IsDir(): // the argument is a file, such as a saved plan
 		return "", nil
 	}
 	key.Path = path.Join(here, key.Path)

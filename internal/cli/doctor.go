@@ -153,7 +153,8 @@ func checkConnection(ctx context.Context, r *command.Connection) doctor.Result {
 	}
 	var me v1.Caller
 	err := r.Connect()
-	if token := strings.TrimSpace(os.Getenv(daemon.AgentTokenVariable)); err != nil && token != "" { // an agent's user needs no login
+	// On an agent's host, check the agent's token, because an agent needs no user login.
+	if token := strings.TrimSpace(os.Getenv(daemon.AgentTokenVariable)); err != nil && token != "" {
 		return checkAgentToken(ctx, r, token)
 	}
 	if err == nil {
@@ -179,7 +180,8 @@ func checkAgentToken(ctx context.Context, r *command.Connection, token string) d
 		server, err = client.New(client.Server{URL: address, Token: token, CA: os.Getenv(command.CAVariable), Agent: "assize/" + r.Version})
 	}
 	if err == nil {
-		// The server checks the token, then ignores a report that names no attempt.
+		// Test the agent's token by sending a report that names no attempt. The server checks the token, and then
+		// ignores such a report.
 		err = server.Ask(ctx, attempt.Report{Process: "doctor", Event: attempt.Lost}, nil)
 	}
 	if err != nil {
@@ -194,7 +196,8 @@ func checkOrganisation(ctx context.Context, r *command.Connection) error {
 	if err != nil || name == "" {
 		return err
 	}
-	// Unlike the organisation itself, this list is open to every member.
+	// Test access to the organisation by listing its stacks. Every member may do that, but not every member may read
+	// the organisation itself.
 	err = r.Ask(ctx, v1.ListStacks{Organisation: name}, new(v1.Page[v1.Stack]))
 	if err != nil && problem.Code(err) == api.NotFound {
 		return problem.New(api.NotFound, "organisation %.100q not found on %s, or you do not have access", name, r.Address())

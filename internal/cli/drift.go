@@ -73,7 +73,8 @@ func runDrift(ctx context.Context, g *globals, c stackSelection, json bool) erro
 	})
 }
 
-// driftNextStep names the drifted stacks, because no edit in Git may select them.
+// driftNextStep returns the hint that ends a drift check. The hint names the drifted stacks, because they may have no
+// change in Git that would select them for a plan.
 func driftNextStep(r api.Rollout, dir string) string {
 	var drifted []string
 	for _, s := range r.Stacks {

@@ -120,7 +120,7 @@ func (g *globals) runInForeground(cmd *exec.Cmd) error {
 	}
 	go func() {
 		for s := range signals {
-			_ = cmd.Process.Signal(s) // it may have ended
+			_ = cmd.Process.Signal(s) // ignore the error, because the process may already have ended
 		}
 	}()
 
@@ -135,8 +135,9 @@ func (g *globals) runInForeground(cmd *exec.Cmd) error {
 	return &command.Exit{Code: exit.ExitCode()}
 }
 
-// outerVariable has the former values of the variables that exec has set. A script's own call of assize
-// restores them, or another stack would get this one's workspace and data directory.
+// outerVariable names the environment variable that holds the former values of the variables that assize exec has set.
+// If the script calls assize, that call restores them; otherwise another stack would get this stack's workspace and
+// data directory.
 const outerVariable = "ASSIZE_OUTER_ENV_SECRET"
 
 func recordOuterEnviron(env []string) string {
@@ -152,7 +153,7 @@ func recordOuterEnviron(env []string) string {
 	for name, outer := range (tofu.Tool{}).Matching(func(name string) bool { return strings.HasPrefix(name, "TF_CLI_ARGS") }) {
 		former[name] = &outer
 	}
-	text, _ := json.Marshal(former) // it has only strings
+	text, _ := json.Marshal(former) // cannot fail: the map holds only strings
 	return outerVariable + "=" + string(text)
 }
 

@@ -45,7 +45,8 @@ func (g *globals) reportFailure(cmd *cobra.Command, err error) {
 
 var errorPosition = lazy.Regexp(`^([^:\n]+):(\d{1,9})[:,]`)
 
-// annotateError writes to standard error, because standard output may be JSON. The runner reads both.
+// annotateError prints err as a GitHub Actions annotation. It writes to standard error, because standard output may be
+// JSON; the Actions runner reads both streams.
 func (g *globals) annotateError(title string, err error) {
 	if !inActions() {
 		return
@@ -53,7 +54,7 @@ func (g *globals) annotateError(title string, err error) {
 	file, line := "", 0
 	if m := errorPosition().FindStringSubmatch(err.Error()); m != nil && !strings.Contains(m[1], " ") {
 		file = m[1]
-		line, _ = strconv.Atoi(m[2]) // at most nine digits
+		line, _ = strconv.Atoi(m[2]) // cannot fail: the pattern matches at most nine digits
 	}
 	fmt.Fprint(g.Err, page.FileAnnotation("error", file, line, title, problem.Line(err)))
 	g.annotated = true
@@ -70,7 +71,7 @@ func (g *globals) summarizeScanProblems(problems []*problem.Error) {
 
 // summarizeErrors adds a list of errors to the job summary, if there is one.
 func (g *globals) summarizeErrors(title string, errs []error) {
-	const room, each = 32 << 10, 2000 // bytes, characters
+	const room, each = 32 << 10, 2000 // the limit of the whole list in bytes, and of each error in characters
 	if summaryPath() == "" || len(errs) == 0 {
 		return
 	}

@@ -52,7 +52,8 @@ func describeFlags(cmd *cobra.Command) string {
 	return formatFlags(flags) + groups
 }
 
-// A plainSwitch hides the method for which pflag prints [=true|false] after a Boolean flag.
+// A plainSwitch wraps a Boolean flag's value to hide the method that makes pflag print [=true|false] after the flag in
+// the help.
 type plainSwitch struct{ pflag.Value }
 
 func formatFlags(flags []*pflag.Flag) string {

@@ -24,7 +24,7 @@ func renderAction(verb problem.Verb, command string, err error) error {
 		case a.Verb != verb || a.Target != "" || len(a.Flags) > 0:
 		case len(actions) == 1 && a.Before+a.After == "":
 			actions[i] = problem.Action{Before: command}
-		default: // the prose around it is not to be typed
+		default: // put the command in backticks, because the hint also has prose that the user must not type
 			actions[i] = problem.Action{Before: a.Before + "`" + command + "`" + a.After}
 		}
 	}
@@ -98,8 +98,7 @@ func overrideCommandLine(file string, at stackRef) string {
 	return "assize override" + quoteAll(file) + at.commandArgs() + " --justification TEXT"
 }
 
-// applyCommandLine completes a command that applies the saved plan in file, evaluated with the policies in
-// assize.yaml.
+// applyCommandLine returns the command that applies the saved plan in file, under the policies in assize.yaml.
 func applyCommandLine(file string, at stackRef, overrides ...string) string {
 	command := "assize apply" + quoteAll(file) + at.commandArgs()
 	for _, path := range overrides {

@@ -104,7 +104,7 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 		if !f.StarterPack {
 			return reportExistingSettings(g, p)
 		}
-		// Inferred stack settings could contradict the existing file.
+		// Write only the starter policies, because inferred stack settings could contradict the existing assize.yaml.
 		p = setup.Proposal{Uncovered: p.Uncovered, Files: slices.DeleteFunc(p.Files, func(f setup.File) bool { return path.Dir(f.Path) != setup.StarterDir })}
 		if !slices.ContainsFunc(cfg.Settings.Policies, func(p settings.Policy) bool { return p.Path == setup.StarterDir }) {
 			p.Review = []string{fmt.Sprintf("%s is unchanged; to enforce the rules, add `- path: %s` under policies", repo.ConfigName, setup.StarterDir)}
@@ -143,7 +143,8 @@ func printProposal(g *globals, p setup.Proposal, o setup.Options) error {
 	return printInitReport(g.Out, p, next)
 }
 
-// reportExistingSettings shows how a second run differs, and returns the refusal to overwrite.
+// reportExistingSettings prints how the settings that assize init proposes differ from the existing assize.yaml, and
+// returns the error that refuses to overwrite the file.
 func reportExistingSettings(g *globals, p setup.Proposal) error {
 	printPatches(g.Out, p.Files)
 	if err := printInitReport(g.Out, p, nil); err != nil {
@@ -228,6 +229,6 @@ func formatAccounts(accounts []setup.Account) []string {
 			fmt.Fprint(table, "  ! ", page.Visible(strings.Join(a.Concerns, "; ")))
 		}
 	}
-	_ = table.Flush() // a Builder does not fail
+	_ = table.Flush() // writing to a strings.Builder cannot fail
 	return strings.Split(b.String(), "\n")
 }

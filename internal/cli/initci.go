@@ -54,7 +54,7 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 	if err != nil {
 		return err
 	}
-	if len(r.Scan.Terragrunt) > 0 { // warn now, before a pattern fails to match the units
+	if len(r.Scan.Terragrunt) > 0 { // warn first, because a stack pattern that names these units would fail below
 		g.printWarnings("the pipeline will not plan the Terragrunt units; " + stack.EnableUnits)
 	}
 	p, err := f.pipeline.describePipeline(r, g.Version, checkout.DefaultBranch(ctx))

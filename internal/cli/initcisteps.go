@@ -92,7 +92,8 @@ func listByEnvironment(p workflow.Pipeline, describe func(workflow.Environment) 
 	return text
 }
 
-// describeLogins names the variables of the logins. other says where any other credentials go.
+// describeLogins returns the setup text that names the CI variables of the pipeline's cloud logins. other says where
+// any other credentials go.
 func describeLogins(p workflow.Pipeline, other string) string {
 	var prefixes []string
 	for _, e := range p.Environments {

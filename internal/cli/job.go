@@ -62,7 +62,7 @@ func (g *globals) attachJob(ctx context.Context, j *checkout.Job, json bool) (co
 type heldOutput struct {
 	text      bytes.Buffer
 	out, errs io.Writer
-	verdicts  []api.Verdict // of the last evaluation that blocked nothing
+	verdicts  []api.Verdict // the verdicts of the last policy evaluation that blocked nothing
 }
 
 func (p *jobPrinter) holdOutput() {
@@ -79,14 +79,14 @@ func (p *jobPrinter) releaseOutput(failure error) {
 	console := &p.job.Stack.Console
 	console.Out, console.Err = p.held.out, p.held.errs
 	if failure != nil {
-		_, _ = p.held.text.WriteTo(console.Out) // the failure itself is reported
+		_, _ = p.held.text.WriteTo(console.Out) // ignore a write error, because the job's failure is reported anyway
 		return
 	}
 	printHiddenWarnings(console.Err, p.held.verdicts, p.job.Stack.Report())
 }
 
 func (p *jobPrinter) printEvent(event checkout.Event) error {
-	session := p.job.Stack.Session() // its streams also write to the log
+	session := p.job.Stack.Session() // print through the session's streams, which also write to the stack's log
 	out, errs := session.Out(), session.Err()
 	switch e := event.(type) {
 	case checkout.Warning:
@@ -129,7 +129,7 @@ func (p *jobPrinter) printEvent(event checkout.Event) error {
 		}
 		fmt.Fprint(out, "\nPlanned again: the new plan matches the reviewed plan.\n")
 	case checkout.Applying:
-		if p.progress != nil { // the tool reports its own progress
+		if p.progress != nil { // hide the status line, because the tool reports its own progress during an apply
 			p.progress.StartStep("")
 			p.job.Stack.Step = nil
 		}

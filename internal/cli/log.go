@@ -81,7 +81,8 @@ func printLog(g *globals, entries []identity.Entry, json bool) error {
 	return nil
 }
 
-// describeOutcome returns an entry's outcome. A successful apply has the word that a rollout's status uses.
+// describeOutcome returns the outcome of an audit log entry. A successful apply is called "applied", as in a rollout's
+// status.
 func describeOutcome(e identity.Entry) string {
 	if e.Action == "apply" && e.Outcome == "done" {
 		return string(api.StackApplied)

@@ -99,6 +99,6 @@ func findRolloutID(dir string) (string, error) {
 	if rel, _ := cfg.RelativeDir(dir); rel != "." {
 		return "", problem.New(api.Refused, "a rollout could include stacks outside the server's working directory").WithHint("ask the server's operator to start it in %s", cfg.Root)
 	}
-	last, _ := checkout.LastRollout(cfg.Root) // a new plan replaces an unreadable one
+	last, _ := checkout.LastRollout(cfg.Root) // ignore an unreadable last rollout, because a new plan replaces it
 	return last.ID, nil
 }

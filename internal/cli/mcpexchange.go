@@ -78,10 +78,11 @@ func (g *globals) openServedStack() (*checkout.Job, error) {
 	return stackRef{dir: ".", key: g.exchange.Stack}.openQuietly(g, settings.Plan)
 }
 
-// scopePolicies returns the policies for a run. For the MCP server, the run also has the stack's instance.
+// scopePolicies returns the policies with the run details that they evaluate against. If the MCP server has started the
+// command for one stack, the details include that stack's instance.
 func (g *globals) scopePolicies(policies set.Set, run policy.Run) set.Set {
 	if g.servesOneStack() {
-		if j, err := g.openServedStack(); err == nil { // reading the plan reports the error
+		if j, err := g.openServedStack(); err == nil { // if the stack cannot be opened, reading the plan reports the error
 			return j.ScopePolicies(policies, run)
 		}
 	}

@@ -38,7 +38,8 @@ func (g *globals) narrow(c stackSelection, r *repo.Repository, keys []stack.Key)
 // narrowApply refuses to skip a stack whose unapplied changes must precede those of another.
 func (r *rolloutCommand) narrowApply(keys []stack.Key) ([]stack.Key, error) {
 	kept, err := r.g.narrow(r.choice, r.Repository, keys)
-	if err != nil || r.Repository.Config.Destroying { // the rollout check guards the order of a destroy
+	// A destroy needs no check here, because the rollout check already guards its order.
+	if err != nil || r.Repository.Config.Destroying {
 		return kept, err
 	}
 	unfinished := slices.DeleteFunc(slices.Clone(kept), func(k stack.Key) bool { return !r.Unfinished(k) })
@@ -73,7 +74,7 @@ func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*c
 			report.Problem(g.Err, "note", "no stack is selected")
 		}
 		ordered := slices.Concat(stack.Waves(r.Repository.Graph, keys)...)
-		if len(ordered) < len(keys) { // a cycle leaves no order
+		if len(ordered) < len(keys) { // stacks in a dependency cycle have no order, so keep the given order
 			ordered = keys
 		}
 		for _, k := range ordered {
@@ -107,7 +108,8 @@ func (g *globals) expandStackArguments(cmd *cobra.Command, args []string) error 
 	switch {
 	case cmd.Name() == "exec":
 		args = args[:max(cmd.ArgsLenAtDash(), 0)]
-	case cmd.Name() == "import": // an ID can start with a colon
+	// Skip the address and the resource ID, because an ID can start with a colon like the stack argument :NAME.
+	case cmd.Name() == "import":
 		args = args[min(2, len(args)):]
 	}
 	var skip []string
@@ -143,7 +145,7 @@ func expandInPlace(dir string, args []string) error {
 		}
 		cfg, err := repo.Settings(dir)
 		if err != nil {
-			return nil // the command reports the error
+			return nil // the command itself reports invalid settings later
 		}
 		here, err := cfg.RelativeDir(dir)
 		if err != nil {

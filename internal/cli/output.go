@@ -83,7 +83,7 @@ func newOutputCmd(g *globals) *cobra.Command {
 }
 
 func takeOutputName(dir string, args []string) (name string, stacks []string) {
-	cfg, _ := repo.Settings(dir) // opening a stack reports the error
+	cfg, _ := repo.Settings(dir) // invalid settings are reported later, when a stack is opened
 	for i, arg := range args {
 		full := filepath.Join(cfg.Root, arg)
 		info, err := os.Stat(full)
@@ -153,7 +153,8 @@ func (g *globals) readOutputs(ctx context.Context, j *checkout.Job) (stackOutput
 	}
 	defer os.RemoveAll(scratch)
 
-	if err := j.Stack.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
+	// Run the pre-plan hook, because it may supply credentials or the backend configuration.
+	if err := j.Stack.PrePlan(ctx, ""); err != nil {
 		return nil, err
 	}
 	if err := j.Stack.AttachState(ctx, scratch); err != nil {

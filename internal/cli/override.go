@@ -112,7 +112,7 @@ func remainingOverrideCommand(root, dir string) string {
 
 // sharesPendingRollout reports whether a plan belongs to the last rollout, and another of its stacks is unfinished.
 func sharesPendingRollout(j *checkout.Job, w api.Warrant) bool {
-	last, _ := checkout.LastRollout(j.Config.Root) // without a last rollout, nothing is pending
+	last, _ := checkout.LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
 	own := rollout.Find(&last, j.Key)
 	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Stack != own.Stack && rollout.Unfinished(r) })
 }
@@ -142,8 +142,7 @@ func (o overrideOptions) explainMissingPlan(j *checkout.Job, err error) error {
 	return err
 }
 
-// overrideMany overrides the saved plans of several stacks that need it, each on
-// its own.
+// overrideMany creates a separate policy override for each selected stack whose saved plan needs one.
 func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOptions) error {
 	if err := errors.Join(c.validate(), refuseFlags(cmd, "output", "policy-result")); err != nil {
 		return err
@@ -279,7 +278,8 @@ func (o overrideOptions) expiryTime(now time.Time) (time.Time, error) {
 	return now.Truncate(time.Second).Add(long), nil
 }
 
-// actorName returns an unverified label: anyone who can write the plan can set $USER.
+// actorName returns the local user's name, to record who made an override. The name is unverified: anyone who can write
+// the plan can set $USER.
 func actorName() string {
 	if name := os.Getenv("USER"); name != "" {
 		return name
@@ -312,7 +312,7 @@ func missingOverrides(refusals []problem.Notice, o applyOptions) []problem.Notic
 			r = r.WithHint(overrideCommandLine(o.file, o.at))
 		case r.Action.Verb == problem.Apply && o.policies.Explicit():
 			r = r.WithHint(applyCommandLine(o.file, o.at, o.override...))
-		case r.Action.Verb == problem.Apply: // planned with the assize.yaml policies, which have since changed
+		case r.Action.Verb == problem.Apply: // the plan was made under the policies in assize.yaml, which have since changed
 			r = r.WithAction(problem.Plan.Action().Between("list it in "+repo.ConfigName+" again, or run ", ""))
 		}
 		missing = append(missing, r)
@@ -327,7 +327,7 @@ func printSoft(g *globals, failures []api.Result, file string, o planOptions) er
 	if err := report.Results(&b, failures); err != nil {
 		return err
 	}
-	if o.apply != inDir(o.at.dir) { // assize override cannot repeat these flags
+	if o.apply != inDir(o.at.dir) { // assize override cannot repeat the plan's flags in its hint, so print them here
 		fmt.Fprintf(&b, "The apply of this plan needs the same flags:%s\n", o.apply)
 	}
 	fmt.Fprintf(&b, "Next: fix the failures and plan again, or accept them with %s\n", overrideCommandLine(o.out, o.at))

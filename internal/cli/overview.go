@@ -26,26 +26,27 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// overviewMax limits the terminal's overview, in bytes. Each stack's whole plan is above it.
+// overviewMax limits the overview of changes in the terminal, in bytes. Nothing is lost, because each stack's whole
+// plan is printed before the overview.
 const overviewMax = 64 << 10
 
 // An overview collects the plans of local jobs, to show them grouped in the terminal and
 // in a job summary (docs/reference/rollouts.md#output). Its zero value is empty.
 type overview struct {
-	inPipeline bool // the saved plans are out of the reader's reach
+	inPipeline bool // the plans are saved in a CI job, so the user who reads the output cannot open them
 
 	mu     sync.Mutex
 	diffs  grouping.Diffs
 	stacks map[string]*overviewStack
 
-	withheld secret.Catalog        // values that it masks although the tool's own output has them
+	withheld secret.Catalog        // possibly secret values, which the overview masks although the tool's own output shows them
 	scanPlan func(planJSON []byte) // is called with each plan that it records; may be nil
 }
 
 type overviewStack struct {
 	summaryOnly bool
 	changes     v1.ChangeList
-	outline     []shown.Change // only if the changes are published
+	outline     []shown.Change // the changes for the pull request's review record; set only if the changes are published
 	variables   []string       // the variables that the plan stores; only if the changes are published
 	verdicts    []api.Verdict
 }
@@ -117,8 +118,8 @@ func maskVerdicts(verdicts []api.Verdict, mask func(string) string) []api.Verdic
 	return masked
 }
 
-// recordedRollout returns what was recorded of finished stacks. With messages, it includes their
-// findings, diagnostics and apply results.
+// recordedRollout returns a rollout with what the overview has collected about the finished stacks. If messages is
+// true, it includes their findings, diagnostics and apply results.
 func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.Rollout {
 	r := v1.Rollout{Diffs: o.diffs, Cost: rollout.TotalCost(results)}
 	for _, result := range results {
@@ -165,7 +166,7 @@ func (o *overview) printChanges(w io.Writer, look page.Options, results []api.St
 
 // writeJobSummary adds the recorded stacks to the job summary, if there is one.
 func (o *overview) writeJobSummary(g *globals, results []api.StackResult, quiet bool) error {
-	const least = 4000 // bytes that the counts of omissions need
+	const least = 4000 // the bytes needed just to say how much the summary omits
 	path, room := summaryPath(), comment.JobSummaryMax
 	if info, err := os.Stat(path); err == nil {
 		room -= int(info.Size())
@@ -183,8 +184,8 @@ func (o *overview) writeJobSummary(g *globals, results []api.StackResult, quiet 
 	return g.appendSummary(comment.JobSummary(o.recordedRollout(results, true), elsewhere, room) + "\n")
 }
 
-// watchAlone records the job of a single-stack command if there is a job summary. The
-// returned function writes it, with the status that success means.
+// watchAlone records the job of a single-stack command for the GitHub Actions job summary, if there is one. The
+// returned function writes the summary, with the status success if the job has not failed.
 func (g *globals) watchAlone(j *checkout.Job, success api.StackStatus) func(failure error) {
 	if summaryPath() == "" {
 		return func(error) {}

@@ -58,7 +58,7 @@ type planOptions struct {
 
 	forecast      *checkout.Forecast
 	backUpMoves   bool
-	compared      bool // the plan will be compared with the records of reviews
+	compared      bool // the plan will be compared with the plans that pull requests showed for review
 	showSensitive bool
 	apply         string // apply flags that select the same policies, for the hint
 }
@@ -87,7 +87,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
 			c.literal = g.servesOneStack()
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
-			if cfg, err := repo.Settings(c.dir); err == nil { // the plan reports the error
+			if cfg, err := repo.Settings(c.dir); err == nil { // if the settings are invalid, the plan reports the error later
 				if err := checkout.NotePlanCommand(cfg.Root); err != nil {
 					return err
 				}
@@ -294,14 +294,14 @@ func rolloutApplyCommand(dir string) string {
 	return "assize apply"
 }
 
-// printDocument runs before the verdict, so that a refused plan can be inspected too. The exit code
-// distinguishes the two cases.
+// printDocument prints a plan as JSON. It runs before the policy verdict, so that a refused plan can be inspected too;
+// the exit code tells whether the plan was refused.
 func printDocument(g *globals, p *plan.Plan, timings *api.Timings, o planOptions) error {
 	document := p.MaskedJSON(p.Flags.Labels)
 	if o.showSensitive {
 		document = p.DocumentJSON(p.Flags.Labels)
 	}
-	// Added only here: the input of a policy must not vary from run to run.
+	// Add the timings only to the printed document, because the input of a policy must not vary from run to run.
 	if extra, err := json.Marshal(timings); err == nil && timings != nil {
 		document = fmt.Appendf(bytes.TrimSuffix(document, []byte("}")), `,"timings":%s}`, extra)
 	}
@@ -333,7 +333,7 @@ func planConclusion(m checkout.PlanResult, file string, o planOptions) string {
 	return fmt.Sprintf("The plan is saved in %s; %s.", file, message)
 }
 
-// nextStepAlone returns the last line of the plan of one stack.
+// nextStepAlone returns the hint that ends the output of a single stack's plan.
 func nextStepAlone(j *checkout.Job, m checkout.PlanResult, o planOptions) string {
 	if advice := j.AdviseAfterSeparatePlan(m); advice != "" {
 		return "Next: " + page.Visible(advice) + inDir(o.at.dir)

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// maxFolderPlans catches a folder that was named by mistake.
+// maxFolderPlans limits the plan files in a folder, to catch a folder that was named by mistake.
 const maxFolderPlans = 10_000
 
 // expandPlanFolders replaces each folder in paths by the plans below it.

@@ -24,7 +24,8 @@ func (g *globals) variablePrompter(ctx context.Context, j *checkout.Job, pause f
 	return func(v rootmodule.Variable) (string, error) {
 		defer pause()()
 		key := j.Key.String() + " var." + v.Name
-		if answer, ok := g.answers[key]; ok { // assize destroy plans and then applies
+		// Reuse the answer, because assize destroy needs the variable for both its plan and its apply.
+		if answer, ok := g.answers[key]; ok {
 			return answer, nil
 		}
 		fmt.Fprintf(g.Err, "\nvar.%s (stack %s)\n", page.Visible(v.Name), page.Visible(j.Key.String()))

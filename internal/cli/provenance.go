@@ -14,15 +14,16 @@ import (
 // (docs/reference/decision.md#run-details); a server knows them, but locally the user must pass them.
 type provenanceFlags struct{ checkout.Provenance }
 
-// resolveRun returns the run of a command that reads a plan's file, and takes dir as its stack.
+// resolveRun returns the run details for policies, for a command that reads a plan from a file. dir is taken as the
+// plan's stack.
 func (f *provenanceFlags) resolveRun(dir string) (policy.Run, error) {
 	run, err := f.Resolve(dir)
 	run.Stack = describeDirectory(dir)
 	return run, err
 }
 
-// describeDirectory returns the key and the environment that assize.yaml gives a directory. These
-// commands also work without a usable one.
+// describeDirectory returns the stack key and the environment that assize.yaml gives a directory. Without a usable
+// assize.yaml, it returns the directory's path and the default environment.
 func describeDirectory(dir string) policy.Stack {
 	unconfigured := policy.Stack{Key: repo.PathInCheckout(dir), Environment: settings.DefaultEnvironment}
 	cfg, found, err := repo.FindConfig(dir)

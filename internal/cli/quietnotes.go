@@ -20,7 +20,7 @@ import (
 // all its stacks. Its zero value is empty.
 type quietNotes struct {
 	mu     sync.Mutex
-	stacks map[string][]string // by note
+	stacks map[string][]string // the stacks that have each note, by the note's text
 }
 
 // watchJob records the notes of a job. Call it after setting j.Emit.
@@ -76,8 +76,8 @@ func listQuietNotes(verdicts []api.Verdict) []string {
 	return notes
 }
 
-// printHiddenWarnings names the tool's warnings and counts the policies' warnings, which --quiet has hidden
-// for a single stack. A rollout has both in its closing lines.
+// printHiddenWarnings summarises the warnings that --quiet has hidden for a single stack: it names the tool's warnings
+// and counts those of policies. A rollout prints both in its closing lines instead.
 func printHiddenWarnings(w io.Writer, verdicts []api.Verdict, output diagnostic.Report) {
 	var summaries []string
 	for _, d := range output.WithoutErrors().Diagnostics {
@@ -93,7 +93,8 @@ func printHiddenWarnings(w io.Writer, verdicts []api.Verdict, output diagnostic.
 
 	count := 0
 	for _, v := range verdicts {
-		if v.Enforcement == api.Advisory && v.Outcome == api.Failed { // listQuietNotes counts its findings
+		// Skip a failed advisory policy, because listQuietNotes already counts its findings.
+		if v.Enforcement == api.Advisory && v.Outcome == api.Failed {
 			continue
 		}
 		for _, f := range v.Findings {

@@ -43,7 +43,7 @@ func relativeKeyWarning(cfg repo.Config, dir string, args []string) string {
 func (c stackSelection) refuseRelativeKeys() error {
 	cfg, err := repo.Settings(c.dir)
 	if err != nil {
-		return nil // the command reports the error
+		return nil // the command itself reports invalid settings later
 	}
 	if warning := relativeKeyWarning(cfg, c.dir, slices.Concat(c.args, c.skip)); warning != "" {
 		return problem.New(api.Invalid, "%s", warning).WithHint("from the repository's root, every key is unambiguous")
@@ -66,7 +66,7 @@ func (c stackSelection) refuseRelativePatterns(r *repo.Repository) error {
 		}
 
 		relative := globEscaper.Replace(here) + "/" + arg
-		fromRoot, _ := r.Select([]string{arg}) // the command reports its errors
+		fromRoot, _ := r.Select([]string{arg}) // the command itself reports an invalid pattern later
 		fromHere, _ := r.Select([]string{relative})
 		isAnchored := !strings.ContainsAny(arg[:1], "*?[")
 		if len(fromRoot) == 0 || slices.Equal(fromRoot, fromHere) || len(fromHere) == 0 && isAnchored {

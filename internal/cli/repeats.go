@@ -24,7 +24,7 @@ var colorCode = lazy.Regexp(`\x1b\[[0-9;]*m`)
 
 // printOutput prints a stack's output, with a reference in place of each diff that an earlier stack has shown.
 func (p *printedDiffs) printOutput(w io.Writer, key string, output []byte) {
-	p.mu.Lock() // until the output is printed, so that no reference precedes its diff
+	p.mu.Lock() // hold the lock while printing, so that no reference to a diff is printed before the diff
 	defer p.mu.Unlock()
 	if p.first == nil {
 		p.first = map[[sha256.Size]byte]string{}
@@ -36,7 +36,7 @@ func (p *printedDiffs) printOutput(w io.Writer, key string, output []byte) {
 		text := bytes.TrimRight(colorCode().ReplaceAll(line, nil), "\r\n")
 		switch {
 		case bytes.HasPrefix(text, []byte("  # ")):
-			if len(body) > 0 { // the previous heading had no diff of several lines
+			if len(body) > 0 { // no multi-line diff followed the previous heading, so print its text unchanged
 				out, heading, body = append(append(out, heading...), body...), nil, nil
 			}
 			heading = append(heading, line...)

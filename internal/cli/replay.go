@@ -127,10 +127,11 @@ func replayFiles(g *globals, o replayOptions, args []string) (out api.Replay, er
 	return out, nil
 }
 
-// A side is a set of policies that are evaluated together, each with its exceptions.
+// A side is one of the two policy sets that a replay compares. Its policies are evaluated together, each with its
+// exceptions.
 type side []replayPolicy
 
-// A replayPolicy is one policy of a side.
+// A replayPolicy is one policy in either of the two policy sets that a replay compares.
 type replayPolicy struct {
 	src        policy.Source
 	exceptions []policy.ExceptionMatcher
@@ -167,7 +168,7 @@ func (o *replayOptions) readSides(g *globals) (present, candidate side, err erro
 	return present, candidate, nil
 }
 
-// readSide loads one side's policies and their exceptions.
+// readSide loads one of the two policy sets that a replay compares, with the exceptions of its policies.
 func readSide(engines []policy.Engine, flags *command.PolicyFlags, dir string, run policy.Run, now time.Time) (s side, exceptions []except.File, err error) {
 	loaded, err := repo.LoadPolicies(dir, flags.PolicyOptions)
 	if err == nil {
@@ -201,8 +202,8 @@ func replayedPolicies(s side) (out []api.ReplayedPolicy) {
 	return out
 }
 
-// replayPlans evaluates every plan with both sides, using one worker per core. Each worker compiles the
-// policies once and holds one plan at a time.
+// replayPlans evaluates every plan with both of the compared policy sets, using one worker per core. Each worker
+// compiles the policies once and holds one plan at a time.
 func (g *globals) replayPlans(dir string, paths []string, present, candidate side) []api.ReplayedPlan {
 	out := make([]api.ReplayedPlan, len(paths))
 	bar := command.NewProgress(g.Err, g.Out, fmt.Sprintf("%d plans", len(paths)))

@@ -36,19 +36,20 @@ type rolloutCommand struct {
 
 	board  *board // nil unless stacks are running
 	kind   api.RolloutKind
-	prompt sync.Mutex // held during a prompt without a board
+	prompt sync.Mutex // held during a prompt while there is no progress display (board)
 
 	// planning is true while the stacks are planned. An apply gets no overview of the changes, because it replans only
 	// some stacks.
 	planning   bool
-	continues  bool // an apply follows the plan, so errors of the scan are reported after that
-	printsNext bool // the command ends with its next step
+	continues  bool // an apply follows the plan, so errors from the repository scan are reported after the apply
+	printsNext bool // the command's output ends with a hint for the user's next step
 	overview   overview
 	diffs      printedDiffs
 	closing    closing
 	notes      quietNotes
-	publish    func([]api.StackResult, *overview)                 // reports the outcome elsewhere; may be nil
-	explain    func(*checkout.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
+	publish    func([]api.StackResult, *overview) // reports the outcome elsewhere; may be nil
+	// explain, if not nil, replaces the usual hints, which suggest commands for a local checkout.
+	explain func(*checkout.Job, *api.StackResult, error) error
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -82,8 +83,8 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 	return do(ctx, r)
 }
 
-// lockForPolicies takes the rollout record for a command that evaluates policies. It
-// refuses first if their patterns miss stacks.
+// lockForPolicies locks the rollout's record for a command that evaluates policies. It fails first if the pattern of a
+// configured policy or exception misses the stacks below a folder, unless the command names its own policies.
 func (r *rolloutCommand) lockForPolicies(policies command.PolicyFlags) error {
 	if err := r.Repository.PatternErr; err != nil && !policies.Explicit() {
 		return &command.Exit{Code: command.ExitPolicy, Err: err}
@@ -131,7 +132,8 @@ func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
 	}
 }
 
-// pauseOutput gives a prompt the terminal. The check of a destroy can prompt before there is a board.
+// pauseOutput suspends output until resume is called, so that a prompt can use the terminal. The check before a destroy
+// can prompt before the progress display (the board) exists.
 func (r *rolloutCommand) pauseOutput() (resume func()) {
 	if r.board != nil {
 		return r.board.pauseOutput()
@@ -150,7 +152,7 @@ func (r *rolloutCommand) Explain(j *checkout.Job, result *api.StackResult, err e
 	return err
 }
 
-// addHints words the next steps of a stack as commands that work where this one runs.
+// addHints adds a stack's next steps to its result and error, as commands that work from the user's directory.
 func (r *rolloutCommand) addHints(j *checkout.Job, result *api.StackResult, err error) error {
 	if r.explain != nil {
 		return r.explain(j, result, err)
@@ -159,7 +161,7 @@ func (r *rolloutCommand) addHints(j *checkout.Job, result *api.StackResult, err 
 	o.at = stackRef{r.choice.dir, j.Key.String()}
 	if result.NeedsOverride {
 		result.Hint = overrideCommandLine("", o.at) + "; then assize apply"
-		if r.continues { // assize destroy discards its plans
+		if r.continues { // assize destroy discards its plans, so an override needs new saved plans
 			result.Hint = "to override it, plan the same stacks with assize plan --destroy; then " + result.Hint
 		}
 	}
@@ -209,7 +211,7 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 
 // stopBoard ends the display of progress, and lists the changes that stacks share.
 func (r *rolloutCommand) stopBoard(result api.Rollout) error {
-	r.g.annotated = !r.json // unless it prints JSON, the board has annotated the failures
+	r.g.annotated = !r.json // unless it prints JSON, the progress display has already annotated the failures for GitHub Actions
 	r.notes.flush(r.board.lineWriter())
 	r.board.stop()
 	if !r.printsOverview() {

@@ -14,7 +14,8 @@ import (
 // At a root that is itself a stack, a command without arguments runs that stack alone.
 // This file names the stacks that it leaves out (docs/reference/rollouts.md#a-stack-at-the-root).
 
-// implicitRoot reports whether only the working directory selects the root stack.
+// implicitRoot reports whether the command selects the stack at the repository's root only because the root is the
+// working directory.
 func (c stackSelection) implicitRoot(cfg repo.Config) bool {
 	stackDir, err := cfg.RelativeDir(c.dir)
 	return len(c.args) == 0 && c.isSingleStack() && err == nil && stackDir == "."
@@ -59,7 +60,7 @@ func (c stackSelection) unplannedWarnings(ctx context.Context, destroy bool) []s
 		return append(warnings, c.rootWarning(others, "not planned", "assize plan --destroy --all"))
 	}
 	affected, err := r.AffectedKeys(ctx, "")
-	if err != nil { // there is no base to compare with
+	if err != nil { // without a base commit to compare with, any other stack may be affected
 		return append(warnings, c.rootWarning(others, "possibly affected but not planned", "assize plan --all"))
 	}
 	return append(append(warnings, r.Warnings...), c.rootWarning(belowRoot(affected), "affected but not planned", "assize plan --affected"))

@@ -53,7 +53,7 @@ func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...
 	return len(held) > 0
 }
 
-// warnJobServerState is warnServerState for an initialised stack.
+// warnJobServerState calls warnServerState for an initialised stack, if the stack uses the local backend.
 func (g *globals) warnJobServerState(ctx context.Context, j *checkout.Job) bool {
 	kind, _, err := j.Stack.Work.Backend()
 	return err == nil && kind == "local" && g.warnServerState(ctx, j.Config, j.Key)

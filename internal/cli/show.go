@@ -111,7 +111,8 @@ func isZipFile(name string) bool {
 	}
 	defer f.Close()
 	const signature = "PK\x03\x04"
-	start, _ := io.ReadAll(io.LimitReader(f, int64(len(signature)))) // reading the plan reports the error
+	// Ignore the error here, because reading the plan reports it later.
+	start, _ := io.ReadAll(io.LimitReader(f, int64(len(signature))))
 	return string(start) == signature
 }
 

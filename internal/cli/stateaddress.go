@@ -38,7 +38,7 @@ func (w *stackRef) takeStack(args []string, minimum int) (addresses []string) {
 		return args
 	}
 	last := args[len(args)-1]
-	cfg, _ := repo.Settings(w.dir) // opening the stack reports the error
+	cfg, _ := repo.Settings(w.dir) // invalid settings are reported later, when the stack is opened
 	if regexp.MustCompile(addressSyntax).MatchString(last) && !isDirectory(filepath.Join(w.dir, last)) && !isDirectory(filepath.Join(cfg.Root, last)) {
 		return args
 	}

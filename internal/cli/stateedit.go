@@ -27,8 +27,8 @@ type stateEdit struct {
 	at     stackRef
 	labels plan.Labels
 	action string   // the command's words without assize
-	words  []string // its arguments, safe to display
-	to     string   // of mv: the new name
+	words  []string // the command's arguments, in a form that is safe to display
+	to     string   // the new name, for state mv
 	stack  *runner.Stack
 }
 

@@ -82,7 +82,7 @@ In a specification, ADDRESS is a CUE path.`,
 	return cmd
 }
 
-// showHeld prints an object in human-readable form, omitting nulls.
+// showHeld prints a resource from the state in human-readable form, omitting nulls.
 func (g *globals) showHeld(r api.Held) error {
 	tainted := ""
 	if r.Tainted {
@@ -138,7 +138,7 @@ func newStateQueryCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// readState reads one stack's state. Tool output is not treated as a result.
+// readState reads one stack's state and passes it to do. The tool's own output is not treated as the command's result.
 func (g *globals) readState(ctx context.Context, at stackRef, do func(*document.State) error) error {
 	if err := at.requireStack(); err != nil {
 		return err

@@ -129,7 +129,7 @@ func (g *globals) printStatus(status checkout.Status, dir string, plannedOutside
 // printStackHint adds a hint to a stack result that has none.
 func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 	if _, err := stack.ParseKey(r.Stack); err != nil || r.Hint != "" || r.Status.Good() {
-		return // never suggest an invalid name in a command
+		return // also skip an invalid stack name, which must never appear in a suggested command
 	}
 	plan := "assize plan"
 	if kind == api.RolloutDestroy {
@@ -158,7 +158,8 @@ func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
 		return s.Status == api.StackFailed || s.Status == api.StackRefused || s.Status == api.StackApplying
 	}
 	apply, plan := "assize apply", "assize plan"
-	if holdsConfiguration(dir) { // the root is a stack
+	// The repository's root is itself a stack, so a command without flags would select only that stack.
+	if holdsConfiguration(dir) {
 		apply, plan = apply+" --all", plan+" --affected"
 	} else if plannedOutside {
 		apply += " --all"

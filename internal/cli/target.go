@@ -25,14 +25,14 @@ import (
 
 // A stackRef is a stack as the command line names it.
 type stackRef struct {
-	dir string // -C
+	dir string // the value of the -C flag
 	key string // the stack argument; "" for the stack in dir
 }
 
 // commandArgs returns the quoted arguments that select the stack.
 func (w stackRef) commandArgs() string { return quoteAll(w.key) + inDir(w.dir) }
 
-// withoutDir returns w without -C, for use when later flags repeat it.
+// withoutDir returns w without its -C directory, for a suggested command whose other flags already include -C.
 func (w stackRef) withoutDir() stackRef { return stackRef{dir: ".", key: w.key} }
 
 // inDir repeats -C.
@@ -72,7 +72,7 @@ func savedPlan(dir string, args []string) (w stackRef, file string) {
 	if len(args) == 0 {
 		return w, ""
 	}
-	if len(args) == 2 { // the form that plan suggests for another stack's plan file
+	if len(args) == 2 { // PLANFILE STACK, the form that assize plan suggests for another stack's plan file
 		return stackRef{dir: dir, key: args[1]}, args[0]
 	}
 	path := args[0]
@@ -104,7 +104,7 @@ func (w stackRef) checkPlanArgument(ctx context.Context, cfg repo.Config, file s
 	}
 
 	var commands []string
-	if repository, err := repo.Load(ctx, cfg); err == nil { // without a scan, the argument is reported as a stack
+	if repository, err := repo.Load(ctx, cfg); err == nil { // if the scan fails, the error treats the argument as a stack
 		for _, k := range repository.Keys() {
 			if fileOf(w.dir, []string{file, k.String()}) {
 				commands = append(commands, applyCommandLine(file, stackRef{w.dir, k.String()}))
@@ -127,7 +127,7 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*checkout.Job, error)
 		return nil, err
 	}
 	cfg, err := repo.Settings(w.dir)
-	if err != nil { // an unreadable configuration must not mean no policies
+	if err != nil { // fail, because unreadable settings must not be treated as having no policies
 		return nil, &command.Exit{Code: command.ExitPolicy, Err: err}
 	}
 	var args []string
@@ -175,7 +175,7 @@ func (w stackRef) openQuietly(g *globals, mode settings.Mode) (*checkout.Job, er
 	return w.openJob(&quiet, mode)
 }
 
-// withArgs returns w, or the stack that the arguments name.
+// withArgs returns w with the stack key from args, or w unchanged if args has no key.
 func (w stackRef) withArgs(args []string) stackRef {
 	if len(args) == 1 {
 		w.key = args[0]
@@ -189,7 +189,7 @@ func (g *globals) warnUnenforced(cfg repo.Config, keys ...stack.Key) {
 	for _, k := range keys {
 		if own, err := cfg.Declared(k); err == nil {
 			names = append(names, cfg.Settings.UnenforcedFor(own)...)
-		} else { // the apply reports invalid settings
+		} else { // the stack's settings are invalid, which the apply reports; use the repository's requirements
 			names = append(names, cfg.Settings.Unenforced()...)
 		}
 	}

@@ -41,7 +41,7 @@ type testOptions struct {
 	mutate   bool
 	mutants  int
 
-	configured map[string]policy.Source // by path, with their options in assize.yaml
+	configured map[string]policy.Source // the policies in assize.yaml with their options, by path
 }
 
 func newPolicyTestCmd(g *globals) *cobra.Command {
@@ -73,8 +73,8 @@ func newPolicyTestCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// unknownFlags makes flag errors exit with the code for failed evaluation, since 1 would mean a
-// policy result.
+// unknownFlags makes flag errors exit with the code for a failed evaluation, because exit code 1 would mean that a
+// policy gave a result.
 func unknownFlags(cmd *cobra.Command) {
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		return &command.Exit{Code: command.ExitUnknown, Err: problem.New(api.Invalid, "%w", err).WithHint("see `%s --help`", cmd.CommandPath())}
@@ -136,7 +136,7 @@ func (o *testOptions) validate(paths []string) error {
 // A testMode holds the evaluation options shared by all policies in a test.
 type testMode struct {
 	rego       policy.RegoOptions
-	run        policy.Run                // where the plans come from
+	run        policy.Run                // the run details that policies get with each test plan
 	exceptions []policy.ExceptionMatcher // the matchers of the exceptions that are named explicitly
 	linked     map[string]testedPolicy   // by path, the policies that compile only together with others
 }
@@ -184,7 +184,7 @@ func (g *globals) testPolicy(o testOptions, path string, how testMode) api.Teste
 	if !linked {
 		t, err = g.readTestedPolicy(o, path, how)
 	}
-	if err == nil { // otherwise every fixture would report the same error
+	if err == nil { // check the policy once, or every test plan would report the same error in it
 		err = policy.Check(t.engines, t.src)
 	}
 	if err == nil {
@@ -222,7 +222,7 @@ func (g *globals) readTestedPolicy(o testOptions, path string, how testMode) (t 
 	return t, err
 }
 
-// run fills in everything but the outcome.
+// run tests the policy, and fills in every field of out except the overall outcome.
 func (t *testedPolicy) run(o testOptions, path string, out *api.TestedPolicy) error {
 	dir := o.plans
 	if dir == "" {
@@ -253,10 +253,10 @@ func (t *testedPolicy) run(o testOptions, path string, out *api.TestedPolicy) er
 	}
 	out.Tests = append(out.Tests, tests...)
 	switch {
-	case len(read) == 0 && len(tests) > 0 && !o.mutate: // as in conftest verify
+	case len(read) == 0 && len(tests) > 0 && !o.mutate: // unit tests alone are enough, as in conftest verify
 	case len(read) == 0:
 		out.Untested = []string{fmt.Sprintf("no plan in %s: add one that is denied and one that passes", dir)}
-	case len(read) == len(t.fixtures): // otherwise other errors must be fixed first
+	case len(read) == len(t.fixtures): // report gaps in the tests only if every test plan was usable; other errors come first
 		out.Untested = suite.Unproved(t.expectations(), t.onlyWarns(verdicts))
 	}
 	return nil
@@ -272,7 +272,7 @@ func (t *testedPolicy) evaluateFixture(o testOptions, dir string, read repo.Fixt
 		return bad(err)
 	}
 	v, wrote := s.Evaluate(p), ""
-	// An error, such as missing data, must not become the expected result.
+	// When updating expected results, do not record an evaluation error, such as missing data, as the expected result.
 	if o.update && v.Outcome == api.Errored && !read.HasWant {
 		return bad(problem.New(api.Invalid, "%s", v.Error).WithHint("%s", v.Hint))
 	}
@@ -317,8 +317,8 @@ func (t *testedPolicy) expectations() (wants []suite.Want) {
 	return wants
 }
 
-// onlyWarns reports whether the policy can only warn. CUE always denies; if the levels are unknown,
-// a deny is expected.
+// onlyWarns reports whether the policy can only warn, and never deny. It is false for CUE policies, which always deny,
+// and for policies whose rule levels are unknown.
 func (t *testedPolicy) onlyWarns(verdicts []api.Verdict) bool {
 	switch t.src.Language {
 	case api.Rules:

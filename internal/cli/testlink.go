@@ -26,7 +26,8 @@ func (g *globals) linkTestedPolicies(o testOptions, paths []string, how testMode
 		}
 		linked[t.src.Path] = merged
 	}
-	if len(libraries) == len(members) { // the first one reports the missing plans
+	// If no folder has test plans, still test the first folder, so that it reports the missing plans.
+	if len(libraries) == len(members) {
 		libraries = libraries[1:]
 	}
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return slices.Contains(libraries, path) }), linked

@@ -118,7 +118,8 @@ func expandSingleDashes(root *cobra.Command, args []string) []string {
 		if !strings.HasPrefix(name, "-") {
 			continue
 		}
-		// An unknown word is reported whole, unless it starts with a shorthand, as in -Cdir.
+		// Add a dash to an unknown flag too, so that the error names the whole word, unless the word starts with a
+		// shorthand flag, as in -Cdir.
 		if len(name) > 2 && unicode.IsLetter(rune(name[1])) && (flag != nil || cmd.Flags().ShorthandLookup(name[1:2]) == nil) {
 			args[i] = "-" + args[i]
 		}

@@ -17,10 +17,10 @@ import (
 type helpTopic struct {
 	name     string // the argument of assize help, which must not be the name of a command
 	title    string
-	commands string // in display order
+	commands string // the topic's command names, separated by spaces, in display order
 }
 
-// commonCommands are on the first screen.
+// commonCommands are the commands that the top-level help lists first.
 var commonCommands = helpTopic{title: "Common commands", commands: "init stacks plan show apply status destroy drift output state exec policy"}
 
 var helpTopics = []helpTopic{
@@ -60,7 +60,7 @@ func (g *globals) setUpHelp(root *cobra.Command) {
 	}
 
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		// Programs find the commands by reading --help, so a pipe or a file gets all of them.
+		// Programs discover the commands by reading --help, so list every command if the output is a pipe or a file.
 		out, isFile := g.Out.(*os.File)
 		complete := cmd.Flags().Changed("help") && !(isFile && command.IsTerminal(out))
 		g.helpErr = show(cmd, cmd.Flags().Args(), complete)
@@ -73,7 +73,8 @@ func (g *globals) setUpHelp(root *cobra.Command) {
 	})
 }
 
-// printFirstScreen prints the common commands, followed by the topics or, if complete, by their commands.
+// printFirstScreen prints the top-level help: the common commands and the help topics, or all commands if complete is
+// true.
 func printFirstScreen(w io.Writer, root *cobra.Command, complete bool) {
 	fmt.Fprintf(w, "%s\n\nUsage:\n  assize COMMAND [flags]\n\nExamples:\n%s\n\n", root.Long, root.Example)
 	if complete {

@@ -46,8 +46,8 @@ func isInnermostUnit(dir string) bool {
 	return innermost
 }
 
-// selectUnits removes the units that terragrunt run --all would skip from stacks that were not
-// named, and warns about each.
+// selectUnits returns keys without the Terragrunt units that `terragrunt run --all` would skip, and warns about each
+// removed unit. Units that the user has named stay.
 func (r *rolloutCommand) selectUnits(keys []stack.Key) []stack.Key {
 	keys, warnings := r.Repository.WithoutSkipped(keys)
 	if r.choice.all {

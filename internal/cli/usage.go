@@ -27,7 +27,8 @@ func isGroup(cmd *cobra.Command) bool { return cmd.HasSubCommands() && !takesArg
 
 // explainFlagError adds a hint to an error of the flag parser.
 func explainFlagError(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); isGroup(cmd) && len(words) > 0 { // the flag may suit the command that was meant
+	// Report the unknown subcommand instead, because the flag may be valid for the command that was meant.
+	if words := cmd.Flags().Args(); isGroup(cmd) && len(words) > 0 {
 		return command.RejectUnknown(cmd, words)
 	}
 
@@ -80,8 +81,9 @@ func suggestOtherCommand(cmd *cobra.Command, err error) error {
 	if hint == "" {
 		return err
 	}
-	cfg, _ := repo.Settings(workingDir(cmd))        // without settings, the root is the working directory
-	if !isDirectory(filepath.Join(cfg.Root, arg)) { // a stack may have such a name
+	cfg, _ := repo.Settings(workingDir(cmd)) // without settings, the root is the working directory
+	// Give the hint only if the argument is not a directory, because a stack may have the same name.
+	if !isDirectory(filepath.Join(cfg.Root, arg)) {
 		explained.WithHint("%s", hint)
 	}
 	return err

@@ -31,13 +31,13 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 		case v.Outcome == api.Failed:
 			err = errors.Join(report.NonBlocking(out, v.Findings), report.Violation(&against, v, v.Findings))
 		default:
-			err = report.Satisfied(&against, v) // not satisfied: this prints the evaluation error
+			err = report.Satisfied(&against, v) // despite its name, Satisfied prints the evaluation error of this verdict
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if against.Len() > 0 { // an expired exception may be the cause of the denial
+	if against.Len() > 0 { // print warnings about exceptions with a denial, because an expired exception may be its cause
 		for _, v := range rest {
 			if !warnsOfExceptions(v) {
 				continue
@@ -63,8 +63,8 @@ func warnsOfExceptions(v api.Verdict) bool {
 	return v.Engine == api.Exceptions && slices.ContainsFunc(v.Findings, isWarning)
 }
 
-// withSourceLines returns a copy of the verdicts in which the findings of blocking policies say
-// where their resources are declared. Only the terminal gets it, because overrides are bound to findings.
+// withSourceLines returns a copy of the verdicts in which the findings of blocking policies say where their resources
+// are declared. The copy is only for the terminal, because an override is bound to the unmodified findings.
 func withSourceLines(j *checkout.Job, verdicts []api.Verdict) []api.Verdict {
 	if !slices.ContainsFunc(verdicts, blocksApply) {
 		return verdicts
@@ -87,11 +87,12 @@ func withSourceLines(j *checkout.Job, verdicts []api.Verdict) []api.Verdict {
 	return verdicts
 }
 
-// printRest omits the closing line if anything blocks or would block, since the line would describe
-// only the remaining verdicts.
+// printRest prints the verdicts that do not block. It omits the closing summary line if other verdicts block or would
+// block, because that line would describe only these verdicts.
 func printRest(out io.Writer, verdicts []api.Verdict, partial bool, o report.Options) error {
 	check := policy.Collect([]policy.EvaluatedPlan{{Verdicts: verdicts}})
-	if partial && countPolicyVerdicts(verdicts) == 0 { // the policies' verdicts are printed apart
+	// Only checks remain here, because the policies' verdicts are printed separately.
+	if partial && countPolicyVerdicts(verdicts) == 0 {
 		check.Outcome, check.Plans[0].Outcome = api.Passed, api.Passed
 	}
 	if len(check.Findings) > 0 {

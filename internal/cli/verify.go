@@ -118,7 +118,7 @@ func printEvidence(g *globals, e evidence.Predicate) error {
 		line("override", "%s by %s: %s", o.Policy, o.Actor, o.Justification)
 	}
 	if e.Review != nil {
-		if e.Review.Rule.Required > 0 { // a pull request's reviews are counted elsewhere
+		if e.Review.Rule.Required > 0 { // omit the count for a pull request's reviews, which are counted elsewhere
 			line("approvals", "%d counted, %d required", e.Approvers, e.Review.Rule.Required)
 		}
 		for _, a := range e.Review.Approvals {

@@ -15,25 +15,26 @@ import (
 
 // A Definition says how a check runs.
 type Definition struct {
-	Command        string         `json:"command"`
-	Format         check.Format   `json:"format"`
-	BeforePlan     bool           `json:"before_plan,omitempty"`
-	Timeout        time.Duration  `json:"timeout"`
-	Secrets        []string       `json:"secrets,omitempty"` // names of environment variables
-	Globs          []string       `json:"globs,omitempty"`   // see [Definition.Owner]
-	Scans          []string       `json:"scans,omitzero"`    // see [Definition.IsScanned]; empty differs from nil
+	Command    string        `json:"command"`
+	Format     check.Format  `json:"format"`
+	BeforePlan bool          `json:"before_plan,omitempty"`
+	Timeout    time.Duration `json:"timeout"`
+	Secrets    []string      `json:"secrets,omitempty"` // names of environment variables
+	// Globs are patterns of further files that belong to the check; see [Definition.Owner].
+	Globs          []string       `json:"globs,omitempty"`
+	Scans          []string       `json:"scans,omitzero"` // see [Definition.IsScanned]; empty differs from nil
 	BlockUnchanged bool           `json:"block_unchanged,omitempty"`
 	MinSeverity    check.Severity `json:"min_severity,omitempty"`
 }
 
-// A Spec is a check with its own files, which are named from the root.
+// A Spec is a check's definition with the check's own files, whose paths are relative to the repository's root.
 type Spec struct {
 	Name string `json:"name"`
 	Definition
 	Files []policy.File `json:"files,omitempty"`
 }
 
-// The names in a [policy.Source].
+// The file names under which a [policy.Source] holds a check's definition and files.
 const (
 	definitionFile = "check.json"
 	filesPrefix    = "files/"
@@ -41,7 +42,7 @@ const (
 
 // Source returns the check as a policy, whose digest covers the definition and the files.
 func (s Spec) Source(enforcement api.Enforcement) policy.Source {
-	definition, _ := json.Marshal(s.Definition) // it has only plain values
+	definition, _ := json.Marshal(s.Definition) // cannot fail: a Definition holds only plain values
 	src := policy.Source{Path: s.Name, Language: api.Checks, Enforcement: enforcement, Files: []policy.File{{Name: definitionFile, Data: definition}}}
 	for _, f := range s.Files {
 		src.Files = append(src.Files, policy.File{Name: filesPrefix + f.Name, Data: f.Data})

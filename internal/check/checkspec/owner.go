@@ -13,7 +13,8 @@ import (
 var scannerConfig = lazy.Regexp(`(^|/)(\.tflint\.(hcl|json|d)|\.checkov\.(ya?ml|baseline)|trivy(-secret)?\.ya?ml|\.trivyignore(\.ya?ml)?|\.tfsec|` +
 	`\.infracost|infracost(-usage)?\.ya?ml|\.semgrep(ignore|\.ya?ml)?|\.gitleaks(ignore|\.toml)|conftest\.(toml|json|ya?ml|env|dotenv))(/|$)`)
 
-// stackCode matches the files that a check is about, even if its command names them.
+// stackCode matches Terraform and Terragrunt code, which a check examines. Such a file is never one of the check's own
+// files, even if the check's command names it.
 var stackCode = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|(^|/)(\.terraform\.lock\.hcl|terragrunt\.hcl)$`)
 
 const scriptExtension = `\.(sh|bash|py|rb|pl|[cm]?js)$`
@@ -30,19 +31,20 @@ var (
 		`TFLINT_OPA_POLICY_DIR|CKV_EXTERNAL_CHECKS_DIR|CONFTEST_(POLICY|DATA))$`)
 	// regoCall matches a call that evaluates Rego, as opposed to one that lints or tests it.
 	regoCall = lazy.Regexp(`\b(conftest\s(?:[^;|&\n]*\s)?test|opa\s+(?:eval|exec))\s[^;|&\n]*`)
-	// regoOption matches the rules or data of such a call. Other programs name what they scan with -p and -d.
+	// regoOption matches an option that gives rules or data to a conftest or opa call. It applies only within such
+	// calls, because other programs use -p and -d for the files that they scan.
 	regoOption     = lazy.Regexp(`\s(?:--(?:policy|data|bundle)[\s=]+|-[pdb][\s=]*)(\S+)`)
 	bracedVariable = lazy.Regexp(`\$\{(\w+)\}`)
 	variable       = lazy.Regexp(`\$\w+`)
-	// pathStart matches the part of a path that only leads to a directory above.
+	// pathStart matches the leading ./, ../ and $VARIABLE/ segments of a path.
 	pathStart = lazy.Regexp(`^(\$\w+/|\.\.?/)+`)
 )
 
-// Owner returns a function that reports whether a file, named from the root, is a script or
-// configuration of the check. A name in the command matches in every directory, because the
-// command can reach it through variables, links and cd. Other words may name files to scan.
+// Owner returns a function that reports whether a file, by its path from the repository's root, is a script or
+// configuration of the check. A script name in the check's command matches in every directory, because the command
+// can reach the file through variables, links and cd. The command's other words may name files to scan.
 //
-// Add no guesses here: a check that they do not fit declares its files and scans.
+// Add no more heuristics here: a check that the existing ones do not fit must declare its files and scans.
 func (d Definition) Owner() func(name string) bool { return d.matchFiles(ownPath().MatchString) }
 
 // CertainOwner is like [Definition.Owner], but a word of the command does not count as the check's file merely because
@@ -121,7 +123,7 @@ func listVariablePaths(command string) (patterns []*regexp.Regexp) {
 func OwnsDirectory(owns func(string) bool, dir string) bool { return owns(dir + "/\x00") }
 
 var (
-	// formatCall matches a command that reads only code.
+	// formatCall matches a plain tofu fmt or terraform fmt command, which reads only the stack's code.
 	formatCall = lazy.Regexp(`^\s*(tofu|terraform) fmt( +-[-\w=]+)*\s*$`)
 	// inertFile matches documentation, and the files that configure Assize.
 	inertFile = lazy.Regexp(`\.(md|png|jpe?g|svg)$|(^|/)\.?assize\.yaml$|/$`)

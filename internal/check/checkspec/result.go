@@ -16,9 +16,9 @@ type Result struct {
 	Error  string       `json:"error,omitempty"` // may quote the plan's secrets, until it is in a verdict
 	Hint   string       `json:"hint,omitempty"`
 
-	Files FileState `json:"files,omitzero"` // in a checkout
+	Files FileState `json:"files,omitzero"` // the files that the check ran with; set only for a run in a local checkout
 
-	KnowsScans bool `json:"knows_scans,omitempty"` // an older runner ignores [Definition.Scans]
+	KnowsScans bool `json:"knows_scans,omitempty"` // false in a result from an older runner, which ignores [Definition.Scans]
 
 	// ChangedInputs says that the failure has left the files in which the check ran unfit for a plan.
 	ChangedInputs bool `json:"-"`
@@ -27,7 +27,7 @@ type Result struct {
 // A FileState identifies the scripts and configuration with which a check ran.
 type FileState struct {
 	Digest  string   `json:"digest"`
-	Outputs []string `json:"outputs,omitempty"` // base names that Digest leaves out, because the command wrote such a file
+	Outputs []string `json:"outputs,omitempty"` // base names of files that the check itself wrote, which Digest leaves out
 }
 
 // NeedsCommittedRun reports whether the verdict could change if the check also ran with the
@@ -36,7 +36,8 @@ func (r Result) NeedsCommittedRun() bool {
 	return r.Error == "" && (r.Report.Format == check.SARIF || r.Report.Format == check.ExitCode && len(r.Report.Results) == 0)
 }
 
-// WithCommitted returns r with the results unique to the run on the committed code, or that run's failure.
+// WithCommitted merges r, from a run with new ignore comments disabled, with the run on the code as committed. It adds
+// the results that only the committed run has, or returns that run's failure.
 func (r Result) WithCommitted(committed Result) Result {
 	if committed.Error != "" {
 		return committed

@@ -18,7 +18,8 @@ var scanners = map[string][]string{
 }
 
 var (
-	// simpleCommand matches the text between shell operators. A quoted operator only keeps more words.
+	// simpleCommand matches the text between shell operators. It also splits at a quoted operator, which only means
+	// that fewer words are removed as files to scan.
 	simpleCommand = lazy.Regexp("[^;|&\n()`]+")
 	// beforeProgram matches the words that can precede a program's name.
 	beforeProgram = lazy.Regexp(`^(\w+=.*|[!{]|if|then|else|do|exec|env|time)$`)

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// The variables that have a GitLab job's OIDC tokens, which last as long as the job may.
+// The environment variables that hold a GitLab job's OIDC tokens. The tokens are valid until the job's time limit.
 const (
 	awsToken    = "AWS_ID_TOKEN"
 	azureToken  = "AZURE_ID_TOKEN"
@@ -45,7 +45,7 @@ func (l *Login) connectAWS(ctx context.Context, request TokenSource) (*TokenFile
 	if l.exported["AWS_ROLE_ARN"].Value == "" {
 		return nil, nil
 	}
-	// An SDK prefers keys to the role.
+	// Clear any access keys, because the AWS SDKs would use them instead of the OIDC role.
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"} {
 		l.Set(name, "")
 	}
@@ -73,7 +73,7 @@ func (l *Login) connectAzure() error {
 		return nil
 	}
 	l.Set("ARM_USE_OIDC", "true")
-	if l.onGitHub { // the provider and the backend request their tokens themselves
+	if l.onGitHub { // on GitHub, the Azure provider and backend request their OIDC tokens themselves
 		return nil
 	}
 	token, err := l.readJobToken(azureToken)
@@ -107,7 +107,7 @@ func (l *Login) connectGoogle() error {
 	if email := l.lookUp("GOOGLE_SERVICE_ACCOUNT"); email != "" {
 		account["service_account_impersonation_url"] = "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + email + ":generateAccessToken"
 	}
-	text, _ := json.Marshal(account) // it has only strings
+	text, _ := json.Marshal(account) // cannot fail: the value holds only strings
 	path, err := l.saveFile("credentials.json", text)
 	l.Set("GOOGLE_APPLICATION_CREDENTIALS", path)
 	return err

@@ -16,21 +16,22 @@ import (
 // A Purpose is the work for which a job logs in.
 type Purpose string
 
-// An unattended job has the purpose PlanAndApply.
+// The purposes of a login. A job that applies without waiting for approval has the purpose PlanAndApply.
 const (
 	Plan         Purpose = "plan"
 	Apply        Purpose = "apply"
 	PlanAndApply Purpose = "plan-and-apply"
 )
 
-// LinesSuffix follows the prefix of a login in the name of its secret on GitHub.
+// LinesSuffix ends the name of the GitHub secret that holds a login's NAME=VALUE lines. The name starts with the
+// login's prefix.
 const LinesSuffix = "ENV"
 
 // Names are the CI variables of one environment.
 type Names struct {
 	Plain        string // the variable with the NAME=VALUE lines that are not secret
 	Secrets      string // on GitHub, the secret with NAME=VALUE lines
-	SecretPrefix string // starts the name of a single secret
+	SecretPrefix string // the prefix of the names of CI variables that each hold a single secret
 	PlanPrefix   string
 	ApplyPrefix  string
 }
@@ -58,7 +59,7 @@ func (n Names) LoginPrefix(p Purpose) string {
 // A Variable is exported to the later steps of a job.
 type Variable struct {
 	Name, Value string
-	Source      string // the job's variable that has exactly this value, or ""
+	Source      string // the name of the job's environment variable that holds exactly this value, or ""
 }
 
 // A Login holds the variables that a job exports.
@@ -67,9 +68,9 @@ type Login struct {
 	environ  map[string]string // the job's environment before the login
 	exported map[string]Variable
 	plain    []Variable
-	secrets  []string // the values that the CI service does not know, because they are parts of a secret
+	secrets  []string // values that the CI service cannot mask by itself, because each is only a part of a stored secret
 	inputs   []string // the names of the TF_VAR_ variables that are stored as secrets
-	unusual  []string // the names in secrets that may be parts of a value; see [usualName]
+	unusual  []string // variable names, parsed from a secret, that may really be part of a secret value; see [usualName]
 
 	Warnings []string // the warnings never show any part of a secret
 }
@@ -116,8 +117,8 @@ func Read(environ []string, environment string, purpose Purpose) (*Login, error)
 	return l, nil
 }
 
-// readGroup returns the lines of a secret on GitHub, and then the variables that start with a prefix.
-// GitLab cannot mask a variable of several lines.
+// readGroup returns the variables in the NAME=VALUE lines of the secret secretName, followed by the variables whose
+// names start with prefix. Only GitHub supports the lines, because GitLab cannot mask a value of several lines.
 func (l *Login) readGroup(secretName, prefix string) (group []Variable, err error) {
 	if l.onGitHub {
 		if group, err = parseLines(secretName, l.environ[secretName]); err != nil {
@@ -152,8 +153,8 @@ func (l *Login) readGroup(secretName, prefix string) (group []Variable, err erro
 	return group, nil
 }
 
-// hasLines reports whether a variable was stored as it would be for GitHub. DEV_PLAN_ENV can also be the
-// login's variable ENV.
+// hasLines reports whether a GitLab variable holds NAME=VALUE lines, the form meant for GitHub. A name with the login's
+// prefix, such as DEV_PLAN_ENV, may just set the variable ENV, so its value must look like assignments.
 func hasLines(name, prefix, value string) bool {
 	if strings.HasPrefix(name, prefix) {
 		return assignments().MatchString(value)
@@ -161,7 +162,8 @@ func hasLines(name, prefix, value string) bool {
 	return strings.TrimSpace(value) != ""
 }
 
-// addSecretInput makes the members of an input variable secrets too, unless they are also plain values.
+// addSecretInput records a secret TF_VAR_ variable, and treats the parts of its value, such as the strings in a map, as
+// secrets too. A part that is also the value of a non-secret variable is exempt.
 func (l *Login) addSecretInput(v Variable) {
 	if !strings.HasPrefix(v.Name, rootmodule.EnvPrefix) {
 		return
@@ -179,7 +181,8 @@ func (l *Login) SecretInputs() string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(l.inputs))), " ")
 }
 
-// Describe lists the exported variables for a job's log. It only counts the names that may be parts of a secret.
+// Describe lists the names of the exported variables for a job's log. Names that may really be part of a secret value
+// are counted instead of shown.
 func (l *Login) Describe() string {
 	shown := slices.DeleteFunc(l.Names(), func(name string) bool { return slices.Contains(l.unusual, name) })
 	if hidden := len(l.exported) - len(shown); hidden > 0 {

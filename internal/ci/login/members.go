@@ -33,7 +33,8 @@ func Members(text string) (members []string) {
 	return slices.Compact(slices.Sorted(slices.Values(members)))
 }
 
-// listPasswords omits whole lines, which the mask of the text already has.
+// listPasswords returns the passwords inside a secret's text. It omits whole lines, because masking the text already
+// masks each line.
 func listPasswords(text string) (passwords []string) {
 	lines := map[string]bool{text: true, strings.TrimSpace(text): true}
 	for line := range strings.Lines(text) {
@@ -55,7 +56,7 @@ func parseCollection(text string) cty.Value {
 		return cty.DynamicVal
 	}
 	var document ctyjson.SimpleJSONValue
-	if document.UnmarshalJSON([]byte(text)) == nil { // HCL lacks some of JSON's escapes
+	if document.UnmarshalJSON([]byte(text)) == nil { // try JSON first, because HCL lacks some of JSON's escapes
 		return document.Value
 	}
 	expression, diags := hclsyntax.ParseExpression([]byte(text+"\n"), "", hcl.InitialPos)

@@ -8,11 +8,12 @@ import (
 	"github.com/assize-iac/assize/internal/report/review"
 )
 
-// Outline returns the changes of a plan as a review with the given options publishes them. With
-// summaryOnly, their lines are not published. lineage is that of the plan's state. Only readers of the state
-// know it, so it salts the digests of masked addresses.
+// Outline returns a plan's changes as a review with the options o publishes them. summaryOnly says that the review
+// omits the diff lines. lineage is the lineage of the plan's state; only readers of the state know it, so it salts the
+// digests of masked addresses.
 func Outline(p *plan.Plan, lineage string, o review.Options, summaryOnly bool) (changes []Change) {
-	// A read-only attribute of a destroyed object may change by itself, also deep inside a block.
+	// Keep only the settable attributes of destroyed objects. A read-only attribute, even deep inside a block, can
+	// change by itself between two plans.
 	settable := *p
 	settable.Changes = slices.Clone(p.Changes)
 	for i := range p.Changes {
@@ -79,7 +80,8 @@ func (c *Change) addResource(p *plan.Plan, planned *plan.Change, isPublic func(v
 		c.planned.arguments[name] = plan.Trace{Digest: digest(texts...), ReadsFiles: trace.ReadsFiles}
 	}
 	c.Code = c.planned.digestCode()
-	if planned.HelperTriggers() == nil { // a comment has little room, and only unknown values need their code
+	// A pull request comment has little room, so keep code digests only for arguments whose new value is unknown.
+	if planned.HelperTriggers() == nil {
 		maps.DeleteFunc(c.Code, func(name, _ string) bool {
 			sum, isEdited := c.Values[name]
 			return !isEdited || sum != ""

@@ -12,7 +12,7 @@ import (
 const (
 	recordStart = "<!-- assize:shown "
 	recordEnd   = " -->"
-	encodedMax  = 32_000   // half of a comment
+	encodedMax  = 32_000   // half of the size limit of a pull request comment
 	decodedMax  = 16 << 20 // bytes of JSON
 )
 
@@ -56,10 +56,10 @@ func (r Record) Encode() (line string, whole bool) {
 }
 
 func (r Record) compress() (line string, fits bool) {
-	text, _ := json.Marshal(r) // it has only strings
+	text, _ := json.Marshal(r) // cannot fail: a Record holds only plain values
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(text) // a Buffer does not fail
+	_, _ = w.Write(text) // writing to a bytes.Buffer cannot fail
 	_ = w.Close()
 	line = recordStart + base64.StdEncoding.EncodeToString(packed.Bytes()) + recordEnd
 	return line, len(line) <= encodedMax && len(text) <= decodedMax

@@ -15,10 +15,11 @@ import (
 
 // A Change outlines one item of a diff. The maps have a digest for each attribute or argument.
 type Change struct {
-	Address string            `json:"address"`
-	Kind    string            `json:"kind"`             // one of [review.Kinds]
-	Object  string            `json:"object,omitempty"` // for a loss: a digest of the ID, if that was shown
-	Values  map[string]string `json:"values,omitempty"` // the new values; "" for an unknown one
+	Address string `json:"address"`
+	Kind    string `json:"kind"` // one of [review.Kinds]
+	// Object, for a change that destroys an object, is a digest of the object's ID, if the review showed the ID.
+	Object string            `json:"object,omitempty"`
+	Values map[string]string `json:"values,omitempty"` // the new values; "" for an unknown one
 
 	// Old has the values that the change overwrites, or the values of the object that it destroys. A masked value is
 	// "". Old is nil if the old values are not recorded.
@@ -26,7 +27,8 @@ type Change struct {
 	// Code has the code behind the values that the diff does not show. It is nil if that is not recorded.
 	Code map[string]string `json:"code,omitzero"`
 
-	// Retries is set for the loss of a tainted or deposed object. It is the change whose failure leaves such an object.
+	// Retries is set if the change destroys a tainted or deposed object. It is the earlier change whose failure would
+	// have left such an object.
 	Retries *Change `json:"-"`
 
 	// PrecedesUnreviewedEdit is set for a recorded change if its stack was edited afterwards without a review.
@@ -35,16 +37,18 @@ type Change struct {
 	planned *facts // nil for a change that was read from a record
 }
 
-// facts describe the resource of a current change. They hold for the reviewed change of its address too.
+// facts describe the resource of a change in the current plan. They also apply to the reviewed change with the same
+// address.
 type facts struct {
 	resourceType string
 	readOnly     []string
 	ignored      []string
-	arguments    map[string]plan.Trace // of every argument, with digests as in [Change.Code]; nil if the block is not traced
-	maskedObject string                // if the diff hides part of the address: a salted digest of the real address and ID
+	// arguments holds the source of every argument, with digests as in [Change.Code]; nil if the block is not traced.
+	arguments    map[string]plan.Trace
+	maskedObject string // if the diff hides part of the address: a salted digest of the real address and ID
 }
 
-// digestCode returns [Change.Code] for every argument.
+// digestCode returns the digest of each argument's source code, by argument name, for [Change.Code].
 func (f *facts) digestCode() map[string]string {
 	if f.arguments == nil {
 		return nil
@@ -65,8 +69,8 @@ func digest(texts ...string) string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%q", texts)))
 }
 
-// Unreviewed returns the losses that no reviewed change showed, and the other changes that differ from theirs.
-// current is a result of [Outline].
+// Unreviewed compares the current changes, a result of [Outline], with the reviewed changes. It returns the destroys
+// that no reviewed change showed as losses, and the remaining changes that differ from the reviewed ones as others.
 func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 	byAddress := map[string][]Change{}
 	for _, c := range reviewed {
@@ -106,8 +110,9 @@ func (c Change) isCoveredBy(shown Change) bool {
 	shown.Old = selectComparable(shown.Old, c.Old)
 	c.Code = c.planned.digestCode()
 
-	// A record has no digest of the stack's files, and a record of an earlier release has no digest of the stack's
-	// code. Files and code count as unchanged as long as every edit of the stack has had its own review.
+	// The record of a reviewed plan has no digest of the stack's files, and a record of an earlier release has no
+	// digest of the stack's code. Files and code count as unchanged as long as every edit of the stack has had its own
+	// review.
 	isReviewed := !shown.PrecedesUnreviewedEdit
 	inputs := compare.Inputs{SameConfiguration: isReviewed, SameFiles: isReviewed}
 	return compare.Uncovered(shown.asPlan(c.planned), c.asPlan(c.planned), inputs).Equal
@@ -129,7 +134,7 @@ func selectComparable(own, other map[string]string) map[string]string {
 	return selected
 }
 
-// asPlan returns a plan of the one change, with digests for values.
+// asPlan returns a plan that contains only the change c, with digests in place of attribute values.
 func (c Change) asPlan(resource *facts) *plan.Plan {
 	before, after, unknown := map[string]any{}, map[string]any{}, map[string]any{}
 	for name, sum := range c.Old {

@@ -47,7 +47,8 @@ func CompareVariables(reviews []Variables, key string, declared, set []string) (
 	return d
 }
 
-// AcceptCode returns the code that accepts exactly this difference for a stack, until it is applied beyond base.
+// AcceptCode returns the code that a user supplies to accept exactly this difference in a stack's variables. The code
+// is valid until the stack is applied at a commit after base.
 func (d VariableDifference) AcceptCode(key, base string) string {
 	return digest(key, base, strings.Join(d.Missing, " "), strings.Join(d.Added, " "))
 }

@@ -10,10 +10,11 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// Clouds says which logins the jobs have. A login without its variables does nothing.
+// Clouds says which clouds the pipeline's jobs log in to. A login does nothing if its variables are not set.
 type Clouds struct{ AWS, Azure, Google bool }
 
-// Each of these matches a provider, a resource type, a backend or the end of a source.
+// These patterns detect a cloud in Terraform code, by a provider, a resource type, a backend or the end of a source
+// address.
 var (
 	usesAWS    = lazy.Regexp(`["/]aws(cc)?["_?]|"s3"`)
 	usesAzure  = lazy.Regexp(`["/](azurerm|azuread|azapi)["_?]`)

@@ -26,7 +26,7 @@ type Environment struct {
 	Unattended bool
 	Stacks     []stack.Key
 
-	only, skip []string // patterns
+	only, skip []string // the patterns of the stacks to include and to skip
 }
 
 // Names returns the names of the environment's variables and secrets.

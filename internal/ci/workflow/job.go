@@ -17,7 +17,7 @@ type Job struct {
 // PlanJob returns the job that only plans an environment.
 func (p Pipeline) PlanJob(e Environment) Job { return Job{p, e, login.Plan} }
 
-// ApplyJob returns the job that applies an environment. Its recovery has the same login.
+// ApplyJob returns the job that applies an environment. The environment's recovery job uses the same login.
 func (p Pipeline) ApplyJob(e Environment) Job {
 	if e.Unattended {
 		return Job{p, e, login.PlanAndApply}
@@ -25,7 +25,7 @@ func (p Pipeline) ApplyJob(e Environment) Job {
 	return Job{p, e, login.Apply}
 }
 
-// Pushes reports whether the job writes the record.
+// Pushes reports whether the job pushes the branch's record of applied commits to the Git remote.
 func (j Job) Pushes() bool { return j.Purpose != login.Plan }
 
 // Secrets returns the names of the job's secrets on GitHub.

@@ -45,7 +45,8 @@ func (r *renderer) renderStep(name string, data any) (string, error) {
 	return "- " + text, err
 }
 
-// renderSharedStep returns a step that several jobs have. Only the first spells it out.
+// renderSharedStep returns a step that several jobs have. The first job defines it with a YAML anchor, and later jobs
+// refer to that anchor.
 func (r *renderer) renderSharedStep(anchor, name string, data any) (string, error) {
 	text, err := r.render(name, stepIndent, data)
 	return "- " + r.share(anchor, "\n"+strings.Repeat(" ", stepIndent), text), err
@@ -53,7 +54,7 @@ func (r *renderer) renderSharedStep(anchor, name string, data any) (string, erro
 
 func (r *renderer) shareValue(anchor, value string) string { return r.share(anchor, " ", value) }
 
-// share returns a node with its anchor the first time, and an alias after that.
+// share returns a YAML node with its anchor the first time it is used, and an alias of that anchor afterwards.
 func (r *renderer) share(anchor, separator, node string) string {
 	if !r.useAnchors {
 		return node

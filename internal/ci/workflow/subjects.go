@@ -2,9 +2,9 @@ package workflow
 
 // A Trust lists the OIDC subjects that the cloud identity of one login must accept.
 type Trust struct {
-	Prefix   string // of the login's variables
+	Prefix   string // the prefix of the names of the login's variables
 	Jobs     []string
-	Subjects []string // in which * stands for any text
+	Subjects []string // patterns of OIDC subjects, in which * stands for any text
 }
 
 // ListSubjects returns the subjects of both logins of each environment. repository is its path on the forge.
@@ -25,7 +25,7 @@ func (p Pipeline) ListSubjects(repository string) (trusts []Trust) {
 	return trusts
 }
 
-// The subject of a merge request's job ends with its source branch.
+// The OIDC subject of a merge request's job ends with its source branch, so the plan login must accept any branch.
 func (p Pipeline) listGitLabSubjects(repository string) (plan, apply []string) {
 	start := "project_path:" + repository + ":ref_type:branch:ref:"
 	for _, branch := range p.Branches {
@@ -34,7 +34,8 @@ func (p Pipeline) listGitLabSubjects(repository string) (plan, apply []string) {
 	return []string{start + "*"}, apply
 }
 
-// A job's environment takes the place of its event or branch in the subject.
+// If a job has a GitHub environment, the subject of its OIDC token names the environment instead of the event or
+// branch.
 func (p Pipeline) listGitHubSubjects(repository string, e Environment) (plan, apply []string) {
 	start := "repo:" + repository + ":"
 	plan = []string{start + "pull_request"}

@@ -42,8 +42,8 @@ func (p Pipeline) IsGitLab() bool { return p.Service == GitLab }
 // IsEnterpriseServer reports whether the workflow is for GitHub Enterprise Server.
 func (p Pipeline) IsEnterpriseServer() bool { return p.Service == GitHubEnterpriseServer }
 
-// DescribeWrongHost warns of a workflow for github.com whose origin, given as HOST/PATH, is elsewhere, or returns "".
-// The host may be an alias of SSH, so it decides nothing.
+// DescribeWrongHost returns a warning if the workflow is for github.com but the Git remote origin, given as HOST/PATH,
+// is on another host. Otherwise it returns "". It only warns, because the host may be an SSH alias.
 func (p Pipeline) DescribeWrongHost(origin string) string {
 	host, _, _ := strings.Cut(origin, "/")
 	isCloud := strings.HasSuffix("."+host, ".github.com") || strings.HasSuffix(host, ".ghe.com")
@@ -53,7 +53,8 @@ func (p Pipeline) DescribeWrongHost(origin string) string {
 	return "origin is on " + host + "; if that is a GitHub Enterprise Server, write the pipeline with --ci ghes, because this one cannot apply there"
 }
 
-// InstallVariables returns the variables of the file that select the programs to install. There may be none.
+// InstallVariables returns the names of the variables in the generated pipeline file that select the programs to
+// install. There may be none.
 func (p Pipeline) InstallVariables() (names []string) {
 	if p.Source.Commit != "" {
 		names = append(names, "INSTALL_COMMIT")

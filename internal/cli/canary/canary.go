@@ -34,10 +34,10 @@ type Client interface {
 type Canary struct {
 	Want     Requirements
 	API      Client
-	Stack    string // ID
+	Stack    string // the ID of the stack to run
 	Progress func(step string)
 
-	Repository string       // ID, with Author
+	Repository string       // the ID of the repository in which Author opens a pull request
 	Author     forge.Author // nil uploads the configuration
 	Daytona    daytona.Options
 
@@ -45,11 +45,11 @@ type Canary struct {
 	run      string
 }
 
-// A source submits the change and approves its run.
+// A source is a way to submit the canary's change and approve its run: an upload or a pull request.
 type source interface {
 	submitChange(ctx context.Context, content []byte) (run string, err error)
 	approveRun(ctx context.Context) error
-	// confirmResult collects the source's evidence after the apply.
+	// confirmResult collects the evidence that is specific to this way of submitting the change, after the apply.
 	confirmResult(ctx context.Context) error
 	// withdrawChange cleans up after any outcome.
 	withdrawChange(ctx context.Context) error
@@ -175,7 +175,7 @@ func (c *Canary) awaitCleanup(ctx context.Context, provider *daytona.Backend) er
 	})
 }
 
-// pollUntil repeats a read, also through outages, until it names nothing to wait for.
+// pollUntil calls read repeatedly, even during a server outage, until read returns "" as the thing it is waiting for.
 func (c *Canary) pollUntil(ctx context.Context, read func() (awaited string, err error)) error {
 	last := "a response"
 	for pause := 50 * time.Millisecond; ctx.Err() == nil; pause = min(pause*5/4, 5*time.Second) {

@@ -26,15 +26,15 @@ const (
 // Requirements are the operator's expectations.
 type Requirements struct {
 	Build      string
-	Region     string // an attempt's host; "" accepts any
-	Repository string // owner/name; "" accepts an upload
+	Region     string // the host that the run's attempts must report; "" accepts any host
+	Repository string // the owner/name of the repository that the change must come from; "" accepts an uploaded change
 }
 
 // Evidence holds a canary's observations. It has no verdict: readers call Validate.
 type Evidence struct {
 	Format   string    `json:"format"`
 	Server   string    `json:"server"`
-	Stack    string    `json:"stack"` // ID
+	Stack    string    `json:"stack"` // the ID of the stack that the canary ran
 	Source   string    `json:"source"`
 	Nonce    string    `json:"nonce"`
 	Started  time.Time `json:"started"`
@@ -70,7 +70,7 @@ type PullRequest struct {
 	Number     int     `json:"number"`
 	Commit     string  `json:"commit"`
 	Rollout    string  `json:"rollout"`
-	Checks     []Check `json:"checks"` // named assize/apply
+	Checks     []Check `json:"checks"` // the forge's checks that are named assize/apply
 }
 
 // A Check is a check as the forge reports it.
@@ -162,14 +162,16 @@ func (o Observation) applyStarts() (n int) {
 	return n
 }
 
-// phaseSucceeded reports whether a runner reported success in a phase; an apply also needs its grant.
+// phaseSucceeded reports whether a runner reported success in a phase of the run. For the apply phase, the server must
+// also have granted the apply.
 func (o Observation) phaseSucceeded(phase run.Phase) bool {
 	return slices.ContainsFunc(o.Attempts, func(a v1.Attempt) bool {
 		return a.Phase == string(phase) && a.Outcome == string(run.OutcomeSucceeded) && (phase != run.PhaseApply || a.Granted != nil)
 	})
 }
 
-// isCleanedUp exempts GitHub Actions jobs, which have no sandbox.
+// isCleanedUp reports whether every attempt of the run has ended and its sandbox is removed. An attempt in a GitHub
+// Actions job has no sandbox to remove.
 func (o Observation) isCleanedUp() bool {
 	return !slices.ContainsFunc(o.Attempts, func(a v1.Attempt) bool { return a.Status != "ended" || a.Cleaned == nil && a.Host != forge.Actions })
 }

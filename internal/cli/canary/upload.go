@@ -25,7 +25,8 @@ func (u upload) submitChange(ctx context.Context, content []byte) (string, error
 	if err := cmp.Or(errRuns, err); err != nil {
 		return "", err
 	}
-	// On a real stack, the next run of the latest upload would destroy everything.
+	// Refuse a stack that is not only the canary's. The canary's upload would replace the configuration, and the
+	// stack's next run would then destroy every resource.
 	if len(runs.Items) == 0 && e.StateBefore.ID != "" || len(runs.Items) > 0 && !strings.HasPrefix(runs.Items[0].Message, title) {
 		return "", problem.New(api.Refused, "the stack has other runs or state, and the canary would replace its configuration").
 			WithHint("create a stack for the canary, or pass --repository")
@@ -44,7 +45,8 @@ func packArchive(name string, content []byte) *bytes.Reader {
 	var out bytes.Buffer
 	compressed := gzip.NewWriter(&out)
 	archive := tar.NewWriter(compressed)
-	_ = archive.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(content))}) // writes to memory
+	// The archive is written to memory, so these writes cannot fail.
+	_ = archive.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(content))})
 	_, _ = archive.Write(content)
 	_, _ = archive.Close(), compressed.Close()
 	return bytes.NewReader(out.Bytes())

@@ -32,7 +32,7 @@ var ErrNoServer = errors.New("no server is configured")
 // A Connection is a command's client for one server and organisation.
 type Connection struct {
 	*client.Client
-	Version      string // of this program, for the User-Agent header
+	Version      string // the version of this program, for the User-Agent header
 	Server       string // the value of --server
 	Organisation string // the value of --organisation, and later the resolved name
 	JSON         bool   // the value of --json

@@ -21,7 +21,8 @@ const repeatWindow = 300 * time.Millisecond
 func WatchInterrupts(parent context.Context) (ctx context.Context, force <-chan struct{}, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
 	signals, pipes := make(chan os.Signal, 4), make(chan os.Signal, 1)
-	// A script's background jobs start with SIGINT ignored. The tool handles it even so.
+	// Catch SIGINT even if it is ignored, as in a script's background job, because the tool handles the signal in that
+	// case too.
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
 		signal.Notify(signals, syscall.SIGHUP)

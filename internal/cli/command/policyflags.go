@@ -41,8 +41,8 @@ func (f *PolicyFlags) AddRegoFlags(cmd *cobra.Command) {
 	flags.StringVar(&f.BuiltinErrors, "builtin-errors", "", "`MODE` for a failing Rego built-in: error blocks (default), warn reports it and continues")
 }
 
-// conftestShorthand returns letter for the commands that only handle policies. In a plan or an
-// apply, it could be mistaken for an option of the tool.
+// conftestShorthand returns letter, a shorthand flag of conftest, for the commands that only handle policies. It
+// returns "" for a plan or an apply, where the shorthand could be mistaken for an option of the tool.
 func conftestShorthand(cmd *cobra.Command, letter string) string {
 	switch cmd.Name() {
 	case "check", "test", "build", "publish", "replay":

@@ -21,7 +21,7 @@ const (
 // its duration. It is erased before any other write, and is disabled outside a terminal.
 type Progress struct {
 	mu      sync.Mutex
-	w       io.Writer // nil: no terminal
+	w       io.Writer // nil if there is no terminal to draw on
 	subject string
 	doing   string
 	since   time.Time
@@ -102,7 +102,7 @@ func (p *Progress) draw() {
 	}
 	p.erase()
 	if p.doing != "" {
-		of := " " // planning payments, but reading the state of payments
+		of := " " // the text reads "planning payments", but "reading the state of payments"
 		if strings.Contains(p.doing, " ") {
 			of = " of "
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 // TofuPath returns the file in which `tofu login` and `terraform login` store tokens. OpenTofu uses
-// another directory only if the old one does not exist.
+// $XDG_CONFIG_HOME/opentofu only if ~/.terraform.d does not exist.
 func TofuPath() (string, error) {
 	if runtime.GOOS == "windows" {
 		appData, err := os.UserConfigDir()

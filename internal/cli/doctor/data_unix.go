@@ -18,7 +18,7 @@ import (
 // Data checks that the data directory and its entries are this user's to use. A command
 // that was run as root can leave files there that the service cannot open.
 func Data(context.Context) Result {
-	host, _ := daemon.ReadHost() // Sandbox reports invalid settings
+	host, _ := daemon.ReadHost() // the Sandbox check reports invalid host settings, so the error is ignored here
 	info, err := os.Stat(host.Data)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Result{Status: Skipped, Detail: host.Data + " does not exist yet"}
@@ -31,7 +31,7 @@ func Data(context.Context) Result {
 		return Result{Status: Warning, Detail: host.Data + " belongs to " + nameOwner(info) + ", who could not use the files that root creates", Fix: fix}
 	}
 
-	entries, _ := fs.Glob(os.DirFS(host.Data), "*") // the pattern is valid
+	entries, _ := fs.Glob(os.DirFS(host.Data), "*") // cannot fail: the pattern is valid
 	for _, name := range append(entries, ".") {
 		path := filepath.Join(host.Data, name)
 		if info, err := os.Stat(path); err == nil && name != "lost+found" && !canUse(path, info) {

@@ -27,7 +27,7 @@ type Status string
 const (
 	OK      Status = "ok"
 	Skipped Status = "skipped"
-	Note    Status = "note"    // may be deliberate, so it never fails
+	Note    Status = "note"    // the condition may be deliberate, so it never fails the command
 	Warning Status = "warning" // matters only to a server or an agent
 	Failed  Status = "failed"
 )
@@ -82,7 +82,7 @@ func ProviderHost(ctx context.Context) Result {
 	return Result{Status: OK, Detail: "the provider host " + use}
 }
 
-// Git requires version 2.32, which added GIT_CONFIG_GLOBAL. A server needs 2.38 to merge without a work tree.
+// Git checks for Git 2.32 or later, which added GIT_CONFIG_GLOBAL. A server needs 2.38 to merge without a work tree.
 func Git(ctx context.Context) Result {
 	const fix = "install Git 2.32 or later and add it to PATH"
 	out, err := exec.CommandContext(ctx, "git", "version").Output()

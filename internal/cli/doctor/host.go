@@ -46,7 +46,7 @@ func Sandbox(ctx context.Context) Result {
 
 // Disk checks that the data directory has the space to start a run.
 func Disk(context.Context) Result {
-	host, _ := daemon.ReadHost() // Sandbox reports invalid settings
+	host, _ := daemon.ReadHost() // the Sandbox check reports invalid host settings, so the error is ignored here
 	for _, dir := range []string{host.Data, daemon.SandboxDir(host.Data)} {
 		if err := machine.CheckDisk(dir, host.Sandbox.DiskReserve); errors.Is(err, os.ErrPermission) {
 			return Result{Status: Skipped, Detail: "this user cannot read " + host.Data}
@@ -97,7 +97,7 @@ func Proxy(ctx context.Context) Result {
 		}
 		return Result{Status: Skipped, Detail: "HTTPS_PROXY is not set"}
 	}
-	host, _ := daemon.ReadHost() // Sandbox reports invalid settings
+	host, _ := daemon.ReadHost() // the Sandbox check reports invalid host settings, so the error is ignored here
 	return checkProxy(ctx, host.Sandbox.Allow, cmp.Or(host.ToolMirror, "https://registry.opentofu.org"))
 }
 
@@ -106,7 +106,7 @@ func checkProxy(ctx context.Context, rules egress.Rules, address string) Result 
 	if err != nil || target.Scheme != "https" {
 		return Result{Status: Skipped, Detail: "the tool mirror does not use HTTPS"}
 	}
-	// As in a run, so that the proxy's refusal is explained in the same words.
+	// Connect through the same tunnel as a run does, so that a refusal by the proxy gives the same message.
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, to string) (net.Conn, error) {
 		return rules.Tunnel(ctx, to)
 	}}

@@ -4,7 +4,7 @@ package habit
 // for one word. A word also matches its plural. In a table of pointers, the first match counts.
 type pointer struct{ words, hint string }
 
-// SearchChanges is the hint for a question about the changes of several stacks, or of a period.
+// SearchChanges is the hint for a user who tries to list the changes of several stacks, or of a period of time.
 const SearchChanges = "`assize search changes --project PROJECT --since 7d` lists what changed on a server, and can also select stacks by --tag or --pattern"
 
 const (
@@ -28,7 +28,7 @@ const (
 
 // commandPointers has the commands that do not map to one command of Assize word for word.
 var commandPointers = []pointer{
-	// terraform and tofu
+	// Commands that users know from terraform and tofu.
 	{"validate|hclvalidate|validate-inputs|validate-all", validateCode},
 	{"fmt|format|hclfmt", formatCode},
 	{"console", "run `assize exec STACK -- console`"},
@@ -52,7 +52,7 @@ var commandPointers = []pointer{
 	{"upgrade|update", "`assize plan --upgrade` upgrades modules and providers; for Assize itself, see `assize manual operations/upgrade`"},
 	{"terraform|tofu|tf|terragrunt|atlantis", "omit the tool's name, as in `assize plan`; `assize exec STACK -- COMMAND` runs any other command of the tool"},
 
-	// terragrunt
+	// Commands that users know from Terragrunt.
 	{"run-all|run|stack apply", "run `assize plan --all` or `assize plan STACK`, then `assize apply`; on a server, `assize run start STACK` starts a run"},
 	{"run-all|run|stack destroy", "`assize destroy --all` destroys every stack, and `assize destroy DIR` destroys the stacks below a directory"},
 	{"run-all|run|stack output", "run `assize output --all`, or `assize output STACK` for one stack"},
@@ -70,14 +70,14 @@ var commandPointers = []pointer{
 	{"stack graph|dependency|deps", showGraph},
 	{"render|render-json|info|terragrunt-info", showSettings},
 
-	// atlantis
+	// Commands that users know from Atlantis.
 	{"approve_policies|approve-policies", overridePolicy},
 	{"policy approve|override", overridePolicy},
 	{"lock list|ls", showLocks},
 	{"locks", showLocks},
 	{"server|agent start|run|up|serve", "the command starts without a further word, as in `assize server` or `assize agent`"},
 
-	// gh
+	// Commands that users know from gh, GitHub's CLI.
 	{"auth login", "run `assize login URL`"},
 	{"auth logout", "run `assize logout`"},
 	{"auth token", "run `assize token create DESCRIPTION`"},
@@ -92,7 +92,7 @@ var commandPointers = []pointer{
 	{"api", "a server has a REST API; see `assize manual reference/api`"},
 	{"browse|ui|web|dashboard|open", "`assize server` serves the web UI; see `assize manual guides/web`"},
 
-	// kubectl
+	// Commands that users know from kubectl.
 	{"logs", "`assize run logs RUN` prints the logs of a run on a server; a local stack keeps its logs in .assize/logs, and `assize log STACK` lists its applies"},
 	{"describe|inspect|view", "`assize show STACK` prints a plan, `assize config STACK` the settings, and `assize state show ADDRESS STACK` a resource"},
 	{"resource show|get|describe|view", "run `assize state show ADDRESS STACK`"},
@@ -106,7 +106,7 @@ var commandPointers = []pointer{
 	{"org|organisation|organization switch|use|select", "set ASSIZE_ORGANISATION, or add --organisation NAME to a command"},
 	{"context", "`assize whoami` shows the server and your identity, and `assize login URL` changes the server"},
 
-	// other words for everyday tasks
+	// Other words that users try for everyday tasks.
 	{"user add|create|new|invite", "`assize member create NAME` creates a user with a token, and `assize member invite EMAIL` invites a user by email"},
 	{"user remove|delete|rm", "`assize member remove MEMBER` removes a user from an organisation, and `assize user disable USER` blocks the user on the whole server"},
 	{"user|member|team grant|role", "run `assize grant give ROLE GRANTEE`"},
@@ -128,7 +128,7 @@ var commandPointers = []pointer{
 	{"clean|cleanup|reset", "`assize discard` removes saved plans, and `assize cache prune` removes downloaded providers and tools"},
 }
 
-// alternatives has the commands whose names suggest a task that another command does.
+// alternatives has hints for commands whose names suggest a task that another command does.
 var alternatives = []pointer{
 	{"stack list", "`assize stacks` lists the stacks of this repository"},
 	{"stack show", showSettings + " in this repository"},
@@ -174,7 +174,7 @@ var mistakenArguments = []pointer{
 
 // synonyms maps typed words, with bars between them, to the names of commands, in order of preference.
 var synonyms = []struct{ typed, meant string }{
-	// verbs
+	// Synonyms of the verbs in command names.
 	{"get|view|describe|info|inspect|status|detail|cat", "show list"},
 	{"show|all|history", "versions list"},
 	{"add|new|create|make|register|assign|grant", "create add give appoint connect publish start set"},
@@ -194,7 +194,7 @@ var synonyms = []struct{ typed, meant string }{
 	{"validate|lint|eval|evaluate|run|verify", "check verify"},
 	{"clean|clear|purge|delete|rm", "prune"},
 
-	// commands of the top level
+	// The following synonyms stand for top-level commands.
 	{"deploy|up|sync", "apply"},
 	{"preview|dry-run|autoplan", "plan"},
 	{"detect-drift|check-drift|drifted", "drift"},
@@ -210,7 +210,7 @@ var synonyms = []struct{ typed, meant string }{
 	{"me", "whoami"},
 	{"serve", "server"},
 
-	// nouns
+	// Synonyms of the nouns in command names.
 	{"workspace|ws", "stack"},
 	{"org|organization", "organisation"},
 	{"var|secret", "variable"},

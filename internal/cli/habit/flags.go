@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
-// A flagPointer gives the hint for flags that commands lack. Bars separate the choices in both lists.
+// A flagPointer gives the hint to show when a command is given a flag that it lacks. commands and flags each list
+// alternatives, separated by "|".
 type flagPointer struct{ commands, flags, hint string }
 
 const (
@@ -21,7 +22,7 @@ const (
 	giveToPlan  = "give this flag to `assize plan`; `assize apply` then applies exactly the saved plan"
 )
 
-// flagPointers come before [flagSynonyms]. The first match counts.
+// flagPointers are the hints for unknown flags. They are tried before [flagSynonyms], and the first match is used.
 var flagPointers = []flagPointer{
 	{rootCommand, "v|V", "run `assize version`"},
 	{rootCommand, "C|chdir|all|working-dir", "put the flag after the command, as in `assize plan --all -C DIR`"},

@@ -49,8 +49,8 @@ func SuggestCommand(parent *cobra.Command, words []string) string {
 	return fmt.Sprintf("its commands are %s; `%s --help` describes them", strings.Join(listNames(parent), ", "), parent.CommandPath())
 }
 
-// SuggestAlternative returns the hint for a command that cannot run without a server, or without
-// arguments, although the user may mean something that can. It returns "" for other commands.
+// SuggestAlternative returns a hint for a command that failed for lack of a server or of arguments, if the user may
+// have meant another command that needs neither. Otherwise it returns "".
 func SuggestAlternative(cmd *cobra.Command) string {
 	return findPointer(alternatives, strings.Fields(pathOf(cmd)))
 }
@@ -137,7 +137,7 @@ func findChild(parent *cobra.Command, name string) *cobra.Command {
 	return nil
 }
 
-// findBelow returns the commands with a name in the groups of parent.
+// findBelow returns the commands called name that are two levels below parent.
 func findBelow(parent *cobra.Command, name string) (found []*cobra.Command) {
 	for _, group := range parent.Commands() {
 		if child := findChild(group, name); child != nil {

@@ -131,7 +131,7 @@ func (s *server) takeTurn(ctx context.Context) error {
 		return ctx.Err()
 	}
 
-	// A call that was waiting also waits for an apply whose own call has ended meanwhile.
+	// An apply can outlive the MCP call that started it, so also wait for any apply that is still running.
 	if a := s.findRunningApply(); a != nil {
 		select {
 		case <-a.process.done:
@@ -156,8 +156,9 @@ func (s *server) refuseDuringApply() error {
 	return nil
 }
 
-// takeApplyTurn is takeTurn for an apply. If the call is cancelled first, the apply never starts. That result
-// is stored too, so that apply_status does not answer with the result of an earlier apply.
+// takeApplyTurn waits, like takeTurn, until no other call plans or applies. If the call is cancelled first, the apply
+// never starts. The cancellation is stored as the apply's result, so that apply_status does not return the result of an
+// earlier apply.
 func (s *server) takeApplyTurn(ctx context.Context, stack string) error {
 	err := s.takeTurn(ctx)
 	if err != nil && ctx.Err() != nil {
@@ -200,7 +201,8 @@ func (s *server) awaitApply(ctx context.Context, req *mcp.CallToolRequest, a *ap
 
 	var result Applied
 	if p.hasEnded() {
-		// A rollout can stop at a new plan. The plan counts as shown only now that the assistant gets the output.
+		// A rollout can stop to show a new plan. Record that plan as shown only here, where the AI assistant receives
+		// the apply's output.
 		s.noteShown(p.shown)
 		result = finishedWith(p.outcome)
 		result.Seconds = int(p.ended.Sub(p.started).Seconds())

@@ -14,7 +14,7 @@ import (
 // ExchangeFlag is the hidden flag that gives a command the directory of its [Exchange].
 const ExchangeFlag = "exchange"
 
-// The files of an exchange.
+// The files in the directory of an [Exchange].
 const (
 	requestName = "request.json"
 	shownName   = "shown.jsonl"
@@ -38,7 +38,7 @@ type shownPlan struct {
 	Policies []string    `json:"policies"`
 }
 
-// OpenExchange reads the exchange that the server has created in dir.
+// OpenExchange reads the request that the MCP server has stored in dir for a command that it starts.
 func OpenExchange(dir string) (*Exchange, error) {
 	e := &Exchange{dir: dir}
 	data, err := os.ReadFile(filepath.Join(dir, requestName))

@@ -15,10 +15,10 @@ import (
 
 // Options configure a server.
 type Options struct {
-	Program  string   // the assize that carries out the tools: its absolute path
+	Program  string   // the absolute path of the assize executable that runs the tool calls
 	Dir      string   // absolute working directory
 	Policies []string // absolute paths; each is read once, when the server starts
-	Version  string   // of assize
+	Version  string   // the version of assize
 
 	Err      io.Writer       // for the server's own messages
 	ExitCode func(error) int // maps an error to the exit code of a command that fails with it

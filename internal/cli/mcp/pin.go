@@ -24,13 +24,13 @@ type pinned struct {
 
 // A policy is one of the policies given at startup.
 type policy struct {
-	name   string // as it was given
+	name   string // the policy's path as it was given at startup
 	copy   string
-	digest string // of its bytes; of a directory, of all names and bytes in it
+	digest string // the digest of the policy file, or of all names and contents in a policy directory
 }
 
-// pinPolicies reads every policy. A relative path would mean whatever directory the server
-// happens to be started in.
+// pinPolicies makes a private copy of every policy. The paths must be absolute, because a relative path would depend on
+// the directory in which the MCP server happens to start.
 func pinPolicies(paths []string) (*pinned, error) {
 	if len(paths) == 0 {
 		return nil, problem.New(api.Invalid, "--policy is required").

@@ -168,7 +168,8 @@ func (s *server) followProcess(ctx context.Context, req *mcp.CallToolRequest, p 
 		sent, lastSent = sent+1, time.Now()
 		if token != nil {
 			params := &mcp.ProgressNotificationParams{ProgressToken: token, Message: s.policies.restorePaths(message), Progress: float64(sent)}
-			_ = req.Session.NotifyProgress(ctx, params) // the result repeats the output
+			// A lost notification is harmless, because the call's result repeats the output.
+			_ = req.Session.NotifyProgress(ctx, params)
 		}
 	}
 

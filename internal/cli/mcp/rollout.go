@@ -35,7 +35,8 @@ func (in Selection) arguments() (args []string, _ error) {
 	for _, pattern := range in.Skip {
 		args = append(args, "--skip", pattern)
 	}
-	if len(args) == 0 && len(in.Stacks) == 1 { // a single key would make no rollout
+	// Repeat the key, because a single key would plan the stack alone instead of starting a rollout.
+	if len(args) == 0 && len(in.Stacks) == 1 {
 		args = append(args, in.Stacks[0])
 	}
 	return append(args, in.Stacks...), checkArguments(words...)

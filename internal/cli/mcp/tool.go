@@ -29,7 +29,7 @@ type Query struct {
 	Expression string `json:"expression" jsonschema:"a CUE expression over resources and outputs, such as: [for r in resources if r.type == \"random_pet\" {r.values.id}]"`
 }
 
-// A Fixtures names a policy's tests.
+// A Fixtures is the argument of an MCP tool call that names a directory of policy tests.
 type Fixtures struct {
 	Path string `json:"path" jsonschema:"a directory in the repository that contains policy tests"`
 }
@@ -49,7 +49,7 @@ type Shown struct {
 	Digest string `json:"digest,omitempty" jsonschema:"digest of the saved plan file"`
 }
 
-// outlivesCall ends the descriptions of the tools that start an apply.
+// outlivesCall is the text appended to the description of each MCP tool that starts an apply.
 const outlivesCall = " The apply continues if this call times out or is cancelled: call apply_status for its result, and do not repeat the call."
 
 // registerTools adds the tools.
@@ -165,7 +165,8 @@ func (s *server) policyCheck(ctx context.Context, req *mcp.CallToolRequest, in P
 	if err := s.policies.verifyCopies(); err != nil {
 		return nil, Outcome{}, err
 	}
-	// The output has the findings but not the changes, so the plan does not count as shown.
+	// The output has the policy findings but not the plan's changes, so it does not count as showing the plan to the AI
+	// assistant.
 	o, _, err := s.runOnPlan(ctx, req, in, append([]string{"policy", "check"}, s.policies.policyFlags()...)...)
 	return nil, o, err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
-// A shell waits for its completions, so they are few and give up early.
+// The user's shell blocks while completions load, so the timeout is short and the lists are limited.
 const (
 	completionTimeout  = 3 * time.Second
 	maxCompletedStacks = 500

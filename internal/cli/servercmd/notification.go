@@ -117,7 +117,8 @@ func (f *notificationFlags) toSettings(g *globals) (v1.NotificationSettings, err
 		return s, problem.New(api.Invalid, "--triggers and --email must not be empty").WithHint("to send nothing, use --enabled=false")
 	case f.urlFile == "-" && f.tokenFile == "-":
 		return s, problem.New(api.Invalid, "--url-file and --token-file cannot both read standard input")
-	case strings.Contains(f.urlFile, "://"): // a file error would quote the URL, which may be secret
+	// The user passed the URL itself, which may be secret; an error from opening it as a file would quote it.
+	case strings.Contains(f.urlFile, "://"):
 		return s, problem.New(api.Invalid, "--url-file needs the name of a file").WithHint("use --url for a URL")
 	}
 	if changed("url-file") {

@@ -59,7 +59,7 @@ func CheckReplayFlags(cmd *cobra.Command) (err error) {
 func (s *Replay) Run(cmd *cobra.Command, candidates, args []string) (out api.Replay, err error) {
 	ctx, r := cmd.Context(), s.conn
 	if r.Server == currentServer {
-		// A flag with an optional value leaves the URL of "--server URL" as an argument.
+		// --server takes an optional value, so in "--server URL" the URL arrives as a positional argument.
 		r.Server = ""
 		if len(args) == 1 && strings.Contains(args[0], "://") {
 			r.Server, args = args[0], nil

@@ -147,7 +147,7 @@ func newRepoUnlinkCmd(g *globals) *cobra.Command {
 // explainKeptDirectory returns a note that an unlinked stack keeps its working directory, or "". The stack's stored
 // configuration still needs that directory.
 func (r *connection) explainKeptDirectory(ctx context.Context, in v1.DeleteLink) string {
-	all, _ := r.listLinks(ctx) // the note is optional
+	all, _ := r.listLinks(ctx) // ignore an error, because the note about the directory is optional
 	for _, l := range all {
 		if in.Kind == "stack" && l.Kind == in.Kind && strings.EqualFold(l.Name, in.Name) && l.Directory != "." {
 			return fmt.Sprintf(" Its working directory is still %s, so uploads must contain it. To clear it, run: assize stack set %s --working-directory ''", l.Directory, l.Name)

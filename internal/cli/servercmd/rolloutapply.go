@@ -160,7 +160,8 @@ func applyOutcome(x v1.Rollout, keys []string) error {
 	if failed {
 		code = command.ExitError
 	}
-	if refused := gateRefusal(x); refused != nil && x.AppliedBy == "" { // nothing was applied, so the failure is in a plan
+	// The apply never started, so the failure is in a stack's plan.
+	if refused := gateRefusal(x); refused != nil && x.AppliedBy == "" {
 		return &command.Exit{Code: code, Err: problem.New(api.Refused, "not every stack was applied: %s; %w", x.Verdict, refused).
 			WithHint("correct it, or name the stacks that do not depend on it: assize rollout apply %s KEY...", x.ID)}
 	}

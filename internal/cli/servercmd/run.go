@@ -319,7 +319,8 @@ func (g *globals) followRun(ctx context.Context, r *connection, x v1.Run, phases
 	explain(x)
 	explainSilence := func() {
 		var now v1.Run
-		if r.Ask(ctx, v1.ShowRun{Run: x.ID}, &now) == nil { // the next read of the log reports errors
+		// Ignore an error here, because the next read of the run's log reports it.
+		if r.Ask(ctx, v1.ShowRun{Run: x.ID}, &now) == nil {
 			explain(now)
 		}
 	}

@@ -27,9 +27,11 @@ func (g *globals) changeRun(ctx context.Context, r *connection, request httpbind
 	if err := r.Ask(ctx, request, &x); err != nil {
 		return err
 	}
-	if run.Stage(x.Status) == run.StageApplyQueued && x.Waiting == "" { // only a later read knows what the apply waits for
+	// The response does not say what the queued apply waits for, so read the run again.
+	if run.Stage(x.Status) == run.StageApplyQueued && x.Waiting == "" {
 		var now v1.Run
-		if r.Ask(ctx, v1.ShowRun{Run: x.ID}, &now) == nil { // the change has succeeded regardless
+		// Ignore an error from this read, because the action on the run has already succeeded.
+		if r.Ask(ctx, v1.ShowRun{Run: x.ID}, &now) == nil {
 			x.Waiting = now.Waiting
 		}
 	}

@@ -166,7 +166,7 @@ func (c pauseChoice) selectPauses(pauses []v1.Pause, user string) ([]string, err
 		return []string{v1.RestorePause}, nil
 	}
 
-	// Without arguments, end the newest pause if the same user set it without a reason.
+	// Without arguments, end the newest pause if the current user set it and gave no reason.
 	if last := pauses[len(pauses)-1]; c.reason == nil && last.SetBy == user && last.Reason == "" {
 		return []string{last.ID}, nil
 	}

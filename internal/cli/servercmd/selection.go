@@ -16,7 +16,7 @@ import (
 // selectionFlags are the flags with which every command selects a server's stacks (docs/reference/selection.md).
 type selectionFlags struct {
 	cmd   *cobra.Command
-	given v1.StackSelection // has the project's name or ID
+	given v1.StackSelection // the selection as the flags give it, with the project's name or ID not yet resolved
 }
 
 func (f *selectionFlags) addTo(cmd *cobra.Command) {

@@ -86,7 +86,8 @@ func newSSHKeyCreateCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if strings.Contains(args[1], "PRIVATE KEY") { // a file error would quote the key
+			// The user passed the key itself; an error from opening it as a file would quote the key.
+			if strings.Contains(args[1], "PRIVATE KEY") {
 				return problem.New(api.Invalid, "expected the name of a file, not the key").WithHint("%s", example)
 			}
 			value, err := g.readSecretFile(args[1])

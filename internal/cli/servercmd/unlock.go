@@ -43,7 +43,7 @@ func (r *connection) unlockKeys(ctx context.Context, o unlockOptions, keys []str
 	}
 	held, queued, broken := map[int][]string{}, 0, []string{}
 	for _, s := range stacks {
-		if s.LockedBy > 0 { // the default branch releases its own locks
+		if s.LockedBy > 0 { // only a pull request's lock is released here; the default branch releases its own locks
 			held[s.LockedBy], queued = append(held[s.LockedBy], s.Key), queued+1
 		}
 		if !o.forceState {

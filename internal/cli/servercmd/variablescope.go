@@ -132,7 +132,8 @@ func (s *variableScope) changeVariables(ctx context.Context, r *connection, chan
 	case v1.VariableSet:
 		request = v1.ChangeSetVariables{VariableSet: owner.ID, VariableChanges: changes}
 	case v1.Stack:
-		// Servers of earlier releases have only the routes for one variable.
+		// Use the single-variable request where possible, because servers of earlier releases have no request for
+		// several variables.
 		if set := changes.Set; len(set) == 1 && !set[0].ApplyOnly {
 			var v v1.Variable
 			err := r.Ask(ctx, v1.SetVariable{Stack: owner.ID, Key: set[0].Key, Env: set[0].Env, Value: set[0].Value, HCL: set[0].HCL, Sensitive: set[0].Sensitive}, &v)

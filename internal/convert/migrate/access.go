@@ -63,7 +63,7 @@ func (p *pass) copyAccess(ctx context.Context, scope, owner, id string, access [
 
 const customLevel = "custom"
 
-// workFlags returns the flags of an access that are about workspaces.
+// workFlags returns the permission flags of a team's access that concern workspaces.
 func workFlags(scope string, a origin.Resource) origin.Resource {
 	if scope == "project" {
 		return origin.Resource{Attributes: a.Object("workspace-access")}
@@ -71,8 +71,8 @@ func workFlags(scope string, a origin.Resource) origin.Resource {
 	return a
 }
 
-// levelOf returns the level of a team's access, or "custom" if the flags allow less than the level's name implies. An
-// Assize server shows its roles as such levels.
+// levelOf returns the level of a team's access, or "custom" if the permission flags allow less than the level's name
+// implies. An Assize server that is the source can show its roles as levels with such reduced flags.
 func levelOf(scope string, a origin.Resource) string {
 	level, flags := a.Text("access"), workFlags(scope, a)
 	runs, state := flags.Text("runs"), flags.Text("state-versions")
@@ -86,7 +86,8 @@ func levelOf(scope string, a origin.Resource) string {
 	return level
 }
 
-// accessAttributes gives custom access every flag, because an update keeps those that it omits.
+// accessAttributes returns the API attributes of a team's access. For custom access it sets every permission flag,
+// because an update leaves omitted flags unchanged.
 func accessAttributes(scope string, a origin.Resource) map[string]any {
 	if level := levelOf(scope, a); level != customLevel {
 		return map[string]any{"access": level}

@@ -23,7 +23,7 @@ func (r *reader) readApprovalRule(ctx context.Context, stack string) (*v1.Approv
 		switch {
 		case err == nil:
 			settings.Approvals.Teams[i] = team.Name()
-		case !isHidden(err): // otherwise the ID stays, and matches no team at the destination
+		case !isHidden(err): // a team that the source hides keeps its ID, which matches no team at the destination
 			return nil, err
 		}
 	}
@@ -44,7 +44,8 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 		return nil
 	}
 	rule := *w.approvals
-	teams, unresolved := p.findTeamIDs(ctx, rule.Teams) // a plan may be about to create them
+	// Missing teams fail only the write, because in a dry run they have not been created yet.
+	teams, unresolved := p.findTeamIDs(ctx, rule.Teams)
 	rule.Teams = teams
 	write := func() error {
 		if unresolved != nil {

@@ -15,9 +15,10 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-const unpackedMax = 2 << 30 // bytes
+const unpackedMax = 2 << 30 // the limit on an archive's unpacked size, in bytes
 
-// compareArchives returns "files" if an archive has other contents than the one at an absolute path of the destination.
+// compareArchives compares a source archive with the archive at the absolute URL path stored on the destination server.
+// It returns the difference "files" if their contents differ.
 func (p *pass) compareArchives(ctx context.Context, open func() (io.ReadCloser, error), stored string) ([]string, error) {
 	body, err := open()
 	if err != nil {

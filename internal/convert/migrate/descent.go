@@ -78,8 +78,8 @@ func (c *stateCopy) checkSourceIsAhead(ctx context.Context, current state.Write,
 	return c.newConflict(conflictStack)
 }
 
-// findShared returns the index of the newest source version that equals a stored one, or -1.
-// It downloads only those with a matching serial.
+// findShared returns the index of the newest state version of the source that equals a version stored at the
+// destination, or -1. It downloads only versions with a matching serial.
 func findShared(ctx context.Context, versions []origin.StateVersion, stored []v1.StateVersion) (int, error) {
 	for i, version := range versions {
 		if !slices.ContainsFunc(stored, func(v v1.StateVersion) bool { return v.Serial == version.Serial }) {

@@ -93,7 +93,7 @@ func (d Destination) openFile(ctx context.Context, path string) (io.ReadCloser, 
 	return res.Body, nil
 }
 
-// callAPI returns the texts of the response's Warning headers.
+// callAPI sends a request to the destination, and returns the texts of the response's Warning headers.
 func (d Destination) callAPI(ctx context.Context, method, path string, body io.Reader, out any) (warnings []string, _ error) {
 	contentType := "application/vnd.api+json"
 	if method == http.MethodPut {

@@ -18,16 +18,16 @@ import (
 // An object is one resource as the destination should have it.
 type object struct {
 	kind, name string
-	sourceID   string // "" if nothing refers to it
-	collection string // the path that creates it
+	sourceID   string // the object's ID at the source; "" if no other object refers to it
+	collection string // the API path at which the object is created
 	members    string // the path that precedes the object's ID; "" means the same as collection
 	origin.Resource
 	initial  map[string]any // attributes that are only sent on creation
 	optional []string       // attributes that are empty if the source has none
 
-	uncompared bool         // a part of it cannot be compared, so it never counts as unchanged
-	different  []string     // differences that its attributes do not show
-	reset      func() error // precedes an update
+	uncompared bool         // a part of the object cannot be compared, so the object never counts as unchanged
+	different  []string     // differences from the existing copy that the attributes do not show
+	reset      func() error // if set, is called before the object is updated
 }
 
 // ownAttributes are Assize's attributes that keep a stack from running too early. A server that predates them ignores
@@ -41,7 +41,8 @@ func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resou
 	key := p.objectKey(o)
 	id := p.journal.stored[key]
 	renamed := existing.ID == "" && p.labels[id] != ""
-	// Keep using a set that was renamed at the destination, because the stacks of a later wave need it.
+	// Keep using a variable set or policy set that was renamed at the destination, because stacks that are migrated
+	// later need it.
 	if renamed && (o.kind == kindVariableSet || o.kind == kindPolicySet) {
 		var err error
 		if existing, err = p.destination.getResource(ctx, joinPath(o.members, id)); !p.checkError(o.kind, o.name, err) {
@@ -53,7 +54,8 @@ func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resou
 		p.withLock(func() { p.ids[o.sourceID], p.gone[o.sourceID] = id, true })
 		return existing, false
 	}
-	// The source may have renamed an object whose copy was removed.
+	// If a team's copy was deleted at the destination, do not create it again, even if the source has since renamed the
+	// team.
 	anyName, removal := p.journalKey(o.kind, o.sourceID), key
 	if last := p.journal.stored[anyName]; o.kind == kindTeam && last != "" && p.labels[last] == "" {
 		removal = anyName
@@ -142,7 +144,8 @@ func (p *pass) updateObject(ctx context.Context, o object, existing origin.Resou
 	})
 }
 
-// noteRemaining lists the attributes that an update has not changed, since no repetition will.
+// noteRemaining reports the attributes that still differ after an update. The destination does not take their values,
+// so repeating the migration would not help.
 func (p *pass) noteRemaining(kind, name string, sent map[string]any, stored origin.Resource) {
 	if left := differingAttributes(sent, stored); len(left) > 0 {
 		slices.Sort(left)
@@ -165,7 +168,7 @@ func (p *pass) replaceIfAllowed(kind, name string, different []string, write fun
 	return p.applyChange(kind, name+" ("+strings.Join(different, ", ")+")", updated, write)
 }
 
-// applyChange calls write, unless this is a plan, and records the outcome.
+// applyChange calls write, unless this is a dry run, and records the outcome in the report.
 func (p *pass) applyChange(kind, name string, result outcome, write func() error) error {
 	if !p.dryRun {
 		if err := write(); err != nil {
@@ -180,7 +183,7 @@ func (p *pass) writeObject(ctx context.Context, method, path string, o object, r
 	stored, warnings, err := p.destination.writeResource(ctx, method, path, r)
 	for _, warning := range warnings {
 		switch o.kind {
-		case kindTeam, kindAccess: // the server knows which flags have no effect
+		case kindTeam, kindAccess: // for these kinds, the server's warnings name the permission flags that have no effect
 			p.recordOmission(o.kind, o.name, strings.TrimPrefix(warning, o.Type+": "))
 		case kindTrigger:
 			p.addWarning(warning)
@@ -247,7 +250,7 @@ func (p *pass) listChildren(ctx context.Context, parent, path string) ([]origin.
 
 // A link is a to-many relationship at the destination.
 type link struct {
-	kind, owner string   // for the report
+	kind, owner string   // name the relationship in the migration report
 	path        string   // identifies the relationship in the journal
 	have        []string // destination IDs
 	want        []string // source IDs
@@ -255,7 +258,7 @@ type link struct {
 	anyTarget   bool   // also prune members that were not copied from the source
 	keep        string // why no member is pruned, or ""
 	withhold    string // why no member is added, or ""
-	hidden      bool   // the source has not shown its members
+	hidden      bool   // the source has refused to list the relationship's members
 }
 
 // copyLink adds the missing members of a relationship and prunes the others. It returns false if one could not be added.
@@ -316,7 +319,7 @@ func resourceIdentifiers(kind string, ids []string) []origin.Resource {
 	return all
 }
 
-const archiveMax = 100 << 20 // bytes; the destination's limit
+const archiveMax = 100 << 20 // the destination's limit on the size of an archive, in bytes
 
 // transferArchive downloads an archive completely, and only then asks for the address to upload it to.
 func (p *pass) transferArchive(ctx context.Context, open func() (io.ReadCloser, error), target func() (string, error)) error {
@@ -348,10 +351,11 @@ func (p *pass) noteIneffective(kind, name, resource string, attributes map[strin
 	}
 }
 
-// outagesMax ends a pass in which every further object would fail after long retries.
+// outagesMax is the number of outage errors after which a migration stops, because every further object would also fail
+// after long retries.
 const outagesMax = 10
 
-// checkError reports a failure, if err is one, and returns whether it is nil.
+// checkError records err, if it is not nil, as a failure to copy the named object. It returns true if err is nil.
 func (p *pass) checkError(kind, name string, err error) bool {
 	if err == nil {
 		return true

@@ -10,11 +10,12 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// attributeGrant is set by an Assize server where flags would give more or less than a team has.
+// attributeGrant names the attribute in which an Assize server gives a team's exact access, when the Terraform Cloud
+// permission flags would give more or less than the team has.
 const attributeGrant = "assize-grant"
 
-// hasNativeGrant reports whether a team or a team's access is copied as a grant. The owner role is never copied that
-// way.
+// hasNativeGrant reports whether a team, or a team's access, is copied as an Assize grant instead of as Terraform Cloud
+// permission flags. The owner role is never copied as a grant.
 func hasNativeGrant(source origin.Resource) bool {
 	return source.Text(attributeGrant) != "" && source.Text(attributeRole) != string(identity.Owner)
 }

@@ -36,7 +36,8 @@ func (p *pass) holdStack(ctx context.Context, w *container) error {
 	return err
 }
 
-// releaseWorkspaces lets the stacks run that have their state, variables and policies, and holds the others.
+// releaseWorkspaces allows runs on the stacks whose state, variables and policies are completely copied, and keeps the
+// other stacks on hold.
 func (p *pass) releaseWorkspaces(ctx context.Context) error {
 	forEach(ctx, p.Options, "finishing workspaces", p.copiedWorkspaces(), func(w *container) {
 		id := p.idOf(w.ID)

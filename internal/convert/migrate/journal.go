@@ -20,8 +20,8 @@ import (
 // object that the destination lacks, that object was removed on purpose.
 type journal struct {
 	mu      sync.Mutex
-	stored  map[string]string // nil if the destination keeps none
-	changes map[string]string // "" forgets a key
+	stored  map[string]string // the journal's entries at the destination; nil if the destination keeps no journal
+	changes map[string]string // this pass's changes to the journal; the value "" removes a key
 }
 
 const reasonRemoved = "it was copied earlier and has been removed here since; --restore with this name copies it again"
@@ -45,7 +45,8 @@ func (m *Migration) readJournal(ctx context.Context) error {
 	return nil
 }
 
-// SaveJournal stores what the last pass has copied or found. [Migration.Copy] does that itself.
+// SaveJournal stores at the destination which objects the last pass has copied or found there. [Migration.Copy] calls
+// it itself.
 func (m *Migration) SaveJournal(ctx context.Context) error {
 	j := &m.journal
 	var unsaved []v1.MigrationCopy
@@ -55,7 +56,7 @@ func (m *Migration) SaveJournal(ctx context.Context) error {
 		}
 	}
 
-	// An interrupted pass must not forget its copies.
+	// Save the journal even after an interrupt, so that the objects copied so far are not forgotten.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	for batch := range slices.Chunk(unsaved, 400) {
@@ -96,7 +97,8 @@ func (p *pass) remember(key, id string) {
 	p.journal.changes[key] = id
 }
 
-// staysRemoved reports whether something that the destination lacks must not be copied, and then lists it.
+// staysRemoved reports whether an object that the destination lacks was copied before and then deleted, and so must not
+// be copied again. If so, it lists the object in the report.
 func (p *pass) staysRemoved(key, kind, name string) bool {
 	if p.journal.stored[key] == "" || slices.Contains(p.Restore, name) || slices.Contains(p.Restore, "all") {
 		return false
@@ -106,7 +108,8 @@ func (p *pass) staysRemoved(key, kind, name string) bool {
 	return true
 }
 
-// createPart creates a part of the object with the ID parent, unless it stays removed.
+// createPart creates something that belongs to the object with the ID parent, such as a tag. It creates nothing if an
+// earlier copy was deleted at the destination.
 func (p *pass) createPart(key, parent, kind, name string, write func() error) error {
 	if p.staysRemoved(key, kind, name) {
 		return nil
@@ -119,7 +122,7 @@ func (p *pass) createPart(key, parent, kind, name string, write func() error) er
 	return err
 }
 
-// isRemoved reports whether the copy of a source object stays removed.
+// isRemoved reports whether the copy of a source object was deleted at the destination and must not be created again.
 func (p *pass) isRemoved(sourceID string) (is bool) {
 	p.withLock(func() { is = p.gone[sourceID] })
 	return is

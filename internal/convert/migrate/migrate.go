@@ -26,7 +26,7 @@ type Options struct {
 	Workspaces  []string          // glob patterns; none selects all
 	History     int               // earlier state versions per workspace
 	PolicySets  map[string]string // directories by policy set name, for those that cannot be downloaded
-	SourceLacks []string          // Features whose lists may be hidden
+	SourceLacks []string          // the [Features] that the source does not have, so that it may refuse to list their objects
 	Restore     []string          // names of removed copies to create again, or "all"
 	LockSource  bool
 	Overwrite   bool // replace what differs at the destination, other than state
@@ -46,7 +46,7 @@ type Migration struct {
 	snapshot
 	journal journal
 
-	plannedHolds map[string]bool // IDs of the workspaces whose released stacks the last plan would hold
+	plannedHolds map[string]bool // IDs of the workspaces whose stacks can run now, but which the last dry run would put on hold
 }
 
 // Read reads a source organisation. It changes nothing on either side.
@@ -85,7 +85,7 @@ func (m *Migration) Plan(ctx context.Context) (*Report, error) { return m.runPas
 // Copy copies the organisation. An object that fails is reported and stops no other.
 func (m *Migration) Copy(ctx context.Context) (*Report, error) { return m.runPass(ctx, false) }
 
-// A pass goes through the source once.
+// A pass is one run over the source's objects, which either copies them or, in a dry run, reports what it would copy.
 type pass struct {
 	*Migration
 	dryRun bool
@@ -93,19 +93,19 @@ type pass struct {
 
 	mu      sync.Mutex
 	report  Report
-	ids     map[string]string     // at the destination, by source ID
-	created map[string]bool       // by destination ID
+	ids     map[string]string     // the IDs of the copies at the destination, by source ID
+	created map[string]bool       // the objects that this pass has created, by their ID at the destination
 	held    map[string]bool       // IDs of source workspaces and policies that lack something a run depends on
 	pending map[string]bool       // IDs of source workspaces whose existing stacks this pass has put on hold
 	copies  map[string]*container // workspaces and variable sets as the pass leaves them at the destination, by source ID
-	gone    map[string]bool       // IDs of source objects whose copies stay removed
+	gone    map[string]bool       // IDs of source objects whose copies were deleted at the destination and are not created again
 	holdAll bool
 	outages int
 	labels  map[string]string // names, by destination ID
 	tokens  []Secret          // the tokens of notifications that an earlier pass has copied
 
 	stacks    map[string]origin.Resource // the destination's stacks before this pass, by source ID
-	connected map[string]bool            // repositories, by lower-case name
+	connected map[string]bool            // the repositories that the destination has connected, by lower-case name
 }
 
 func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
@@ -133,7 +133,8 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 			return nil, err
 		}
 	}
-	if len(p.report.Secrets) > 0 { // so that the newest template is complete
+	// If a new template of secrets is needed anyway, list the earlier notification tokens in it too.
+	if len(p.report.Secrets) > 0 {
 		p.report.Secrets = append(p.report.Secrets, p.tokens...)
 	}
 	maps.DeleteFunc(p.ids, func(_, id string) bool { return dryRun && p.created[id] })
@@ -146,7 +147,7 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 	return &p.report, nil
 }
 
-// updateAdvice lists only the steps that can still be taken.
+// updateAdvice adjusts the migration report so that it advises only steps that the user can still take.
 func (p *pass) updateAdvice() {
 	if p.History == 0 && slices.ContainsFunc(p.workspaces, func(w *container) bool { return p.stacks[w.ID].ID == "" }) {
 		p.recordOmission(kindHistory, "all of "+p.source.ID, "pass --history on a stack's first copy to include them")
@@ -164,7 +165,7 @@ func stopCause(ctx context.Context) error {
 	return problem.New(api.Limited, "the command was interrupted").WithHint("run it again to resume")
 }
 
-// forEach calls do for each item, some at a time, until ctx ends.
+// forEach calls do for each item, with limited concurrency, until ctx ends.
 func forEach[T any](ctx context.Context, o Options, step string, items []T, do func(T)) {
 	var running sync.WaitGroup
 	slots := make(chan struct{}, max(o.Parallel, 1))

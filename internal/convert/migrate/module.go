@@ -66,13 +66,15 @@ func (p *pass) copyModules(ctx context.Context) error {
 	forEach(ctx, p.Options, "copying module versions", versions, func(v version) {
 		p.ensureModuleVersion(ctx, v.module, v.number, v.status)
 	})
-	for _, f := range followers { // last, so that the server does not publish the same versions meanwhile
+	// Link repositories last, so that the server does not publish the same versions while they are copied.
+	for _, f := range followers {
 		p.copyRepository(ctx, f)
 	}
 	return nil
 }
 
-// ensureModuleVersion copies a version, or compares it if its status in the destination is "ok".
+// ensureModuleVersion copies a module version. If the destination already has it, with the status "ok", it compares the
+// two instead, and replaces a different version if that is allowed.
 func (p *pass) ensureModuleVersion(ctx context.Context, module origin.Resource, number, status string) {
 	name := moduleName(module) + " " + number
 	write := func() error { return p.copyModuleVersion(ctx, module, number, status) }

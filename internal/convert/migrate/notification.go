@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/convert/origin"
 )
 
-// copyNotifications copies the notifications of a stack or a project at the destination. from names it
-// at the source.
+// copyNotifications copies notifications to owner, a stack or project at the destination. from is the owner's name at
+// the source.
 func (p *pass) copyNotifications(ctx context.Context, collection, from string, owner origin.Resource, notifications []origin.Resource) {
 	path := joinPath(collection, owner.ID, "notification-configurations")
 	existing, err := p.listChildren(ctx, owner.ID, path)
@@ -33,7 +33,8 @@ func (p *pass) copyNotifications(ctx context.Context, collection, from string, o
 		if !ok || n.Text("destination-type") != "generic" {
 			continue
 		}
-		// Neither side shows whether there is a token, so a later pass writes no template just for it.
+		// Neither server shows whether a notification has a token. A later pass therefore does not write a template of
+		// missing secrets just for this token.
 		p.recordOmission("notification token", o.name, "the source does not return it, or say whether there is one; without it, requests are not signed")
 		secret := Secret{Stack: owner.Name(), Notification: n.Name()}
 		if collection == "projects" {
@@ -53,7 +54,8 @@ func (p *pass) copyNotifications(ctx context.Context, collection, from string, o
 	}
 }
 
-// translateRecipients replaces the source's users by their addresses, since they have not signed in yet.
+// translateRecipients returns a notification's recipients as email addresses. It replaces the source's users by their
+// addresses, because those users have not signed in to the destination yet.
 func (p *pass) translateRecipients(n origin.Resource) []any {
 	addresses := append([]any{}, n.List("email-addresses")...)
 	for _, user := range n.Many("users") {

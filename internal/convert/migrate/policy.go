@@ -42,7 +42,8 @@ func (p *pass) copyPolicies(ctx context.Context) error {
 			continue
 		}
 		attributes := pickAttributes(policy.Attributes, "name", "description", "kind", "query", "enforcement-level")
-		if enforce := policy.List("enforce"); len(enforce) > 0 && attributes["enforcement-level"] == nil { // the older form
+		// The older form of the API gives the enforcement level in the list "enforce".
+		if enforce := policy.List("enforce"); len(enforce) > 0 && attributes["enforcement-level"] == nil {
 			first, _ := enforce[0].(map[string]any)
 			attributes["enforcement-level"] = first["mode"]
 		}
@@ -55,7 +56,7 @@ func (p *pass) copyPolicies(ctx context.Context) error {
 	return nil
 }
 
-const policyMax = 4 << 20 // bytes; the destination's limit
+const policyMax = 4 << 20 // the destination's limit on the size of a policy, in bytes
 
 func (p *pass) copyPolicyCode(ctx context.Context, policy, stored origin.Resource) error {
 	body, err := p.source.Download(ctx, joinPath("policies", policy.ID, "download"))
@@ -111,7 +112,8 @@ func (p *pass) copyPolicySets(ctx context.Context) error {
 	return nil
 }
 
-// copyPolicySet returns false if the set does not enforce at the destination what it does at the source.
+// copyPolicySet copies a policy set. It returns false if the copy does not enforce everything that the source's set
+// does.
 func (p *pass) copyPolicySet(ctx context.Context, set, existing origin.Resource) bool {
 	o := object{kind: kindPolicySet, name: set.Name(), sourceID: set.ID, collection: p.destination.organisationPath("policy-sets"), members: "policy-sets", optional: []string{"description", "overridable"},
 		Resource: origin.Resource{Type: "policy-sets", Attributes: pickAttributes(set.Attributes, "name", "description", "kind", "global", "overridable")}}
@@ -174,7 +176,8 @@ func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Reso
 			return err
 		}
 		open = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(packed)), nil }
-	// The server publishes the version from the repository. Until then, the set blocks runs.
+	// Upload nothing for a set that follows a repository: the server publishes its version from there. Until then, the
+	// set blocks runs.
 	case repository != "":
 		if !p.isConnected(repository) {
 			p.recordOmission(kindUpload, name, "it blocks runs until its repository is connected")

@@ -77,7 +77,7 @@ func (d Destination) UploadPolicySet(ctx context.Context, set, dir string) error
 	return d.uploadBytes(ctx, address, bytes.NewReader(packed))
 }
 
-// createPolicySetVersion returns the address to upload its archive to.
+// createPolicySetVersion creates a version of a policy set, and returns the URL to upload the version's archive to.
 func (d Destination) createPolicySetVersion(ctx context.Context, set string) (string, error) {
 	version, _, err := d.writeResource(ctx, http.MethodPost, joinPath("policy-sets", set, "versions"), origin.Resource{Type: "policy-set-versions"})
 	address, _ := version.Links["upload"].(string)

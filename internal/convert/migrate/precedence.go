@@ -35,7 +35,8 @@ const (
 	reachGlobal
 )
 
-// A candidate is one of the values that a workspace has for a key.
+// A candidate is one of the competing definitions of a workspace's variable: the workspace's own, or one from a
+// variable set.
 type candidate struct {
 	variable, set origin.Resource
 	reach         int
@@ -95,7 +96,8 @@ func reachOf(set, workspace origin.Resource) (int, bool) {
 	return reachGlobal, set.Flag("global")
 }
 
-// hasSameValue is false for sensitive values, which cannot be compared.
+// hasSameValue reports whether two variable definitions have the same value. It is false for sensitive values, which
+// cannot be compared.
 func (c candidate) hasSameValue(other candidate) bool {
 	a, b := c.variable, other.variable
 	return !a.Flag("sensitive") && !b.Flag("sensitive") && a.Text("value") == b.Text("value") && a.Flag("hcl") == b.Flag("hcl")
@@ -119,8 +121,9 @@ func collectCandidates(w *container, sets []*container) map[[2]string][]candidat
 	return byKey
 }
 
-// changedWinners returns the candidates that win at the source and at the destination, for
-// each of a workspace's keys whose value may differ.
+// changedWinners finds a workspace's variables whose value may change because precedence differs between the source and
+// the destination. For each, it returns the definition that wins at the source and the definition that wins at the
+// destination.
 func changedWinners(w *container, sets []*container) (changed [][2]candidate) {
 	for _, all := range collectCandidates(w, sets) {
 		was, is := slices.MinFunc(all, compareAtSource), slices.MinFunc(all, compareAtDestination)
@@ -131,23 +134,25 @@ func changedWinners(w *container, sets []*container) (changed [][2]candidate) {
 	return changed
 }
 
-// standsFor reports whether a candidate at the destination gives the value of the source's winner.
-// A stack's own sensitive variable is taken on trust, because only its author can compare it.
+// standsFor reports whether the variable definition c at the destination gives the same value as winner, the definition
+// that takes precedence at the source. A stack's own sensitive variable is assumed to, because only its author can
+// compare the value.
 func (c candidate) standsFor(winner candidate) bool {
 	return c.set.ID == winner.set.ID || c.hasSameValue(winner) || c.reach == reachOwn && c.variable.Flag("sensitive")
 }
 
 func keyOf(v origin.Resource) [2]string { return [2]string{v.Text("category"), v.Text("key")} }
 
-// restoresWinner reports whether a variable that only a stack has corrects a changed winner.
+// restoresWinner reports whether v, a variable that only the destination's stack has, restores a value that the
+// destination's different order of precedence would otherwise change.
 func (p *pass) restoresWinner(w *container, v origin.Resource) bool {
 	return slices.ContainsFunc(changedWinners(w, p.variableSets), func(winners [2]candidate) bool {
 		return keyOf(winners[0].variable) == keyOf(v) && candidate{variable: v}.standsFor(winners[0])
 	})
 }
 
-// relateSources returns a relationship to each source object in all for which ids lists its own ID or the ID of its
-// copy.
+// relateSources returns a to-many relationship with the source objects in all that ids lists, either by their own ID or
+// by the ID of their copy.
 func (p *pass) relateSources(all []*container, ids []string) origin.Relationship {
 	var related []origin.Resource
 	for _, c := range all {
@@ -159,7 +164,8 @@ func (p *pass) relateSources(all []*container, ids []string) origin.Relationship
 	return origin.Relationship{Data: data}
 }
 
-// keepAttachments adds the attachments that only the destination has to the copy of a variable set.
+// keepAttachments extends the in-memory copy of a variable set with the workspaces and projects to which the set is
+// attached only at the destination.
 func (p *pass) keepAttachments(copied *container, stored origin.Resource) {
 	relationships := map[string]origin.Relationship{}
 	maps.Copy(relationships, copied.Relationships)
@@ -169,7 +175,8 @@ func (p *pass) keepAttachments(copied *container, stored origin.Resource) {
 	copied.Relationships = relationships
 }
 
-// stackAfterPass returns a workspace with the variables and the project that the pass leaves its stack.
+// stackAfterPass returns a copy of a workspace with the variables and the project that its stack will have after this
+// pass.
 func (p *pass) stackAfterPass(w *container) *container {
 	stack := *cmp.Or(p.copies[w.ID], w)
 	if project := p.stacks[w.ID].One("project").ID; project != "" && !p.Overwrite {

@@ -125,7 +125,7 @@ func (p *pass) copyTags(ctx context.Context, collection, owner, id string, tags 
 		switch {
 		case !exists:
 			err = p.createPart(p.journalKey(kindTag, id, key), id, kindTag, name, write)
-		case !p.isListed(kindTag, owner): // only the key is known
+		case !p.isListed(kindTag, owner): // the source shows only the tag's key, so there is no value to compare
 		case value != tags[key]:
 			err = p.replaceIfAllowed(kindTag, name, []string{"value"}, write)
 		default:
@@ -139,7 +139,8 @@ func (p *pass) copyTags(ctx context.Context, collection, owner, id string, tags 
 	return ok
 }
 
-// pruneTags reads the tags again for each removal, because the API only replaces them all.
+// pruneTags removes the tags that only the destination has. It reads the tags again for each removal, because the API
+// can only replace all tags at once.
 func (p *pass) pruneTags(ctx context.Context, collection, owner, id string, have, want map[string]string) {
 	for key := range have {
 		if _, wanted := want[key]; wanted {

@@ -21,7 +21,7 @@ const providerStateMax = 256 << 20 // bytes
 type ProviderState struct {
 	doc       map[string]any
 	serial    int64
-	resources []map[string]any // those of the provider, within doc
+	resources []map[string]any // the resources in doc that belong to the tfe provider
 }
 
 // ReadProviderState reads a state file. Its errors never quote the file, which holds secrets.
@@ -76,8 +76,8 @@ type Translation struct {
 	Missing    int      `json:"missing_values"` // sensitive variables that have not been loaded
 }
 
-// Translate replaces the source's IDs with those of the copies that a plan has found. Unlike an
-// import, this keeps the values that no API returns, and works for every resource type.
+// Translate replaces the source's IDs in the state with the IDs of their copies, as found by the migration's dry run
+// plan. Unlike an import, this keeps the values that no API returns, and works for every resource type.
 func (s *ProviderState) Translate(plan *Report) (Translation, error) {
 	source, _ := strings.CutPrefix(plan.Source, "tfe://")
 	_, organisation, _ := strings.Cut(source, "/")
@@ -97,7 +97,8 @@ func (s *ProviderState) Translate(plan *Report) (Translation, error) {
 			attributes, _ := instance["attributes"].(map[string]any)
 			before, _ := attributes["id"].(string)
 			translator.translateValue("", attributes)
-			// An identity names the old host. The provider stores a new one when it next reads the resource.
+			// Drop the resource identity, which names the old host. The tfe provider stores a new identity when it next
+			// reads the resource.
 			delete(instance, "identity")
 			switch {
 			case resource["mode"] != "managed":
@@ -121,8 +122,8 @@ func (s *ProviderState) Translate(plan *Report) (Translation, error) {
 }
 
 type idTranslator struct {
-	ids      *strings.Replacer // some IDs join those of two objects
-	from, to string            // names of the organisation
+	ids      *strings.Replacer // replaces within a string, because some IDs are made of the IDs of two objects
+	from, to string            // the organisation's names at the source and at the destination
 }
 
 // translateValue returns the value of an attribute with the destination's IDs. It changes objects and lists in place.

@@ -43,7 +43,7 @@ const (
 // KindUnconnected is the kind of omission for a repository that the destination has not connected.
 const KindUnconnected = "repository"
 
-// kinds is the order of a report.
+// kinds lists the kinds of objects in the order in which a migration report shows them.
 var kinds = []string{kindOrganisation, kindAgentPool, kindProject, kindTeam, kindMember, kindTeamMember, kindAccess, kindWorkspace,
 	kindApproval, kindTag, kindLock, kindState, kindHistory, kindConfiguration, kindVariable, kindVariableSet, kindPolicy, kindPolicySet, kindUpload,
 	kindAttachment, kindModule, kindModuleVersion, kindSharing, kindTrigger, kindNotification, kindRepository, kindHold, kindRelease}
@@ -59,7 +59,7 @@ type Report struct {
 	Secrets      []Secret   `json:"missing_secrets"`
 	Held         []string   `json:"held_stacks"` // the stacks that refuse runs until their copy is complete
 
-	ids map[string]string // at the destination, by source ID
+	ids map[string]string // the IDs of the copies at the destination, by source ID
 }
 
 // Objects are the outcomes for one kind of object.
@@ -145,7 +145,7 @@ func (r *Report) sortEntries() {
 	slices.Sort(r.Held)
 }
 
-// NeedsNames reports whether a plan lists each new object of the kind, since it gives somebody access.
+// NeedsNames reports whether a dry run lists each new object of this kind by name, because such objects grant access.
 func (o Objects) NeedsNames() bool {
 	return slices.Contains([]string{kindMember, kindTeamMember, kindAccess, kindSharing}, o.Kind)
 }

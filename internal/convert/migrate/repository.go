@@ -39,8 +39,8 @@ func (p *pass) isConnected(repository string) bool { return p.connected[strings.
 type follower struct {
 	name, path     string
 	source, stored origin.Resource
-	settings       []string       // the attributes that belong with vcs-repo
-	derived        map[string]any // attributes that are not the source's own
+	settings       []string       // the names of the attributes that are copied together with vcs-repo
+	derived        map[string]any // attributes that the migration computes instead of copying them from the source
 }
 
 // copyRepository is separate from an object's other settings, so that a repository which
@@ -58,7 +58,7 @@ func (p *pass) copyRepository(ctx context.Context, f follower) bool {
 	if !p.isConnected(repository) {
 		p.recordOmission(KindUnconnected, repository, "it is not connected, so the VCS settings that name it wait; run assize repo connect")
 	}
-	// The other members name the source's credentials and webhook.
+	// Copy only these fields of vcs-repo. The other fields name the source's credentials and webhook.
 	members := pickAttributes(f.source.Object("vcs-repo"), "identifier", "branch", "ingress-submodules", "tags-regex", "tag-prefix", "source-directory")
 	maps.DeleteFunc(members, func(_ string, value any) bool { return value == "" })
 	clearRemoved(members, f.stored.Object("vcs-repo"), "branch", "tags-regex", "tag-prefix", "source-directory")

@@ -17,7 +17,7 @@ const (
 	SecretSet     = "set"
 	SecretPresent = "already set"
 	SecretMissing = "missing"
-	SecretSkipped = "skipped" // empty, and runs do not wait for it
+	SecretSkipped = "skipped" // the entry has no value, and runs do not wait for this secret
 	SecretFailed  = "failed"
 )
 
@@ -29,7 +29,7 @@ type Loaded struct {
 	Error   string `json:"error,omitempty"`
 }
 
-// A loader lists each collection once.
+// A loader stores secrets at the destination. It caches lists, so that it requests each collection only once.
 type loader struct {
 	Destination
 	lists map[string][]origin.Resource
@@ -136,7 +136,7 @@ func (l *loader) loadToken(ctx context.Context, e Entry) (string, error) {
 	return SecretSet, l.patchResource(ctx, joinPath("notification-configurations", n.ID), n.Type, map[string]any{"token": e.value()})
 }
 
-// loadSSHKey writes through the native API, which refuses a key that no run could use.
+// loadSSHKey stores an SSH key through Assize's native API, which refuses a key that no run could use.
 func (l *loader) loadSSHKey(ctx context.Context, e Entry, result *Loaded) error {
 	result.Outcome = SecretSet
 	key, err := l.findResource(ctx, "SSH key", l.organisationPath("ssh-keys"), matchName(e.SSHKey))

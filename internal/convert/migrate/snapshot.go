@@ -16,15 +16,16 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A snapshot is read once, because the source's rate limit decides how long a migration takes.
+// A snapshot holds the source organisation's objects. It is read only once, because the source's rate limit decides how
+// long a migration takes.
 type snapshot struct {
 	pools, teams, members, sshKeys, policies, policySets, providerSets, modules []origin.Resource
 
 	projects     []*container
-	workspaces   []*container // the selected ones
+	workspaces   []*container // the workspaces that are selected for the migration
 	variableSets []*container
 	entitlements map[string]any
-	incomplete   bool // one of the organisation's lists has failed
+	incomplete   bool // a request for one of the organisation's lists has failed
 
 	names  map[string]string // of all workspaces, projects, teams, pools and policies, by ID
 	emails map[string]string // by user ID
@@ -40,11 +41,12 @@ type container struct {
 	origin.Resource
 	tags                                                  map[string]string
 	variables, access, notifications, consumers, triggers []origin.Resource
-	variablesErr                                          error            // why variables could not be read
-	currentRun                                            origin.Resource  // the current run at the time when the workspaces were listed
-	incomplete                                            bool             // one of its lists has failed
-	approvals                                             *v1.ApprovalRule // with the names of teams; only an Assize server has it
-	legacy                                                legacyOrder
+	variablesErr                                          error           // why variables could not be read
+	currentRun                                            origin.Resource // the current run at the time when the workspaces were listed
+	incomplete                                            bool            // a request for one of this workspace's or set's lists has failed
+	// approvals is the approval rule, with team names instead of IDs; only an Assize source has one.
+	approvals *v1.ApprovalRule
+	legacy    legacyOrder
 }
 
 func (s *snapshot) addOmission(kind, name, reason string) {
@@ -94,7 +96,7 @@ func (m *Migration) readSource(ctx context.Context) error {
 	return nil
 }
 
-// workspaceIncludes save two requests for each workspace.
+// workspaceIncludes is the include parameter for listing workspaces. It saves two further requests for each workspace.
 const workspaceIncludes = "effective_tag_bindings,current_run,current_run.configuration_version"
 
 func (m *Migration) readWorkspaceList(ctx context.Context) error {
@@ -245,7 +247,8 @@ func consumersPath(workspace string) string {
 func (r *reader) readWorkspace(ctx context.Context, c *container) {
 	page, err := r.source.List(ctx, joinPath("workspaces", c.ID, "vars"))
 	c.variables, c.variablesErr = page.Data, r.requireReadable(err)
-	// Assize lists the variables of a project or repository only among the effective variables.
+	// An Assize source shows the variables that a stack inherits from its project or repository only in the all-vars
+	// list.
 	if r.source.Assize {
 		for _, v := range r.listKind(ctx, kindVariable, c.Name(), joinPath("workspaces", c.ID, "all-vars")).Data {
 			if v.One("configurable").ID == "" && v.One("varset").ID == "" {
@@ -271,10 +274,11 @@ func (r *reader) readWorkspace(ctx context.Context, c *container) {
 	}
 	c.notifications = r.listKind(ctx, kindNotification, c.Name(), joinPath("workspaces", c.ID, "notification-configurations")).Data
 	for _, n := range c.notifications {
-		delete(n.Attributes, "delivery-responses") // large
+		delete(n.Attributes, "delivery-responses") // drop the delivery log, which is large
 	}
 	c.triggers = r.listKind(ctx, kindTrigger, c.Name(), inboundTriggersPath(c.ID)).Data
-	// If the state is shared with the whole organisation or project, the list would hold all of its workspaces.
+	// Skip the list of state consumers if the state is shared with the whole organisation or project, because the list
+	// would hold all of its workspaces.
 	if !sharesWidely(c.Resource) {
 		for _, consumer := range r.listKind(ctx, kindSharing, c.Name(), consumersPath(c.ID)).Data {
 			c.consumers = append(c.consumers, origin.Resource{ID: consumer.ID})

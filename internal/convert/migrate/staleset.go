@@ -15,8 +15,8 @@ import (
 
 const reasonSetsIncomplete = "it is kept until every variable set has been copied"
 
-// checkLeftoverSets lists or prunes the attachments of the sets that only the destination has,
-// and reports the values that they still override. complete is false if a set has failed.
+// checkLeftoverSets reports or prunes the attachments of the variable sets that exist only at the destination, and
+// reports the variables that these sets still override. complete is false if the copy of any set has failed.
 func (p *pass) checkLeftoverSets(ctx context.Context, sets []origin.Resource, complete bool) {
 	keep := ""
 	if !complete { // the set that failed to copy may be the replacement of a leftover set
@@ -39,7 +39,8 @@ func (p *pass) checkLeftoverSets(ctx context.Context, sets []origin.Resource, co
 	}
 }
 
-// checkOverrides holds a stack that takes a variable of its workspace from a leftover set instead.
+// checkOverrides puts a stack on hold if a variable set that exists only at the destination overrides one of the
+// variables that its workspace has.
 func (p *pass) checkOverrides(w *container, leftover []*container, pruned bool) {
 	project := p.stacks[w.ID].One("project").ID
 	if project == "" || p.Overwrite {

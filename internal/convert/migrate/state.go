@@ -55,7 +55,8 @@ func (p *pass) lockWorkspace(ctx context.Context, w *container) error {
 	}
 	return p.applyChange(kindLock, w.Name(), result, func() error {
 		locked, err := p.source.Lock(ctx, w.ID)
-		// An apply may have ended since the source was read, and its state needs its configuration.
+		// Take the workspace's current configuration version from the lock response. An apply may have ended since the
+		// workspace was read, and the new state must be copied with the matching configuration.
 		if locked.One(currentConfiguration).ID != "" && w.Relationships != nil {
 			w.Relationships[currentConfiguration] = locked.Relationships[currentConfiguration]
 		}
@@ -63,7 +64,8 @@ func (p *pass) lockWorkspace(ctx context.Context, w *container) error {
 	})
 }
 
-// planFirstCopy downloads nothing, because there is nothing to compare with.
+// planFirstCopy reports what copying a workspace's state for the first time would create. It downloads no state,
+// because the destination has none to compare with.
 func (c *stateCopy) planFirstCopy(ctx context.Context) error {
 	name := c.workspace.Name()
 	c.checkError(kindConfiguration, name, c.copyConfiguration(ctx, c.workspace, c.stack, true))
@@ -109,7 +111,8 @@ func (c *stateCopy) run(ctx context.Context) error {
 		c.noteSurplus(kindState, name, c.keptReason())
 		return nil
 	}
-	// The state goes last, so that an interrupted pass repeats what belongs with it.
+	// Copy the state last, so that the next pass after an interruption still copies the configuration and history that
+	// belong with it.
 	result := created
 	if needed && c.head.ID != "" {
 		result = updated
@@ -141,7 +144,8 @@ func (c *stateCopy) storedVersions(ctx context.Context) (all []v1.StateVersion, 
 	return all, nil
 }
 
-// copyHistory imports earlier versions, oldest first. A stack's history only grows at its end.
+// copyHistory imports a workspace's earlier state versions, oldest first, because versions can only be appended to a
+// stack's history.
 func (c *stateCopy) copyHistory(ctx context.Context, current state.Write) error {
 	if c.History == 0 {
 		return nil

@@ -18,7 +18,8 @@ const (
 	reasonOwner     = "owners are never removed; use assize team remove"
 )
 
-// reasonsInEffect replace reasonKept for the kinds that keep acting on copied stacks.
+// reasonsInEffect explain, by kind, why an object that only the destination has is kept. They replace reasonKept for
+// the kinds of objects that still affect the copied stacks.
 var reasonsInEffect = map[string]string{
 	kindVariableSet: "it is never removed, and still applies if it is global or attached; if the source has renamed or deleted it, run assize variable-set delete",
 	kindPolicySet:   "it is never removed or detached, so it is still enforced where it applies; if the source has renamed or deleted it, delete it here too",
@@ -32,7 +33,8 @@ func (p *pass) noteSurplus(kind, name, reason string) {
 	})
 }
 
-// pruneSurplus lists a surplus in a copied object, or removes it.
+// pruneSurplus handles a part of a copied object that only the destination has. It removes the part with --prune, and
+// otherwise lists it in the report.
 func (p *pass) pruneSurplus(kind, name string, remove func() error) {
 	if !p.Prune {
 		p.noteSurplus(kind, name, reasonPrunable)
@@ -41,7 +43,7 @@ func (p *pass) pruneSurplus(kind, name string, remove func() error) {
 	p.checkError(kind, name, p.applyChange(kind, name, removed, remove))
 }
 
-// pruneObject is pruneSurplus for a resource with a path of its own.
+// pruneObject calls pruneSurplus for an object that is removed by a DELETE request to its API path.
 func (p *pass) pruneObject(ctx context.Context, kind, name, path string) {
 	p.pruneSurplus(kind, name, func() error {
 		_, err := p.destination.callAPI(ctx, http.MethodDelete, "/api/v2/"+path, nil, nil)
@@ -58,7 +60,8 @@ func (p *pass) pruneLink(l link) {
 			uncopied[p.nameOf(id)] = true
 		}
 	}
-	// If a wanted member could not be matched, a member that is not a copy may be its replacement, and is not pruned.
+	// If a wanted member has no copy at the destination, a member that was added there by other means may be its
+	// replacement. Such members are then not pruned.
 	anyTarget := l.anyTarget && len(uncopied) == 0
 	for _, id := range l.have {
 		if wanted[id] || uncopied[p.labelOf(id)] && !p.isCopy(id) {
@@ -68,7 +71,8 @@ func (p *pass) pruneLink(l link) {
 		switch {
 		case l.keep != "":
 			p.noteSurplus(l.kind, name, l.keep)
-		case l.kind != kindSharing && p.isUnselected(id): // sharing is a setting of the selected stack
+		// State sharing is exempt, because it is a setting of the selected stack and not of the consumer.
+		case l.kind != kindSharing && p.isUnselected(id):
 			p.noteSurplus(l.kind, name, "it is kept, because --workspace does not select that stack")
 		case !anyTarget && !p.isCopy(id):
 			p.noteSurplus(l.kind, name, reasonOwnTarget)

@@ -40,7 +40,7 @@ func (p *pass) copyTeams(ctx context.Context) error {
 			// The source is an earlier release of Assize, whose flags show more access than the role gives.
 			team.Attributes[attributeGrant] = string(role)
 		}
-		if exceeds { // the server derives a role only from flags that change
+		if exceeds { // clear the team's permission flags first, because the server derives a role only from flags that change
 			o.reset = func() error { return p.clearOrganisationAccess(ctx, match) }
 		}
 		stored, ok := p.ensureTeam(ctx, o, team, match)
@@ -76,7 +76,8 @@ func (p *pass) clearOrganisationAccess(ctx context.Context, team origin.Resource
 	return p.destination.patchResource(ctx, joinPath("teams", team.ID), "teams", map[string]any{"organization-access": none})
 }
 
-// copyMembers invites by address. An invitation sends no email, and is accepted at sign-in.
+// copyMembers invites the source's members by email address. An invitation sends no email, and is accepted when the
+// user signs in.
 func (p *pass) copyMembers(ctx context.Context) error {
 	collection := p.destination.organisationPath("organization-memberships")
 	existing, err := p.listExisting(ctx, "organization-memberships")
@@ -92,7 +93,8 @@ func (p *pass) copyMembers(ctx context.Context) error {
 		if email == "" {
 			p.names[member.ID] = p.nameOf(user)
 			p.recordOmission(kindMember, p.nameOf(user), "the source shows no email address to invite")
-			// Remove the member's match from existing, so that it does not count as being only at the destination.
+			// Remove the matching destination member from existing, so that it is not reported as existing only at the
+			// destination.
 			takeMatch(&existing, func(r origin.Resource) bool { return p.labelOf(r.ID) == p.nameOf(user) })
 			continue
 		}

@@ -26,12 +26,12 @@ import (
 type Secret struct {
 	Stack        string   `json:"stack,omitempty" yaml:"stack"`
 	VariableSet  string   `json:"variable_set,omitempty" yaml:"variable_set"`
-	Project      string   `json:"project,omitempty" yaml:"project"` // of the variable set or notification
+	Project      string   `json:"project,omitempty" yaml:"project"` // the project that owns the variable set or notification
 	Variable     string   `json:"variable,omitempty" yaml:"variable"`
 	Env          string   `json:"env,omitempty" yaml:"env"`
 	Notification string   `json:"notification,omitempty" yaml:"notification"`
 	SSHKey       string   `json:"ssh_key,omitempty" yaml:"ssh_key"`
-	Stacks       []string `json:"stacks,omitempty" yaml:"stacks"` // that use the SSH key
+	Stacks       []string `json:"stacks,omitempty" yaml:"stacks"` // the stacks that use the SSH key
 	HCL          bool     `json:"-" yaml:"-"`
 	Description  string   `json:"-" yaml:"-"`
 }
@@ -66,13 +66,13 @@ type Template struct {
 	Entries      []Entry
 }
 
-// An Entry has the value "" until it is filled in.
+// An Entry is one secret in a template. Its value is "" until the user fills it in.
 type Entry struct {
 	Secret
-	value func() string // a function, so that no %v shows it
+	value func() string // a function, so that formatting an Entry with %v never shows the secret
 }
 
-const templateMax = 16 << 20 // bytes
+const templateMax = 16 << 20 // the limit on the size of a template file, in bytes
 
 const templateHeader = `# Sensitive values that the source does not return. Fill them in, run
 #
@@ -141,7 +141,8 @@ func WriteTemplate(path, organisation string, secrets []Secret) (string, error) 
 	return "", problem.New(api.Conflict, "there are too many templates named %s", stem).WithHint("delete those that you have loaded")
 }
 
-// completeTemplate reports whether a file has all the secrets, after appending to a blank one.
+// completeTemplate reports whether an existing template file has an entry for every secret. If no value has been filled
+// in yet, it first appends the missing entries.
 func completeTemplate(path, organisation string, secrets []Secret) bool {
 	file, err := os.Open(path)
 	if err != nil {
@@ -189,7 +190,7 @@ func ReadTemplate(name string, r io.Reader) (Template, error) {
 	if text, err = textfile.ToUTF8(text); err != nil {
 		return Template{}, problem.New(api.Invalid, "%s is not valid text", name).WithHint("save it as UTF-8")
 	}
-	// YAML also ends lines at a lone CR, and isVerbatim must count them as it does.
+	// Normalise line endings. YAML also ends a line at a lone CR, and isVerbatim must number the lines as YAML does.
 	text = []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)))
 	var doc struct {
 		Organisation string

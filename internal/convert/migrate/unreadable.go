@@ -11,11 +11,12 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A source returns 403 or 404 both for a feature that it lacks and for a list that the token may not
-// read. Such a list fails, and holds the stacks in its scope, unless the source's plan excludes it or
-// Options.SourceLacks names its feature. Either way, nothing is pruned because of it.
+// A source returns 403 or 404 both for a feature that it lacks and for a list that the token may not read. Such a list
+// counts as a failure, and puts the stacks that it concerns on hold, unless the source's pricing plan or
+// Options.SourceLacks says that the feature is missing. Either way, nothing is pruned because of such a list.
 
-// Features are the values of Options.SourceLacks.
+// Features are the valid values of --source-lacks (Options.SourceLacks), which names the features that the source
+// server does not have.
 var Features = []string{"agent-pools", "members", "modules", "notifications", "policies", "policy-code", "project-notifications", "projects",
 	"run-triggers", "ssh-keys", "state-sharing", "tags", "team-access", "teams", "variable-sets"}
 
@@ -32,12 +33,14 @@ func checkFeatures(names []string) error {
 	return nil
 }
 
-// isHidden reports whether the source hides something, rather than being unavailable.
+// isHidden reports whether an error means that the source refuses to show something, rather than that the source is
+// unavailable.
 func isHidden(err error) bool {
 	return origin.Status(err) == http.StatusNotFound || origin.Status(err) == http.StatusForbidden
 }
 
-// unreadableError describes a hidden list. feature is "" if every source has it.
+// unreadableError returns the error for a list that the source refuses to show. feature is the value to suggest for
+// --source-lacks, or "" if every source has the list.
 func unreadableError(feature string, cause error) error {
 	hint := "use the token of an organisation owner"
 	if feature != "" {
@@ -46,11 +49,11 @@ func unreadableError(feature string, cause error) error {
 	return problem.New(api.Forbidden, "the source does not let the token read them (HTTP %d)", origin.Status(cause)).WithHint("%s", hint)
 }
 
-// A reader keeps the first error of a series of requests, and sends none after it.
+// A reader sends a series of requests to the source. It keeps the first error, and sends no request after that error.
 type reader struct {
 	*Migration
 	err     error
-	unknown bool // a list was hidden, and the user has not accepted that
+	unknown bool // the source refused a list, and the user has not declared that it lacks the feature
 }
 
 var entitlementsByFeature = map[string]string{"teams": "teams", "team-access": "teams", "agent-pools": "agents",
@@ -63,7 +66,8 @@ func (r *reader) readEntitlements(ctx context.Context) {
 	}
 }
 
-// listKind returns the objects of a kind in an owner, and records if they are hidden.
+// listKind lists an owner's objects of the given kind at the source. If the source refuses to show them, it records
+// that.
 func (r *reader) listKind(ctx context.Context, kind, owner, path string) origin.Page {
 	return r.listFeature(ctx, featuresByKind[kind], kind, owner, path)
 }
@@ -92,7 +96,8 @@ func (r *reader) listFeature(ctx context.Context, feature, kind, owner, path str
 	return origin.Page{}
 }
 
-// listUncopied returns objects that are only ever reported, so no stack waits for their list.
+// listUncopied lists objects of a kind that the migration only reports and never copies. If the source refuses to list
+// them, no stack is put on hold.
 func (r *reader) listUncopied(ctx context.Context, kind, owner, path string) []origin.Resource {
 	if r.err != nil {
 		return nil
@@ -101,7 +106,8 @@ func (r *reader) listUncopied(ctx context.Context, kind, owner, path string) []o
 	switch {
 	case !isHidden(err):
 		r.err = err
-	case !r.source.Assize || origin.Status(err) != http.StatusNotFound: // Assize lacks most of them
+	// A 404 from an Assize source is expected, because Assize lacks most of these kinds.
+	case !r.source.Assize || origin.Status(err) != http.StatusNotFound:
 		r.addOmission(kind, "all of "+owner, "they are never copied, and the source does not say whether it has any")
 	}
 	return page.Data
@@ -116,10 +122,11 @@ func (r *reader) requireReadable(err error) error {
 	return unreadableError("", err)
 }
 
-// isListed reports whether the source has shown the objects of a kind in an owner.
+// isListed reports whether the source has allowed the migration to list an owner's objects of the given kind.
 func (s *snapshot) isListed(kind, owner string) bool { return !s.hidden[[2]string{kind, owner}] }
 
-// hasUnknown reports whether a list of a workspace, its project or the organisation has failed.
+// hasUnknown reports whether the source failed to list some objects of a workspace, of its project or of the
+// organisation.
 func (s *snapshot) hasUnknown(w *container) bool {
 	return s.incomplete || w.incomplete || slices.ContainsFunc(s.projects, func(project *container) bool {
 		return project.incomplete && project.ID == w.One("project").ID

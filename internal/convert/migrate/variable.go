@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// copyVariables copies the variables of a workspace or variable set, and returns false after a
-// failure. owner identifies it in the template of sensitive values.
+// copyVariables copies the variables of a workspace or variable set, and returns false after a failure. owner names
+// that workspace or set in the file where the user fills in sensitive values.
 func (p *pass) copyVariables(ctx context.Context, from *container, id, path string, owner Secret) bool {
 	if !p.checkError(kindVariable, "all of "+from.Name(), from.variablesErr) {
 		return false
@@ -63,7 +63,8 @@ func (p *pass) copyVariables(ctx context.Context, from *container, id, path stri
 	return complete
 }
 
-// copyVariable returns whether the variable awaits a value afterwards, and false after a failure.
+// copyVariable copies one variable. missing is true if the copy still needs a sensitive value, and ok is false after a
+// failure.
 func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored origin.Resource) (missing, ok bool) {
 	o := object{kind: kindVariable, name: name, sourceID: v.ID, collection: path, optional: []string{"description"},
 		Resource: origin.Resource{Type: "vars", Attributes: pickAttributes(v.Attributes, "key", "category", "description")}}
@@ -86,7 +87,8 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	case stored.ID == "":
 		o.Attributes["sensitive"], o.initial = true, map[string]any{attributeMissing: true}
 		missing = true
-	// The stored value was copied before the source made it sensitive, and may have been rotated since.
+	// The destination's value was copied before the variable became sensitive at the source, and the source's value may
+	// have been rotated since.
 	case !stored.Flag("sensitive"):
 		o.Attributes["sensitive"], o.Attributes[attributeMissing] = true, true
 		missing = missing || p.Overwrite
@@ -124,7 +126,8 @@ func isIgnored(v origin.Resource) bool {
 	return v.Text("category") == "env" && (attempt.IsReservedEnv(v.Text("key")) || attempt.SelectsWorkspace(v.Text("key")))
 }
 
-// checkValue makes the check of assize variable set, which /api/v2 omits. The error does not quote the value.
+// checkValue validates a variable's value as `assize variable set` does, because /api/v2 does not validate it. The
+// error does not quote the value.
 func checkValue(v origin.Resource, value string) error {
 	if v.Text("category") == "env" {
 		if err := attempt.CheckEnvSize(v.Text("key"), value); err != nil {
@@ -162,7 +165,8 @@ func (p *pass) copyVariableSets(ctx context.Context) error {
 	return nil
 }
 
-// holdScope keeps the stacks from running that a variable set or policy set should apply to.
+// holdScope puts on hold every stack that a variable set or policy set should apply to, so that those stacks refuse
+// runs.
 func (p *pass) holdScope(set origin.Resource) {
 	for _, w := range p.workspaces {
 		if _, applies := reachOf(set, w.Resource); applies {
@@ -179,7 +183,8 @@ func parentProject(set origin.Resource) string {
 	return ""
 }
 
-// matchSet returns the test for a variable set's copy.
+// matchSet returns a function that reports whether a variable set at the destination is the copy of set, by its name
+// and project.
 func (p *pass) matchSet(set *container) func(origin.Resource) bool {
 	project := p.idOf(parentProject(set.Resource))
 	return func(r origin.Resource) bool { return matchName(set.Name())(r) && parentProject(r) == project }
@@ -223,7 +228,8 @@ func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]
 	return ok
 }
 
-// findSSHKeys adds the keys to the template: the source returns only their names.
+// findSSHKeys adds the source's SSH keys to the template of secrets for the user to fill in, because the source returns
+// only their names.
 func (p *pass) findSSHKeys(ctx context.Context) error {
 	existing, err := p.listExisting(ctx, "ssh-keys")
 	if err != nil {

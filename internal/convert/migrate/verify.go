@@ -19,7 +19,7 @@ const (
 	PlanChanges    = "changes"
 	PlanFailed     = "failed"
 	PlanNotStarted = "not planned"
-	PlanUnused     = "unused" // it has neither state nor a configuration
+	PlanUnused     = "unused" // the stack has neither a state nor a configuration
 )
 
 // A Check is the outcome of planning one moved stack.
@@ -29,7 +29,7 @@ type Check struct {
 	Detail  string       `json:"detail,omitempty"`
 	Run     string       `json:"run,omitempty"`
 	Summary *api.Summary `json:"summary,omitempty"`
-	Local   bool         `json:"local,omitempty"` // it was not planned because of its execution mode
+	Local   bool         `json:"local,omitempty"` // the stack was not planned, because its execution mode is local
 }
 
 // Passed reports whether the stack is known to need no change.
@@ -79,12 +79,13 @@ func (d Destination) Verify(ctx context.Context, names []string, timeout time.Du
 }
 
 func (d Destination) planStack(ctx context.Context, listed origin.Resource, timeout time.Duration, explain func(reason string)) Check {
-	stack, err := d.getResource(ctx, joinPath("workspaces", listed.ID)) // the list omits the configuration
+	// Read the stack again, because the list of stacks omits the configuration version.
+	stack, err := d.getResource(ctx, joinPath("workspaces", listed.ID))
 	hasConfiguration := stack.One(currentConfiguration).ID != ""
 	switch {
 	case err != nil:
 		return Check{Outcome: PlanNotStarted, Detail: problem.Line(err)}
-	case stack.Flag(attributePending): // the server gives the reason
+	case stack.Flag(attributePending): // the stack is on hold; request the plan anyway, so that the server gives the reason
 	case !hasConfiguration && stack.One("current-state-version").ID == "":
 		return Check{Outcome: PlanUnused, Detail: "it has no state and no configuration"}
 	case stack.Text("execution-mode") == "local":
@@ -108,7 +109,8 @@ func (d Destination) planStack(ctx context.Context, listed origin.Resource, time
 	default:
 		var policy v1.RunPolicy
 		if run.Policy != nil {
-			_ = d.Ask(ctx, v1.ShowRunPolicy{Run: run.ID}, &policy) // without it, the detail is the run's status
+			// If the policy results cannot be read, the detail is just the run's status.
+			_ = d.Ask(ctx, v1.ShowRunPolicy{Run: run.ID}, &policy)
 		}
 		check.Detail = describeFailure(run, policy.Results)
 	}
@@ -159,7 +161,8 @@ func (d Destination) awaitRun(ctx context.Context, run v1.Run, timeout time.Dura
 			err = problem.New(api.Limited, "it was still %s after %s", run.Status, timeout).WithHint("%s", run.Waiting)
 		}
 		cleanup, stopCleanup := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-		_ = d.Ask(cleanup, v1.CancelRun{Run: run.ID}, nil) // a plan that goes on changes nothing
+		// Ignore a failure to cancel, because a plan that keeps running changes nothing.
+		_ = d.Ask(cleanup, v1.CancelRun{Run: run.ID}, nil)
 		stopCleanup()
 		return run, err
 	}

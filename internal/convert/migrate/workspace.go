@@ -31,7 +31,8 @@ var workspaceSettings = []string{"name", "description", "execution-mode", "tool"
 // originOf identifies a workspace even after it has been renamed on either side.
 func (p *pass) originOf(workspaceID string) string { return p.source.Address() + "/" + workspaceID }
 
-// matchStacks finds the stacks that earlier passes have created, and those whose names are taken.
+// matchStacks pairs workspaces with the destination's stacks: stacks that an earlier migration pass has created, and
+// other stacks that already have a workspace's name.
 func (p *pass) matchStacks(ctx context.Context) error {
 	existing, err := p.listExisting(ctx, "workspaces")
 	if err != nil {
@@ -77,7 +78,7 @@ func (p *pass) copyWorkspaces(ctx context.Context) error {
 	forEach(ctx, p.Options, step, p.workspaces, func(w *container) {
 		stack, ok := p.copySettings(ctx, w)
 		if stack.ID == "" {
-			p.withLock(func() { p.held[w.ID] = true }) // an earlier pass may have created it
+			p.withLock(func() { p.held[w.ID] = true }) // hold the workspace's stack, which an earlier pass may have created
 			return
 		}
 		ok = p.checkError(kindApproval, w.Name(), p.copyApprovalRule(ctx, w, stack.ID)) && ok
@@ -128,7 +129,8 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 		optional: []string{"description", "working-directory", "source-name", "source-url", "auto-apply-run-trigger", "project-remote-state"},
 		Resource: origin.Resource{Type: "workspaces", Attributes: attributes}, initial: map[string]any{attributePending: true}}
 	if project := w.One("project").ID; project != "" && !movedAway(project) {
-		// In the default project, other teams, variables and policies would apply to it.
+		// Fail if the workspace's project was not copied. The stack would land in the default project, where other
+		// teams, variables and policies would apply to it.
 		if p.idOf(project) == "" {
 			return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), uncopiedError(kindProject, p.nameOf(project)))
 		}
@@ -157,7 +159,8 @@ func (p *pass) ensureAssizeStack(ctx context.Context, w *container, o object, ex
 		o.different = []string{release}
 	}
 	stack, ok := p.ensureObject(ctx, o, existing)
-	// The server takes any new version without a tool for a Terraform release.
+	// The destination assumes that a new tool version is a Terraform release unless a tool is named, so copy the
+	// source's flag in a separate request.
 	if ok && eitherTool && !p.dryRun && (existing.ID == "" || p.Overwrite) {
 		ok = p.checkError(o.kind, o.name, p.destination.patchResource(ctx, joinPath("workspaces", stack.ID), o.Type, map[string]any{release: w.Flag(release)}))
 	}
@@ -167,8 +170,9 @@ func (p *pass) ensureAssizeStack(ctx context.Context, w *container, o object, ex
 	return stack, ok
 }
 
-// chooseConfiguration returns the version that belongs with a workspace's state, or "". The current
-// one is only the newest upload: if its run was discarded, a triggered run would plan that change again.
+// chooseConfiguration returns the ID of the configuration version that matches a workspace's state, or "". The
+// workspace's current version is merely its newest upload: if that upload's run was discarded, a triggered run would
+// plan the discarded change again.
 func (p *pass) chooseConfiguration(ctx context.Context, w *container) (string, error) {
 	current := w.One(currentConfiguration).ID
 	if current == "" {
@@ -239,7 +243,8 @@ func (p *pass) copyConfiguration(ctx context.Context, w *container, stack string
 	return err
 }
 
-// probeDownload lets the plan of a repeated migration see that a download is still refused.
+// probeDownload tries to open a download during the dry run of a repeated migration, so that the dry run reports a
+// download that the source still refuses.
 func (p *pass) probeDownload(open func() (io.ReadCloser, error), repeated bool) error {
 	if !p.dryRun || !repeated {
 		return nil

@@ -10,10 +10,10 @@ import (
 // appliedRunPages limits the search in a workspace that has only targeted or refresh-only runs.
 const appliedRunPages = 10
 
-// LastAppliedRun returns the newest run that left a workspace's state matching its whole
-// configuration. Without one, the result has no ID. current is its current run, if known.
+// LastAppliedRun returns the newest run that left a workspace's state matching its whole configuration. If there is no
+// such run, the result has no ID. current is the workspace's current run, if known.
 func (o *Organisation) LastAppliedRun(ctx context.Context, workspace string, current Resource) (Resource, error) {
-	if isCompleteApply(current) { // listing runs costs a request, which a source may limit more than others
+	if isCompleteApply(current) { // avoid listing runs, because a source may have a stricter rate limit for that request
 		return current, nil
 	}
 	const size = 20
@@ -33,12 +33,14 @@ func (o *Organisation) LastAppliedRun(ctx context.Context, workspace string, cur
 	return Resource{}, nil
 }
 
-// isCompleteApply also checks the status, since not every server has the filter.
+// isCompleteApply reports whether a run left the state matching the whole configuration. It checks the run's status
+// itself, because not every server can filter runs by status.
 func isCompleteApply(run Resource) bool {
 	if run.Flag("plan-only") || run.Flag("refresh-only") || len(run.List("target-addrs")) > 0 || run.One("configuration-version").ID == "" {
 		return false
 	}
-	// A destroy without changes says nothing about the files, and neither does a plan that was only saved.
+	// A plan without changes shows that the state matches the configuration, unless it is a destroy plan or a plan that
+	// was only saved.
 	unchanged := run.Text("status") == "planned_and_finished" && !run.Flag("has-changes") && !run.Flag("is-destroy") && !run.Flag("save-plan")
 	return unchanged || run.Text("status") == "applied"
 }

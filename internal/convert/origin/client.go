@@ -23,7 +23,7 @@ type server struct {
 	token func() string // a function, so that no %v shows the token
 	http  *retryablehttp.Client
 
-	modules *url.URL // of the module registry, set by discover
+	modules *url.URL // the base URL of the module registry, set by discover
 	pace    pacer
 }
 
@@ -42,7 +42,7 @@ func newRetryingClient() *retryablehttp.Client {
 		if r.URL.Scheme != "https" || len(via) > 5 {
 			return errors.New("redirect not allowed")
 		}
-		return nil // net/http takes the token out when the host is another
+		return nil // net/http drops the token from a redirect to another host
 	}
 	c.HTTPClient.Transport.(*http.Transport).ResponseHeaderTimeout = time.Minute
 	return c
@@ -145,7 +145,8 @@ func sameHost(a, b string) bool {
 // rateLimitMax is the longest that one request waits for a rate limit to end.
 const rateLimitMax = 15 * time.Minute
 
-// sendWithRetry repeats a request while the server returns 429. These do not count as failed attempts.
+// sendWithRetry repeats a request while the server returns 429. Such responses do not count towards the limit on
+// retries after errors.
 func (s *server) sendWithRetry(r *retryablehttp.Request) (*http.Response, error) {
 	deadline := time.Now().Add(rateLimitMax)
 	for attempt := 0; ; attempt++ {
@@ -180,13 +181,13 @@ func (s *server) sendWithRetry(r *retryablehttp.Request) (*http.Response, error)
 func (s *server) unreachableError(err error) error {
 	var inner *url.Error
 	if errors.As(err, &inner) {
-		err = inner.Err // without the address
+		err = inner.Err // unwrap the error, so that the message omits the request's URL
 	}
 	return problem.New(api.Unavailable, "%s cannot be reached: %w", s.host, err).
 		WithHint("for a private CA, set SSL_CERT_FILE to its certificate file; on macOS, trust it in the keychain")
 }
 
-// responseError omits the server's response from the error.
+// responseError returns the error for an unsuccessful HTTP status. It does not quote the response's body.
 func (s *server) responseError(status int) error {
 	p := s.describeStatus(status)
 	p.Cause = statusError(status)

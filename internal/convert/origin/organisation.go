@@ -16,7 +16,7 @@ import (
 
 // An Organisation is an organisation on a server with the Terraform Cloud API.
 type Organisation struct {
-	Resource // its ID is its name
+	Resource // an organisation's ID is its name
 	// HashiCorp is true for HCP Terraform and Terraform Enterprise, which run only Terraform.
 	HashiCorp bool
 	// Assize is true for another Assize server, which holds more than this API shows.
@@ -92,7 +92,7 @@ func (o *Organisation) Download(ctx context.Context, address string) (io.ReadClo
 	return res.Body, nil
 }
 
-// CurrentState returns the state that is a workspace's current one when it is opened.
+// CurrentState returns a State that reads whichever version is the workspace's current one at the time it is opened.
 func (o *Organisation) CurrentState(workspace Resource) State {
 	return o.server.currentState(o.ID, newWorkspace(workspace))
 }
@@ -115,7 +115,7 @@ func (o *Organisation) StateVersions(ctx context.Context, workspace Resource) ([
 		serial, _ := v.Attributes["serial"].(float64)
 		address := v.Text("hosted-state-download-url")
 		open := func(ctx context.Context) (io.ReadCloser, error) {
-			if address == "" { // data retention has removed it
+			if address == "" { // the source's data retention policy has removed this state version
 				return nil, o.server.responseError(http.StatusNotFound)
 			}
 			return o.Download(ctx, address)
@@ -147,7 +147,7 @@ func (o *Organisation) DownloadModule(ctx context.Context, name, provider, versi
 	if err != nil || u.Scheme != "https" || strings.Contains(u.Path, "//") {
 		return nil, problem.New(api.Invalid, "%s does not serve the module as a whole archive over HTTPS", s.host).WithHint("publish the version from its source")
 	}
-	if query := u.Query(); query.Has("archive") { // meant for the tool's downloader
+	if query := u.Query(); query.Has("archive") { // drop this parameter, which is meant only for Terraform's module downloader
 		query.Del("archive")
 		u.RawQuery = query.Encode()
 	}
@@ -164,7 +164,7 @@ func HasMigrationLock(workspace Resource) bool {
 
 // Lock locks a workspace, unless an earlier call has, and returns it. It is the only change made to a source.
 func (o *Organisation) Lock(ctx context.Context, id string) (Resource, error) {
-	// The documentation has the reason at the top level, and go-tfe sends it as an attribute.
+	// Send the lock's reason twice: the API documentation has it at the top level, and go-tfe sends it as an attribute.
 	body, err := json.Marshal(map[string]any{"reason": lockReason, "data": map[string]any{"attributes": map[string]string{"reason": lockReason}}})
 	if err != nil {
 		return Resource{}, err
@@ -193,7 +193,8 @@ func (o *Organisation) CheckLock(ctx context.Context, id string) (Resource, erro
 		return workspace, err
 	}
 	hint := "let the run finish, or unlock the workspace there"
-	if workspace.Text("locked-reason") == "" && workspace.One("locked-by").Type != "runs" { // not every server reports it
+	// Not every server reports a lock's reason, so the lock may be from an earlier migration.
+	if workspace.Text("locked-reason") == "" && workspace.One("locked-by").Type != "runs" {
 		hint += "; if an earlier assize migrate locked it, omit --lock-source"
 	}
 	return Resource{}, problem.New(api.Locked, "the workspace is locked at the source by a run or a user").WithHint("%s", hint)

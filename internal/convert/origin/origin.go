@@ -21,7 +21,7 @@ import (
 // A State is a readable source state.
 type State struct {
 	Name   string // its name at the source; "" if the source has no names
-	Source string // its location, without secrets
+	Source string // the state's location, without secrets
 	// Open opens the state for reading. It returns [api.NotFound] if there is none.
 	Open func(context.Context) (io.ReadCloser, error)
 }
@@ -84,7 +84,7 @@ func inBucket(u *url.URL) ([]State, error) {
 	return []State{s}, nil
 }
 
-// An object is an object reader that also closes its bucket.
+// An object reads a file in a storage bucket, and closes the bucket when it is closed.
 type object struct {
 	*blob.Reader
 	bucket *blob.Bucket

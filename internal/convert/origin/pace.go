@@ -23,7 +23,7 @@ func (p *pacer) observeRateLimit(h http.Header) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.interval = time.Second / time.Duration(limit) * 102 / 100 // a margin for jitter
+	p.interval = time.Second / time.Duration(limit) * 102 / 100 // add 2% to the interval, as a margin for network jitter
 }
 
 // waitForSlot blocks until the next request may be sent.

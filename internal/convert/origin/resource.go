@@ -26,7 +26,7 @@ type Relationship struct {
 
 // RelationTo returns a relationship to one resource.
 func RelationTo(kind, id string) Relationship {
-	data, _ := json.Marshal(Resource{Type: kind, ID: id}) // two strings
+	data, _ := json.Marshal(Resource{Type: kind, ID: id}) // cannot fail: the value holds only two strings
 	return Relationship{data}
 }
 
@@ -54,17 +54,18 @@ func (r Resource) List(attribute string) []any {
 	return list
 }
 
-// One returns the identifier in a to-one relationship. It has no ID if there is none.
+// One returns the resource identifier in a to-one relationship. The result has no ID if the relationship is empty or
+// absent.
 func (r Resource) One(relationship string) Resource {
 	var one Resource
-	_ = json.Unmarshal(r.Relationships[relationship].Data, &one) // absent, or not to-one
+	_ = json.Unmarshal(r.Relationships[relationship].Data, &one) // an absent or to-many relationship gives an empty result
 	return one
 }
 
 // Many returns the IDs in a to-many relationship.
 func (r Resource) Many(relationship string) []string {
 	var many []Resource
-	_ = json.Unmarshal(r.Relationships[relationship].Data, &many) // absent, or not to-many
+	_ = json.Unmarshal(r.Relationships[relationship].Data, &many) // an absent or to-one relationship gives no IDs
 	return IDs(many)
 }
 
@@ -114,7 +115,7 @@ func ReadList(path string, get func(address string, page any) error) (Page, erro
 		if page.Data == nil {
 			return Page{}, problem.New(api.Unavailable, "the response for %s is not a list", name).WithHint("is it the right host?")
 		}
-		// Later items would have shifted between pages, and one could be skipped.
+		// Fail if the list's size has changed between pages, because items would have shifted and one could be skipped.
 		if len(seen) > 0 && page.Meta.Pagination.Total != all.Meta.Pagination.Total {
 			return Page{}, problem.New(api.Unavailable, "the list %s changed while it was read", name).WithHint("run the command again")
 		}

@@ -50,7 +50,7 @@ func SpoolFile(body io.Reader, source string) (*os.File, error) {
 	if err != nil {
 		return nil, problem.New(api.Invalid, "cannot create a temporary file: %w", err).WithHint("set TMPDIR")
 	}
-	_ = os.Remove(file.Name()) // it then disappears even if the process is killed
+	_ = os.Remove(file.Name()) // unlink the open file now, so that it disappears even if the process is killed
 	if _, err = io.Copy(file, body); err == nil {
 		_, err = file.Seek(0, io.SeekStart)
 	}

@@ -14,7 +14,7 @@ import (
 
 // An Account compares one project of another tool with its stack.
 type Account struct {
-	Project, Stack string // Stack is "" if the settings have none for it
+	Project, Stack string // Stack is "" if the settings define no stack for the project
 	Before, After  Terms
 	Concerns       []string // differences that need a decision
 }
@@ -30,10 +30,10 @@ type loadedStack struct {
 	state   string
 	backend []string // compared but never shown, because it may hold secrets
 	rule    rule
-	address stack.State // zero if it is set at run time
+	address stack.State // the address of the stack's state; zero if it is set at run time
 
 	dir           string
-	configured    bool // its settings select its state or environment
+	configured    bool // the stack's settings select its state or environment
 	backendConfig []string
 	varFiles      []string // relative to dir
 }
@@ -99,8 +99,8 @@ func (d *draft) accountForProjects(files []File) (accounts []Account, _ error) {
 	return accounts, nil
 }
 
-// findStackKey returns a project's stack, which a kept file may name differently, or "".
-// alone says that it is its directory's only project.
+// findStackKey returns the key of the stack that a project has become, or "". An existing settings file may give the
+// stack another name than the proposed one. alone is true if the project is the only one in its directory.
 func findStackKey(p *project, was loadedStack, stacks map[string]loadedStack, alone bool) string {
 	if _, ok := stacks[p.key]; ok {
 		return p.key
@@ -133,7 +133,8 @@ func (d *draft) renderModel() map[string][]byte {
 	return texts
 }
 
-// loadResult loads the existing files and those that will be created. With an assize.yaml, only a patch creates any.
+// loadResult returns the stacks as they will be after assize init, from the existing settings files and the new ones.
+// If assize.yaml exists, new files count only when init prints a patch.
 func (d *draft) loadResult(files []File) (map[string]loadedStack, error) {
 	if d.options.AsPatch {
 		return d.loadPatched(files)
@@ -199,7 +200,8 @@ func (d *draft) loadStacks(rootText []byte, directories map[string][]byte) (map[
 		}}
 		loaded.dir, loaded.configured = s.Key.Path, choosesState(e, own)
 		loaded.backendConfig, loaded.varFiles = e.BackendConfig, e.VarFiles
-		if whole, _, err := cfg.Effective(s.Key); err == nil { // with the file of from_var_files
+		// The effective settings also list the var file that from_var_files adds.
+		if whole, _, err := cfg.Effective(s.Key); err == nil {
 			loaded.varFiles = whole.VarFiles
 		}
 		if s.State.ID == "" {

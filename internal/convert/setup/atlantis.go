@@ -220,10 +220,11 @@ func (d *draft) disablesPolicyCheck(entry atlantisProject) bool {
 	return d.server.noPolicyCheck
 }
 
-// addDiscoveredProjects adds one project for each file that "atlantis plan -w NAME" reads, or else the default one.
+// addDiscoveredProjects adds a project for each file env/NAME.tfvars in dir, which "atlantis plan -w NAME" would read.
+// Without such files, it adds one project for the default workspace.
 func (d *draft) addDiscoveredProjects(s *source, c atlantisConfig, dir string) {
 	var workspaces []string
-	entries, _ := fs.ReadDir(d.root.FS(), path.Join(dir, "env")) // most directories have none
+	entries, _ := fs.ReadDir(d.root.FS(), path.Join(dir, "env")) // ignore the error, because most directories have no env/
 	for _, e := range entries {
 		if name, ok := strings.CutSuffix(e.Name(), ".tfvars"); ok {
 			workspaces = append(workspaces, name)

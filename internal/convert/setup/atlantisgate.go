@@ -58,7 +58,8 @@ func (d *draft) readServerBranch() string {
 	return name
 }
 
-// describeAtlantisBranch gives a project the one branch that it, or else the server, names.
+// describeAtlantisBranch sets a project's branch to the single branch that its regular expression names, or else to the
+// branch in Atlantis's server-side configuration.
 func (d *draft) describeAtlantisBranch(p *project, expression string) {
 	own := p.literalBranch(expression)
 	if own != "" && !d.server.allowsBranch(own) {
@@ -71,7 +72,8 @@ func (d *draft) describeAtlantisBranch(p *project, expression string) {
 func (s atlantisServer) allowsBranch(name string) bool {
 	expression, _ := cutRegexp(s.Branch)
 	compiled, err := regexp.Compile(expression)
-	return err != nil || compiled.MatchString(name) // an invalid one has its own note
+	// An invalid regular expression allows every branch here, and is reported separately.
+	return err != nil || compiled.MatchString(name)
 }
 
 // literalBranch returns the branch that an expression such as /^main$/ spells out, or "".

@@ -6,7 +6,8 @@ import (
 
 // This file names what the Atlantis conversion reads but does not carry over.
 
-// noteAutodiscover covers the repository's section, which may be nil, and the server's.
+// noteAutodiscover adds notes about the autodiscover sections of atlantis.yaml (own, which may be nil) and of
+// Atlantis's server-side configuration.
 func (d *draft) noteAutodiscover(own *autodiscover, ownFile string) {
 	if own != nil && d.server.Autodiscover != nil {
 		d.review.add("not used, because "+ownFile+" has its own", d.server.file+" autodiscover")

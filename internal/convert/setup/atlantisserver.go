@@ -21,7 +21,8 @@ import (
 // reposFile is the usual name of Atlantis's server-side configuration.
 const reposFile = "repos.yaml"
 
-// A serverEntry is one entry of repos. A nil list leaves an earlier entry's value.
+// A serverEntry is one entry of the repos list in Atlantis's server-side configuration. A nil list keeps the value that
+// an earlier entry has set.
 type serverEntry struct {
 	ID, Branch, Workflow string
 
@@ -34,11 +35,11 @@ type serverEntry struct {
 // An atlantisServer is the server-side configuration for this repository.
 type atlantisServer struct {
 	serverEntry
-	file      string // "" if there is none
+	file      string // the path of the server-side configuration file, or "" if there is none
 	workflows map[string]map[string]stage
 	policies  atlantisPolicies
 
-	authoritative      bool // known to cover this repository, so a requirement that it lacks is not required
+	authoritative      bool // the file is known to cover this repository, so a requirement that it lacks does not apply
 	hookMayWrite       bool // a pre-workflow hook may write files
 	hookMayAddProjects bool // a pre-workflow hook may write atlantis.yaml
 	noPolicyCheck      bool // the last entry with policy_check turns it off
@@ -112,7 +113,8 @@ func (d *draft) readAtlantisServer(name string, data []byte) error {
 		d.mergeServerEntry(entry)
 	}
 	d.server.authoritative = matched || len(file.Repos) == 0
-	if matched && !matchedByID && skipped > 0 { // the remote can have another host name, such as an SSH alias
+	// A skipped entry may be for this repository, if the remote uses another host name such as an SSH alias.
+	if matched && !matchedByID && skipped > 0 {
 		d.review.add("only the entries for all repositories match "+d.options.AtlantisRepoID+"; if Atlantis has another ID for it, pass --atlantis-repo-id", name)
 	}
 	if !matched && len(file.Repos) > 0 {
@@ -121,7 +123,8 @@ func (d *draft) readAtlantisServer(name string, data []byte) error {
 	return nil
 }
 
-// chooseAtlantisServer reads the named file, or else repos.yaml at the root, or else the only one found if mayGuess.
+// chooseAtlantisServer reads Atlantis's server-side configuration from the file that the user names, or else from
+// repos.yaml at the root. Failing that, if mayGuess is set and found has only one file, it reads that file.
 func (d *draft) chooseAtlantisServer(found []string, mayGuess bool) error {
 	var used string
 	switch given := d.options.AtlantisRepos; {
@@ -136,7 +139,7 @@ func (d *draft) chooseAtlantisServer(found []string, mayGuess bool) error {
 		found = slices.DeleteFunc(found, func(name string) bool { other, _ := d.readFile(name); return bytes.Equal(data, other) })
 	case slices.Contains(found, reposFile):
 		used = reposFile
-		data, _ := d.readFile(used) // isServerFile has read it
+		data, _ := d.readFile(used) // isServerFile has already read this file without an error
 		if err := d.readAtlantisServer(used, data); err != nil {
 			return err
 		}
@@ -169,7 +172,7 @@ func (d *draft) isServerFile(name string) bool {
 		!slices.ContainsFunc(file.Repos, func(e entry) bool { return strings.Count(e.ID, "/") < 2 })
 }
 
-// cutRegexp returns the expression of a value such as /main/.
+// cutRegexp returns the regular expression between the slashes of a value such as /main/.
 func cutRegexp(value string) (expression string, ok bool) {
 	if len(value) < 2 || value[0] != '/' || value[len(value)-1] != '/' {
 		return "", false
@@ -192,7 +195,8 @@ func (e serverEntry) matchesRepository(id string) (bool, error) {
 		return false, problem.New(api.Invalid, "it is for some repositories only, and this checkout has no origin that names one").
 			WithHint("pass --atlantis-repo-id HOST/OWNER/NAME")
 	case !isRegexp:
-		return strings.EqualFold(e.ID, id), nil // the letter case of a remote's URL need not be the forge's
+		// Ignore case, because the Git remote's URL may spell the repository differently than the forge.
+		return strings.EqualFold(e.ID, id), nil
 	}
 	compiled, err := regexp.Compile(expression)
 	if err != nil {
@@ -207,7 +211,7 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 		d.review.add("has several entries with different branches; as in Atlantis, the last one's settings apply to all of them", s.file+" "+e.ID)
 	}
 	s.ID = e.ID
-	s.Branch = e.Branch // Atlantis takes it from the last matching entry alone
+	s.Branch = e.Branch // Atlantis takes the branch only from the last matching entry, even if it is empty there
 	s.Workflow, s.Autodiscover = cmp.Or(e.Workflow, s.Workflow), cmp.Or(e.Autodiscover, s.Autodiscover)
 	s.Requirements = commandRequirements{Plan: orList(e.Requirements.Plan, s.Requirements.Plan),
 		Apply: orList(e.Requirements.Apply, s.Requirements.Apply), Import: orList(e.Requirements.Import, s.Requirements.Import)}
@@ -297,7 +301,7 @@ func adviseOnHooks(key string, value any) (advice []string) {
 	return advice
 }
 
-// orList returns list unless its key is absent.
+// orList returns list, or fallback if list is nil because its YAML key is absent.
 func orList(list, fallback []string) []string {
 	if list == nil {
 		return fallback

@@ -58,13 +58,13 @@ func (t *tree) autoLoaded(name string) bool {
 	return t.sources[path.Dir(name)] != nil && tfconfig.IsAutoVarFile(path.Base(name))
 }
 
-// findCandidates groups the files by scope: the nearest directory above the
-// file with configuration in or below it. Only stacks in that scope can use it.
+// findCandidates groups the var files and backend files by scope. A file's scope is the nearest directory above it that
+// has configuration in or below it. Only stacks in that scope can use the file.
 func (d *draft) findCandidates() {
 	scopes := map[string]bool{".": true}
 	for dir := range d.sources {
 		if _, isStack := slices.BinarySearch(d.stackDirs, dir); !isStack && genericWord().MatchString(path.Base(dir)) {
-			continue // such as variables/, with declarations that stacks link to
+			continue // a directory such as variables/ holds only declarations that stacks link to, so it is not a scope
 		}
 		for _, above := range ancestorDirs(dir) {
 			scopes[above] = true
@@ -114,12 +114,12 @@ func (d *draft) classifyFile(name, below string) (c candidate, ok bool) {
 // A match is a candidate that one stack directory may use.
 type match struct {
 	candidate
-	label    string // what remains of the words: "", an instance name or a topic
-	specific bool   // in the stack's directory, named after it, or there is no other stack
+	label    string // the words of the file's path that do not name the stack: "", an instance name or a topic
+	specific bool   // the file is in the stack's directory or is named after the stack, or there is no other stack
 }
 
-// findMatches returns the candidates for a directory, from general to specific.
-// below holds, for each scope, the path segments of the stacks in it.
+// findMatches returns the var files and backend files that a stack directory may use, from general to specific. below
+// holds, for each directory that scopes such files, the path segments of the stacks in it.
 func (d *draft) findMatches(dir string, below map[string]map[string]bool) []match {
 	var general, specific []match
 	own := strings.Split(dir, "/")
@@ -163,7 +163,7 @@ func (d *draft) noteUnusedFiles() {
 			for _, name := range l.VarFiles {
 				used[path.Join(dir, string(name))] = true
 			}
-			for _, name := range l.Watch { // such as a file in TF_CLI_ARGS_plan
+			for _, name := range l.Watch { // a watched file counts as used too, for example a var file in TF_CLI_ARGS_plan
 				used[strings.TrimPrefix(string(name), "/")] = true
 			}
 		}

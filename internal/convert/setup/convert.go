@@ -103,7 +103,7 @@ func (d *draft) copyKeys(name string, check func([]byte) error) (*yaml.Node, err
 			continue
 		}
 		if pair[0].Value == "tool_version" && pair[1].Kind == yaml.ScalarNode {
-			pair[1].SetString(pair[1].Value) // 1.10 is a version, not a number
+			pair[1].SetString(pair[1].Value) // keep a version such as 1.10 as a string, because YAML would read it as a number
 		}
 		kept.Content = append(kept.Content, pair...)
 		if pair[0].Value == "apply" && pair[1].Kind == yaml.MappingNode && len(pair[1].Content) <= 2*maxCopiedKeys {
@@ -169,8 +169,8 @@ func (d *draft) convertConftest() error {
 
 const noEquivalent = "no equivalent in assize.yaml"
 
-// conftestPaths keeps a missing path, so that plans fail until it is there
-// rather than pass unchecked.
+// conftestPaths returns the paths from conftest.toml that are inside the repository. It keeps a path that does not
+// exist, so that plans fail until the path exists, rather than pass unchecked.
 func (d *draft) conftestPaths(names []string) (inside []string) {
 	for _, name := range names {
 		clean, ok := resolvePath(".", name)

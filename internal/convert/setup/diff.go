@@ -66,7 +66,7 @@ func mergeSettings(proposed File, present string) (string, error) {
 	dropComments(theirs)
 
 	text := original
-	if own.Line == 0 { // only comments
+	if own.Line == 0 { // the existing file has only comments
 		text = strings.TrimLeft(strings.TrimSuffix(text, "\n")+"\n", "\n") + encodeYAML(theirs)
 	} else if mergeMappings(doc.Content[0], theirs) {
 		text = restoreBlankLines(original, encodeYAML(&doc))
@@ -89,7 +89,7 @@ func mergeSettings(proposed File, present string) (string, error) {
 // mergeMappings adds the missing keys to own, and reports whether it changed. A value that differs becomes a comment.
 func mergeMappings(own, proposed *yaml.Node) (changed bool) {
 	var values map[string]any // decoded, so that it includes the keys that YAML merge keys add
-	_ = own.Decode(&values)   // parseYAML has decoded it
+	_ = own.Decode(&values)   // cannot fail: parseYAML has already decoded this node
 
 	for pair := range slices.Chunk(proposed.Content, 2) {
 		name, next := pair[0].Value, pair[1]
@@ -140,7 +140,7 @@ func findMissingItems(own, proposed *yaml.Node) []*yaml.Node {
 }
 
 func decodeValue(n *yaml.Node) (value any) {
-	_ = n.Decode(&value) // parseYAML has decoded it
+	_ = n.Decode(&value) // cannot fail: parseYAML has already decoded this node
 	return value
 }
 

@@ -116,7 +116,8 @@ func (d *draft) readDigger(s *source) error {
 	return nil
 }
 
-// listBlocks returns the blocks of generate_projects, starting with one for its own keys.
+// listBlocks returns the blocks of Digger's generate_projects section. The first block stands for the section's
+// top-level keys.
 func (c diggerConfig) listBlocks() []diggerBlock {
 	return append([]diggerBlock{{diggerSelection: c.Generate.diggerSelection}}, c.Generate.Blocks...)
 }
@@ -138,7 +139,8 @@ func (d *draft) generateDiggerProjects(s *source, c diggerConfig, b diggerBlock)
 		case d.optsOut(dir):
 			s.ignored = append(s.ignored, dir)
 		case entry.Terragrunt:
-			if isWithin(path.Join(s.base, b.RootDir), dir) && !d.isParentUnit(dir) { // Digger ignores parents by default
+			// By default, Digger ignores a parent Terragrunt configuration.
+			if isWithin(path.Join(s.base, b.RootDir), dir) && !d.isParentUnit(dir) {
 				entries = append(entries, entry)
 			}
 		case matches(b.Exclude):
@@ -189,6 +191,6 @@ func (c diggerConfig) describeProject(p *project, entry diggerProject) {
 
 	p.rule = p.source.defaults
 	p.requireNamed(entry.Requirements)
-	p.rule.mergeable = !w.Events.SkipMergeCheck // Digger's job checks this whatever the list says
+	p.rule.mergeable = !w.Events.SkipMergeCheck // Digger checks mergeability even if the list of requirements omits it
 	p.rule.afterMerge = c.ApplyAfterMerge || c.NoApplyComment
 }

@@ -19,14 +19,16 @@ func (d *draft) readRoot() ([]byte, error) {
 	if !d.exists(repo.ConfigName) {
 		return []byte(d.renderRoot()), nil
 	}
-	text, err := readLimited(filepath.Join(d.root.Name(), repo.ConfigName), os.Stat, os.ReadFile) // it may link above the root
+	// Read outside d.root, because the file may be a symbolic link to a path above the root.
+	text, err := readLimited(filepath.Join(d.root.Name(), repo.ConfigName), os.Stat, os.ReadFile)
 	if err != nil {
 		return nil, cannotConvert(repo.ConfigName, err)
 	}
 	return text, nil
 }
 
-// findConfigured records the stacks whose settings choose their states, and drops the guesses about them.
+// findConfigured records the stacks whose existing settings already select a state, and drops the settings that were
+// guessed for those stacks.
 func (d *draft) findConfigured() error {
 	isStackFile := func(name string) bool { return path.Base(name) == repo.DirectoryConfigName }
 	if !d.exists(repo.ConfigName) && !slices.ContainsFunc(d.files, isStackFile) {
@@ -115,7 +117,7 @@ func (d *draft) findMovedStates(root []byte, directories map[string][]byte) (map
 
 	moved := map[string]bool{}
 	for key, was := range d.configured {
-		successors := byDir[was.dir] // a stack may become an instance
+		successors := byDir[was.dir] // if the stack's key is gone, the stack may have become an instance of the same directory
 		if same, ok := after[key]; ok {
 			successors = []loadedStack{same}
 		}

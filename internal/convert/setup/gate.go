@@ -30,7 +30,7 @@ func setKey(section *map[string]any, key string, value any) {
 
 // convertPullRequestSettings converts requirements, branches, and when to plan, apply and merge.
 func (d *draft) convertPullRequestSettings(projects []*project) error {
-	rules := map[string]rule{} // by stack, which several projects can share
+	rules := map[string]rule{} // the apply requirements by stack key; several projects can share a stack
 	unread := d.combineUnreadRules()
 	for _, p := range projects {
 		rules[p.key] = rules[p.key].combine(p.rule).combine(unread)
@@ -59,7 +59,8 @@ func (d *draft) convertPullRequestSettings(projects []*project) error {
 
 func (p *project) appliesBeforeMerge() bool { return !p.onMerge && !p.rule.afterMerge }
 
-// appliesOnMerge reports whether all projects agree on that mode, which applies without a command.
+// appliesOnMerge reports whether every project applies after its pull request is merged. That mode applies without a
+// comment command, so all projects must agree on it.
 func appliesOnMerge(projects []*project) bool {
 	return len(projects) > 0 && !slices.ContainsFunc(projects, (*project).appliesBeforeMerge)
 }
@@ -154,16 +155,17 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 	}
 }
 
-// overrideExemptions states the requirements from which an existing .assize.yaml would exempt a project.
+// overrideExemptions sets a project's apply and plan requirements explicitly where an existing .assize.yaml would
+// otherwise exempt the project from them.
 func (d *draft) overrideExemptions(p *project, r rule) {
 	name := path.Join(p.Dir, repo.DirectoryConfigName)
-	text, _ := d.readFile(name) // a missing or invalid file exempts nothing
+	text, _ := d.readFile(name) // a missing or invalid .assize.yaml exempts the project from nothing
 	type sections struct{ Apply, Plan map[string]any }
 	var present struct {
 		Shared    sections `yaml:",inline"`
 		Instances map[string]sections
 	}
-	_ = yaml.Unmarshal(text, &present) // instances may be a list
+	_ = yaml.Unmarshal(text, &present) // ignore the error, because instances may be a list instead of a map
 
 	own, shared := present.Instances[strings.TrimPrefix(p.key, p.Dir+":")], present.Shared
 	if n, ok := firstSet("require_approvals", own.Apply, shared.Apply).(int); ok && n < r.approvals {
@@ -186,7 +188,8 @@ func firstSet(key string, own, shared map[string]any) any {
 	return shared[key]
 }
 
-// convertTeams restricts the root only if every project is restricted, because a stack cannot lift that.
+// convertTeams converts the teams that may apply into apply.allowed_teams. It sets the key for the whole repository
+// only if every project has such teams, because a stack cannot lift a repository-wide restriction.
 func (d *draft) convertTeams(root *pullRequestKeys, projects []*project, rules map[string]rule) {
 	var shared []string
 	for _, s := range d.projectFiles {

@@ -65,7 +65,9 @@ func (d *draft) managedWorkspaces() map[string][]scan.ManagedWorkspace {
 	for _, dir := range d.stackDirs {
 		all = append(all, d.readLayout(dir).Managed...)
 	}
-	for _, w := range d.workspaces { // the scan evaluates expressions, but not triggers
+	// Add the scan's workspaces last: the scan evaluates expressions in their settings, but does not read their
+	// triggers.
+	for _, w := range d.workspaces {
 		all = append(all, scan.ManagedWorkspace{Name: w.Name, Directory: w.Directory})
 	}
 	managed := map[string][]scan.ManagedWorkspace{}
@@ -82,7 +84,7 @@ func (d *draft) managedWorkspaces() map[string][]scan.ManagedWorkspace {
 	return managed
 }
 
-// chooseFiles keeps the files that the configuration has a use for.
+// chooseFiles selects, among matches, the backend files and var files that the directory's configuration can use.
 func (in *inference) chooseFiles(matches []match) {
 	for _, m := range matches {
 		if m.backend && in.Backend != "" && in.Backend != "cloud" && (m.specific || in.completedBy(m)) {
@@ -127,8 +129,8 @@ func (in *inference) isAlternative(m match) bool {
 	})
 }
 
-// instanceLabels returns the labels of the stack's own files, or else those of shared
-// files. A label that extends another (prod.secrets) is part of that one.
+// instanceLabels returns the labels, such as prod in prod.tfvars, of the stack's own var and backend files, or else the
+// labels of shared files. A label that extends another, such as prod.secrets, counts as the shorter label.
 func instanceLabels(matches []match, keep func(match) bool) []string {
 	var own, shared []string
 	for _, m := range matches {
@@ -197,10 +199,12 @@ func (in *inference) addStacks(managed []scan.ManagedWorkspace) {
 	}
 }
 
-// guessWorkspace separates the states of instances that differ only in var files.
+// guessWorkspace gives an instance a workspace of its own, so that instances which differ only in var files do not
+// share a state.
 func (in *inference) guessWorkspace(l *layer, instance, label string) {
 	switch {
-	case in.Backend == "cloud" && in.dir != ".": // names are unique in the whole organization
+	// Prefix the directory's name, because workspace names must be unique in the whole organisation.
+	case in.Backend == "cloud" && in.dir != ".":
 		l.selectWorkspace(in.Backend, notInName().ReplaceAllString(path.Base(in.dir), "-")+"-"+instance)
 	case label != "default":
 		l.selectWorkspace(in.Backend, instance)
@@ -208,7 +212,8 @@ func (in *inference) guessWorkspace(l *layer, instance, label string) {
 	in.addNote("the workspace names are guessed from the var files; if your pipeline separates states another way, correct them before applying")
 }
 
-// addStack gives one stack the shared files and then those with its label.
+// addStack gives one stack the var files and backend files that all instances share, followed by the files whose names
+// have the stack's label, such as prod.
 func (in *inference) addStack(instance, label string) *layer {
 	l := in.file.instanceLayer(instance)
 	belongs := func(m match) bool {
@@ -250,7 +255,8 @@ func (in *inference) addManaged(managed []scan.ManagedWorkspace) {
 	for i, name := range instanceNames(short) {
 		label := name
 		for _, m := range in.vars {
-			// A trigger on the stack's own var file says which environment this is.
+			// If the project is triggered by changes to one of the stack's own var files, that file's name identifies
+			// the project's environment.
 			if m.specific && in.isAlternative(m) && slices.ContainsFunc(managed[i].Triggers, func(t string) bool { return path.Join(".", t) == m.path }) {
 				label = m.label
 			}

@@ -16,7 +16,8 @@ var discardFlag = lazy.Regexp(`discard[-_]approval[-_]on[-_]plan(\W+(?:value\W+)
 
 // keepApprovals sets apply.keep_approvals, unless the repository deploys an Atlantis that discards approvals.
 func (d *draft) keepApprovals(root *pullRequestKeys) {
-	if d.exists(repo.ConfigName) { // a patch must not loosen the reviews that a team already has
+	// Leave an existing assize.yaml alone: keeping approvals would weaken the team's current reviews.
+	if d.exists(repo.ConfigName) {
 		return
 	}
 	if i := slices.IndexFunc(d.files, d.discardsApprovals); i >= 0 {

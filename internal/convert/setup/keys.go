@@ -14,8 +14,9 @@ const credentialsAdvice = "give the stack cloud credentials on the server (docs/
 
 var requirementKey = lazy.Regexp(`(?i)requir|approv|^access.?control`)
 
-// decodeSource fills config from a file, and names every key that config has no field for. advice
-// is by a key's last part. An unknown key that looks like a requirement makes the defaults unknown.
+// decodeSource decodes another tool's configuration file into config, and reports each key that config has no field
+// for. advice holds the text to add for such a key, by the key's last segment. If a key without advice looks like an
+// apply requirement, the file's default requirements are marked as unknown.
 func (d *draft) decodeSource(s *source, config any, advice map[string]string) error {
 	node, err := d.readYAML(s.file)
 	if err != nil {

@@ -55,7 +55,8 @@ func (d *draft) checkResult() error {
 		d.leftOut.add("has its own "+repo.ConfigName+"; run commands there with -C", dir)
 	}
 	for _, s := range found.Stacks {
-		for _, ref := range graph.Dangling(s.Key) { // a kept file can lack the instance
+		// A settings file that init leaves unchanged may lack the instance that another stack names.
+		for _, ref := range graph.Dangling(s.Key) {
 			d.review.add("names "+ref.Stack+", which is not a stack; correct that entry before planning", s.Key.String())
 		}
 	}

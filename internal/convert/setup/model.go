@@ -14,16 +14,16 @@ const (
 	terrateam = "Terrateam"
 )
 
-// A source is one configuration file of another tool, as its reader understood it.
+// A source is the parsed form of one configuration file of another tool, such as Atlantis or Digger.
 type source struct {
 	product, file string
-	base          string // the directory at which its paths start
-	unread        bool   // it cannot be converted, so its projects are unknown
+	base          string // the directory that the paths in the file are relative to
+	unread        bool   // the file cannot be converted, so its projects are unknown
 
 	projects  []*project
 	ignored   []string // directories that the tool is told to leave alone
 	defaults  rule     // the requirements of a project that is added later
-	branch    string   // the branch of a project that is added later
+	branch    string   // the branch that applies to a project that is added later
 	autoMerge string   // the merge method, or ""
 }
 
@@ -32,11 +32,11 @@ type project struct {
 	source               *source
 	Name, Dir, Workspace string
 
-	discovered    bool   // found by the tool, and not listed in its file
-	inTree        bool   // one unit of a project over a tree of units
+	discovered    bool   // the other tool discovers the project, which its configuration file does not list
+	inTree        bool   // one Terragrunt unit of a project that covers a whole directory tree
 	unsupported   bool   // run by an engine other than OpenTofu, Terraform and Terragrunt
-	labelOnly     bool   // the tool does not select Workspace
-	stateDoubt    string // why its stack may have another state; "" if nothing suggests that
+	labelOnly     bool   // Workspace is only a label: the other tool does not select that workspace
+	stateDoubt    string // why the converted stack may use another state than the project; "" if nothing suggests that
 	tool, version string
 	workflow      workflow
 
@@ -49,18 +49,18 @@ type project struct {
 	group            int // lower groups of the same source go first
 	dependsOn, after []*project
 
-	unconverted, review []string // reported under the stack's key, once that is known
+	unconverted, review []string // notes for the report, which lists them under the stack's key once the key is known
 
 	conversion
 }
 
 // A workflow holds the steps that give a project its variables and backend.
 type workflow struct {
-	name, file    string // file is "" without custom steps
+	name, file    string // file is "" if the workflow has no custom steps
 	stages        map[string]stage
-	variables     map[string]string // that the tool sets for steps
+	variables     map[string]string // the environment variables that the other tool sets for the workflow's steps
 	varFile       string            // the var file that the built-in plan step passes last, if it exists
-	missing       bool              // defined in a file that was not read
+	missing       bool              // the workflow is defined in a file that was not read
 	noPolicyCheck bool
 }
 
@@ -70,11 +70,11 @@ type conversion struct {
 	settings *layer
 
 	commandTool string   // the tool that the project's run steps call
-	planInputs  []string // the -var, -var-file and -backend-config arguments of its plan stage
+	planInputs  []string // the -var, -var-file and -backend-config arguments of the project's plan stage
 
 	planFiles  []string          // the files in which the project's steps save the plan's JSON
-	lateEnv    map[string]string // set after the plan, and so only for scanners
-	tflintInit string            // the command that installs plugins, as a prefix
+	lateEnv    map[string]string // environment variables that are set after the plan step, and so reach only scanners
+	tflintInit string            // the command that installs tflint's plugins, as a prefix for the tflint command
 	context    stepContext
 }
 
@@ -111,7 +111,8 @@ func (p *project) selectedWorkspace() string {
 	return p.Workspace
 }
 
-// addWatch adds a pattern that starts at the source's base. A leading ! excludes.
+// addWatch adds a pattern of files whose changes trigger the project. The pattern is relative to the source's base
+// directory, and a leading ! excludes files.
 func (p *project) addWatch(pattern string) {
 	if !strings.HasPrefix(pattern, "!") {
 		pattern = relativePath(p.Dir, path.Join(p.source.base, pattern))
@@ -129,7 +130,7 @@ func (p *project) requireNamed(names []string) {
 			p.rule.mergeable = true
 		case "undiverged":
 			p.rule.upToDate = true
-		case "policies_passed": // always required
+		case "policies_passed": // needs no setting, because Assize always requires policies to pass
 		default:
 			p.rule.unknown = true
 			p.skipRequirement(name, "the apply requirement "+name+" has no equivalent")
@@ -137,7 +138,8 @@ func (p *project) requireNamed(names []string) {
 	}
 }
 
-// skipRequirement records a requirement without a setting, for both the table and the notes.
+// skipRequirement records an apply requirement that Assize has no setting for, in both the report's table and its
+// notes.
 func (p *project) skipRequirement(label, message string) {
 	p.rule.other = append(p.rule.other, label)
 	p.skip(message)

@@ -11,7 +11,7 @@ import (
 
 // The sensitive values that every workspace's state was applied with.
 const (
-	Password = "it's #1: secret" // of the workspace network only
+	Password = "it's #1: secret" // only the workspace named network uses this value
 	APIToken = "token-of-the-set"
 )
 
@@ -40,7 +40,8 @@ func (s *Source) addResource(list, kind, id string, attributes, relationships ob
 	return r
 }
 
-// addVariable withholds the value of a sensitive variable, which has none here.
+// addVariable adds a variable to a list. A nil value makes it sensitive, because the API never returns a sensitive
+// value.
 func (s *Source) addVariable(list, category, key string, value any, hcl bool) {
 	s.addResource(list, "vars", fmt.Sprint("var-", len(s.lists), "-", key), object{"key": key, "value": value, "sensitive": value == nil,
 		"category": category, "hcl": hcl, "description": nil}, nil)
@@ -106,7 +107,7 @@ func (s *Source) addWorkspaces() {
 	for i := range s.Workspaces {
 		name := fmt.Sprintf("service-%04d", i)
 		s.addWorkspace(name, nil, nil)
-		for j := range 8 { // ten in all
+		for j := range 8 { // with the two from addWorkspace, each workspace has ten variables
 			s.addVariable("workspaces/ws-"+name+"/vars", "env", fmt.Sprint("SETTING_", j), fmt.Sprint("value ", j), false)
 		}
 	}
@@ -148,13 +149,13 @@ func (s *Source) addWorkspace(name string, attributes, relationships object) {
 	addRun := func(status, version string) {
 		run := s.addResource("workspaces/"+id+"/runs", "runs", "run-"+version, object{"status": status, "has-changes": true},
 			object{"configuration-version": toOne("configuration-versions", version)})
-		if r["current-run"] == nil { // the newest is added first
+		if r["current-run"] == nil { // the newest run is added first, and becomes the current run
 			r["current-run"] = toOne("runs", "run-"+version)
 			s.single["workspaces/"+id]["relationships"] = r
 			s.included[includes] = append(s.included[includes], run)
 		}
 	}
-	if name == "network" { // its newest upload must not be copied
+	if name == "network" { // this workspace's newest upload was discarded, so a migration must not copy it
 		r["current-configuration-version"] = toOne("configuration-versions", "cv-discarded")
 		addRun("discarded", "cv-discarded")
 	}

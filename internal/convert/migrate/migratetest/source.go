@@ -21,7 +21,7 @@ const Token = "source-owner-token"
 // Options configure a Source's size and limits.
 type Options struct {
 	Workspaces int // the number of generic workspaces, besides those that cover each feature
-	PageSize   int // the largest; 0 is 100
+	PageSize   int // the largest page size that the server allows; 0 means 100
 	RateLimit  int // requests per second; 0 is unlimited
 	// Intercept may handle a request itself, and then returns true.
 	Intercept func(http.ResponseWriter, *http.Request) bool
@@ -33,10 +33,10 @@ type Source struct {
 	server *httptest.Server
 
 	mu       sync.Mutex
-	lists    map[string][]object // by path and filters
-	single   map[string]object   // by path
-	included map[string][]object // by path and include parameter
-	blobs    map[string][]byte   // by the path that redirects to them
+	lists    map[string][]object // the API's collections, by path and filters
+	single   map[string]object   // the API's single resources, by path
+	included map[string][]object // the resources that a response includes, by path and include parameter
+	blobs    map[string][]byte   // downloadable files, by the API path that redirects to them
 	writes   []string
 	requests int
 	window   time.Time
@@ -171,7 +171,8 @@ func (s *Source) handleGet(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(object{"data": s.single[path]})
 	case !isList:
 		writeError(w, http.StatusNotFound)
-	case strings.HasPrefix(path, "workspaces/") && strings.HasSuffix(path, "/vars"): // these have no pages
+	// The list of a workspace's variables is not paginated.
+	case strings.HasPrefix(path, "workspaces/") && strings.HasSuffix(path, "/vars"):
 		_ = json.NewEncoder(w).Encode(object{"data": append([]object{}, all...)})
 	default:
 		number, _ := strconv.Atoi(query.Get("page[number]"))
