@@ -29,7 +29,7 @@ type buildOptions struct {
 	output   string
 
 	invocation string // the original flags, for hints
-	runFlags   string // the evaluation flags that the bundle does not store, for hints
+	runFlags   string // --facts and --builtin-errors, which a bundle does not store, so the suggested next command repeats them
 }
 
 func newPolicyBuildCmd(g *globals) *cobra.Command {

@@ -217,7 +217,7 @@ func (t Toolbox) schemaOf(kind, typ string) *schema.Schema {
 	return nil
 }
 
-// blockAddresses returns the addresses of all objects in the lists of a block.
+// blockAddresses returns, as CUE struct fields, the OpenTofu address of each object that is nested in the block v.
 func blockAddresses(v cue.Value, b *schema.Block, at string) string {
 	v = choose(v).Value
 	var out strings.Builder

@@ -27,7 +27,7 @@ type server struct {
 	pace    pacer
 }
 
-// newRetryingClient returns a client that retries network and server errors. See send for rate limits.
+// newRetryingClient returns a client that retries network and server errors. sendWithRetry handles rate limits.
 func newRetryingClient() *retryablehttp.Client {
 	c := retryablehttp.NewClient()
 	c.Logger, c.RetryMax, c.ErrorHandler = nil, 5, retryablehttp.PassthroughErrorHandler

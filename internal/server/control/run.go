@@ -30,9 +30,9 @@ type NewRun struct {
 	Rollout   *postgres.RolloutInputs
 	Upstream  json.RawMessage            // see [attempt.Inputs.Upstream]
 	Reviewed  map[string]json.RawMessage // see [attempt.Inputs.Reviewed]
-	Changed   check.ChangedFiles         // see [attempt.Inputs.Changed]
-	Deleted   bool                       // see [attempt.Inputs.Deleted]
-	FormerDir string                     // see [attempt.Inputs.FormerDir]
+	Changed   check.ChangedFiles         // the files that the pull request changes
+	Deleted   bool                       // the pull request deletes the stack
+	FormerDir string                     // the stack's directory before the pull request moved it
 	Ignores   check.Ignores              // see [attempt.Inputs.Ignores]
 	// WithholdSecrets refuses a run whose plan would get a secret, with [ErrSecretsWithheld].
 	WithholdSecrets bool

@@ -21,7 +21,8 @@ func (s *server) notificationEndpoints() []endpoint {
 	}
 }
 
-// listNotifications and createNotification take the prefix of the IDs that their route is for.
+// listNotifications and createNotification serve the routes of both stacks and projects. scope is the stack's or
+// project's ID, and prefix is the prefix that such an ID must have.
 func (s *server) listNotifications(ctx context.Context, who identity.Principal, prefix, scope string, p v1.Paging) (v1.Page[v1.Notification], error) {
 	if !identity.IsID(prefix, scope) {
 		return v1.Page[v1.Notification]{}, notFoundError()

@@ -34,7 +34,7 @@ const sqlIndexRuns = `
 		coalesce((SELECT id FROM planned WHERE granted ORDER BY at DESC LIMIT 1), ''),
 		coalesce((SELECT id FROM planned ORDER BY merged IS TRUE DESC, at DESC LIMIT 1), '')`
 
-// IndexSources returns the sources of a stack.
+// IndexSources returns the state version, runs and secrets from which a stack's Explorer entries are built.
 func (s *Store) IndexSources(ctx context.Context, stack string) (from IndexSources, err error) {
 	err = s.Lookup(ctx, func(v *View) error {
 		var own, applied, current string

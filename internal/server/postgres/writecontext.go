@@ -19,7 +19,7 @@ type writeContext struct {
 	pending     time.Time // creation time of the version that awaits its upload, if any
 }
 
-// readWriteContext reads a stack's write context and the principal's grants in one round trip.
+// readWriteContext reads a stack with its lock and state versions, and the principal's grants, in one round trip.
 func (u *Update) readWriteContext(ctx context.Context, who identity.Principal, stack string) (writeContext, error) {
 	return u.readWriteContextWith(ctx, who, stack, func(b *pgx.Batch, d *writeContext) { d.queuePendingVersion(b, stack) })
 }

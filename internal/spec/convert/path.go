@@ -178,7 +178,7 @@ func (c *converter) findSchemas() {
 	})
 }
 
-// dottedPath formats a path for conversion to a tool name.
+// dottedPath joins the field names and keys of a path in a specification with dots.
 func dottedPath(path []step) string {
 	var words []string
 	for _, s := range path {
