@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // lazyFormerCode caches the source files as they were before the change. The stacks of a command that were

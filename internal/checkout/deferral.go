@@ -14,7 +14,6 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/inputs"
-	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
@@ -25,7 +24,7 @@ import (
 // findDeferral decides whether a failed plan should wait for other stacks. It returns the stacks whose apply could
 // correct the failure, and a warning that says why. pending holds the unapplied upstream outputs that the plan read.
 func (p *planner) findDeferral(j *Job, pending preview.Pending, use runner.OutputUse, err error) (upstream []string, reason string) {
-	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
+	if deferred, ok := errors.AsType[*preview.DeferError](err); ok {
 		return pending.Keys(), deferred.Error()
 	}
 	if errors.Is(err, cloudrun.ErrRemotePreview) {

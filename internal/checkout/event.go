@@ -3,10 +3,10 @@ package checkout
 import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // An Event reports a job's progress. It is one of the types in this file.

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 // NewLocator returns a function that maps a resource's address to the file and line of its declaration, relative to

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // A lazyGraph scans a repository only if a single-stack command needs its graph.

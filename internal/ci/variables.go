@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/ci/login"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/redact"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // PlainVariable holds the NAME=VALUE lines of the variables that a pipeline has exported as no secrets.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 func TestSecretSearch(t *testing.T) {

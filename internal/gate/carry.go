@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy/composition"
 )
 
 // CarryOverrides binds the overrides of an earlier plan to a new one with the same changes, for the policies
@@ -16,12 +17,12 @@ func CarryOverrides(overrides []api.Override, earlier, w api.Warrant, verdicts [
 
 	for i, v := range verdicts {
 		v.Input = was.Document
-		digest, err := ResultDigest(v)
+		digest, err := composition.ResultDigest(v)
 		if err != nil {
 			return api.Overrides{}, err
 		}
 		for _, o := range overrides {
-			if bindingMismatch(o, earlier, verdictResult(v, digest)) == "" && overrideFault(o, now) == "" {
+			if bindingMismatch(o, earlier, composition.Result(v, digest)) == "" && overrideFault(o, now) == "" {
 				o.Run, o.Plan, o.Result = w.Run, w.Binding.Plan, w.Composition.Results[i].Digest
 				doc.Overrides = append(doc.Overrides, o)
 			}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/policy/composition"
 )
 
 func verdictWithFindings() api.Verdict {
@@ -20,7 +20,7 @@ func verdictWithFindings() api.Verdict {
 
 func resultDigest(t testing.TB, v api.Verdict) string {
 	t.Helper()
-	d, err := gate.ResultDigest(v)
+	d, err := composition.ResultDigest(v)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestCompose(t *testing.T) {
 	t.Parallel()
 	compose := func(verdicts ...api.Verdict) api.Composition {
 		t.Helper()
-		c, err := gate.Compose(verdicts)
+		c, err := composition.New(verdicts)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/composition"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -125,7 +127,7 @@ func OpenOverrides(data []byte) ([]api.Override, error) {
 
 // overridesChecksum returns the digest of a document without its checksum.
 func overridesChecksum(doc api.Overrides) (string, error) {
-	return canonicalDigest(struct {
+	return canonical.Digest(struct {
 		api.Overrides
 		Seal string `json:"seal,omitempty"` // shadows the embedded Seal field, so that the checksum omits it
 	}{Overrides: doc})
@@ -149,14 +151,14 @@ func matchesJSON(data []byte, v any) bool {
 // (docs/concepts/warrant.md#overrides).
 func (f Facts) findOverride(i int) (api.Override, []problem.Notice) {
 	v := f.Verdicts[i]
-	digest, err := ResultDigest(v)
+	digest, err := composition.ResultDigest(v)
 	if err != nil {
 		return api.Override{}, []problem.Notice{newRefusal("policy", err.Error(), replan())}
 	}
 	if c := f.Warrant.Composition; f.Review != nil && c != nil && i < len(c.Results) {
 		digest = c.Results[i].Digest // use the recorded digest: a stored warrant has no findings to hash
 	}
-	r := verdictResult(v, digest)
+	r := composition.Result(v, digest)
 	why := "there is none"
 	for _, o := range f.Overrides {
 		unfit := bindingMismatch(o, f.Warrant, r)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/composition"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -25,7 +27,7 @@ func Issue(run string, b api.Binding, stackDir string, verdicts []api.Verdict, s
 		Binding: b, Upstream: append([]string{}, upstream...), Place: stackDir, Verdicts: append([]api.Verdict{}, verdicts...), Summary: s,
 	}
 	if len(verdicts) > 0 {
-		c, err := Compose(verdicts)
+		c, err := composition.New(verdicts)
 		if err != nil {
 			return api.Warrant{}, err
 		}
@@ -161,7 +163,7 @@ func validateVerdicts(w api.Warrant) error {
 	if s := policy.Strongest(w.Verdicts); s != api.StandsPassed && s != api.StandsSoftFailed {
 		return damagedError("the warrant names a policy that did not pass")
 	}
-	if w.Composition == nil || !matchesComposition(*w.Composition, w.Verdicts) {
+	if w.Composition == nil || !composition.Matches(*w.Composition, w.Verdicts) {
 		return damagedError("the warrant's results do not match its verdicts")
 	}
 	return nil
@@ -175,7 +177,7 @@ func isPlainName(name string) bool {
 
 // warrantDigest returns the digest of a warrant without its checksum.
 func warrantDigest(w api.Warrant) (string, error) {
-	return canonicalDigest(struct {
+	return canonical.Digest(struct {
 		api.Warrant
 		Seal string `json:"seal,omitempty"` // shadows the embedded Seal field, so that the digest omits it
 	}{Warrant: w})

@@ -17,6 +17,11 @@ var unknownExpansion = lazy.Regexp(`^Invalid (for_each|count|enabled|import id) 
 
 const sensitiveOutput = "Output refers to sensitive values"
 
+// A DeferError says that a stack cannot be previewed before its upstreams are applied.
+type DeferError struct{ Reason string }
+
+func (e *DeferError) Error() string { return "deferred because " + e.Reason }
+
 // Defers reports whether a failed preview has to wait for its upstreams. It returns false if the preview has an error
 // that the real plan would have too (docs/concepts/preview.md#deferred-stacks).
 func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {

@@ -17,9 +17,15 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
-	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
+
+// An UnknownInput is an input whose value depends on an output that is unknown in a preview.
+type UnknownInput struct {
+	Text      string // the value of the input's TF_VAR_ entry, with placeholders
+	Unknown   any    // true, or a tree that marks the unknown parts
+	Entangled bool   // the marks in Unknown may also cover parts whose values are in fact known
+}
 
 // The tools accept no unknown value for a root variable. In the mirror,
 // references to such a variable lead to a local value instead.
@@ -69,7 +75,7 @@ func (m *Mirroring) rewriteInputs(dir string) error {
 		// If the input cannot be expressed, defer the stack, because its apply would otherwise make changes that the
 		// preview has not shown.
 		if !ok {
-			return &unitrun.DeferError{Reason: "the input " + name + " may depend on an output that is known only after the apply, and a preview cannot tell which of its parts are known"}
+			return &DeferError{Reason: "the input " + name + " may depend on an output that is known only after the apply, and a preview cannot tell which of its parts are known"}
 		}
 		fmt.Fprintf(&locals, "locals {\n  %s%s = %s\n}\n", inputPrefix, name, text)
 	}
@@ -88,14 +94,14 @@ func (m *Mirroring) inputEdits(name string, text []byte, declared map[string]hcl
 	if tfconfig.IsJSON(name) {
 		for input := range m.Inputs {
 			if bytes.Contains(text, []byte("var."+input)) || bytes.Contains(text, []byte(`"variable"`)) && bytes.Contains(text, []byte(`"`+input+`"`)) {
-				return nil, &unitrun.DeferError{Reason: name + " uses the unknown input " + input + " in JSON syntax"}
+				return nil, &DeferError{Reason: name + " uses the unknown input " + input + " in JSON syntax"}
 			}
 		}
 		return nil, nil
 	}
 	body, diags := tfconfig.ParseUnbounded(text, name)
 	if diags.HasErrors() {
-		return nil, &unitrun.DeferError{Reason: "the preview cannot parse " + name}
+		return nil, &DeferError{Reason: "the preview cannot parse " + name}
 	}
 	for _, block := range body.(*hclsyntax.Body).Blocks {
 		if input := strings.Join(block.Labels, "."); block.Type == "variable" && m.Inputs[input].Unknown != nil {
@@ -108,7 +114,7 @@ func (m *Mirroring) inputEdits(name string, text []byte, declared map[string]hcl
 		}
 		references := m.referenceEdits(block)
 		if block.Type == "terraform" && len(references) > 0 {
-			return nil, &unitrun.DeferError{Reason: "the terraform block in " + name + " uses an unknown input"}
+			return nil, &DeferError{Reason: "the terraform block in " + name + " uses an unknown input"}
 		}
 		edits = append(edits, references...)
 	}
@@ -172,7 +178,7 @@ func applyEdits(text []byte, edits []edit) (edited []byte) {
 
 // inputExpression returns an input's value as the declared variable would have it. ok is false if
 // that would make a known part unknown.
-func inputExpression(input unitrun.UnknownInput, declaration hclsyntax.Attributes) (text string, ok bool) {
+func inputExpression(input UnknownInput, declaration hclsyntax.Attributes) (text string, ok bool) {
 	text, ok = unknown, input.Unknown == true
 	if attribute := declaration["type"]; attribute != nil { // without a declared type, the tool takes the input as a string
 		if kind, defaults, diags := typeexpr.TypeConstraintWithDefaults(attribute.Expr); !diags.HasErrors() {
@@ -189,7 +195,7 @@ func inputExpression(input unitrun.UnknownInput, declaration hclsyntax.Attribute
 	return text, ok && !input.Entangled
 }
 
-func typedInput(input unitrun.UnknownInput, kind cty.Type, defaults *typeexpr.Defaults) cty.Value {
+func typedInput(input UnknownInput, kind cty.Type, defaults *typeexpr.Defaults) cty.Value {
 	whollyUnknown := cty.UnknownVal(kind.WithoutOptionalAttributesDeep())
 	e, diags := hclsyntax.ParseExpression([]byte(input.Text), "", hcl.InitialPos)
 	if diags.HasErrors() || kind.IsPrimitiveType() {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/symlink"
 	"github.com/assize-iac/assize/internal/tfconfig"
@@ -37,7 +36,7 @@ type Mirroring struct {
 	DataDir   string // absolute: the stack's initialised data directory; pass it to the tool as TF_DATA_DIR
 	Reading   scan.Reading
 	Upstreams Upstreams
-	Inputs    map[string]unitrun.UnknownInput
+	Inputs    map[string]UnknownInput
 	Memory    *Memory // may be nil
 }
 

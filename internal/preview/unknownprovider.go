@@ -5,9 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // checkProviders defers a stack that configures a provider from an unknown value. Most providers
@@ -21,7 +20,7 @@ func (m *Mirroring) checkProviders() error {
 	for _, source := range rootmodule.ProviderSources(filepath.Join(m.Root, m.Path), m.DataDir, m.Tool) {
 		if m.isUnknown(source.Path) {
 			reason := fmt.Sprintf("the argument %s of the provider %s uses an output that is known only after the apply", source.Argument, source.Provider)
-			return &unitrun.DeferError{Reason: reason}
+			return &DeferError{Reason: reason}
 		}
 	}
 	return nil

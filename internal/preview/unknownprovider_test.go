@@ -8,7 +8,6 @@ import (
 	"testing/fstest"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -68,7 +67,7 @@ provider "helm" {
 			Root: root, Path: ".", Tool: "tofu", DataDir: filepath.Join(root, ".terraform"),
 			Reading:   scan.Reading{Reads: []scan.Read{read}},
 			Upstreams: Upstreams{state: {"host": {After: "h"}, "token": {AfterUnknown: true}, "login": {AfterUnknown: login}}},
-			Inputs:    map[string]unitrun.UnknownInput{"login": {Unknown: login}},
+			Inputs:    map[string]UnknownInput{"login": {Unknown: login}},
 		}
 		if err := m.checkProviders(); (err != nil) != wantDeferred {
 			t.Errorf("%s: got %v, want deferred: %t", expression, err, wantDeferred)

@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // ReadFormerCode returns the earlier content of the source files that the work tree changes, from the base for ref; see

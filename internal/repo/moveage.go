@@ -5,9 +5,9 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file distinguishes the moved entries that a change adds from those that existed before it.

@@ -8,8 +8,8 @@ import (
 	"path"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/state/statemove"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file finds the moved entries that no current stack declares. They move nothing, but still protect their objects.

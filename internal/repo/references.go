@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // CheckReferences returns the first error in the inputs and after settings of the selected stacks. It runs nothing.

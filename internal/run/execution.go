@@ -8,8 +8,8 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy/composition"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -96,7 +96,7 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 	r.Report = r.Report.Redact(p.Redact) // mask the plan's secrets, because the tool's messages can quote copies that are not marked sensitive
 	standing := api.StandsPassed
 	if len(verdicts) > 0 {
-		c, err := gate.Compose(verdicts)
+		c, err := composition.New(verdicts)
 		if err != nil {
 			return err
 		}

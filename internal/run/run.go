@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/composition"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -130,11 +131,11 @@ func (r Run) Decide(f gate.Facts, p *plan.Plan, result *api.Applied) (gate.Decis
 		result.Overrides = append(result.Overrides, o)
 	}
 	if len(f.Verdicts) > 0 {
-		composition, err := gate.Compose(f.Verdicts)
+		composed, err := composition.New(f.Verdicts)
 		if err != nil {
 			return gate.Decision{}, err
 		}
-		result.Composition = &composition
+		result.Composition = &composed
 	}
 	if decision.Violation() {
 		return decision, &PolicyError{Refusals: decision.Refusals()}

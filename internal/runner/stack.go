@@ -12,6 +12,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/binding"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/hooks"
@@ -23,12 +25,10 @@ import (
 	"github.com/assize-iac/assize/internal/runner/specdir"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
-	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/runner/toolchoice"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/runner/workdir"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -142,7 +142,7 @@ type UnitDetails interface {
 // PassedOutputs are the upstream outputs that reach a stack as variables, through its inputs or through Terragrunt.
 type PassedOutputs interface {
 	Digests(salt string) map[string]string
-	Unknown() map[string]unitrun.UnknownInput
+	Unknown() map[string]preview.UnknownInput
 	UsedNames(key string) (names []string, all bool)
 }
 

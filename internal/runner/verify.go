@@ -9,8 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // Verify initialises the directory and returns its current inputs, or a

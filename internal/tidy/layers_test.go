@@ -14,7 +14,7 @@ var layers = []struct{ name, packages string }{
 	{name: "domain", packages: `check evidence forge gate identity inventory plan policy worker/attempt worker/workload
 		repo/scan/partial rollout run settings spec/naming stack state tfconfig tofu/toolchain/selection vcslink`},
 	{name: "output", packages: "report rollout/flow"},
-	{name: "reading a checkout", packages: "convert/setup repo tfconfig/rootmodule"},
+	{name: "reading a checkout", packages: "convert/setup repo"},
 	{name: "run pipeline", packages: "checkout preview runner spec tofu"},
 	{name: "clients and executors", packages: `api/client ci convert/origin support/egress support/httpbind support/kms support/s3 worker
 		forge/forgehttp forge/gitea forge/github forge/githubtest forge/gitlab forge/gitlabtest forge/kinds forge/lfs`},
@@ -32,6 +32,12 @@ var forbiddenImports = []struct {
 	{from: "server/control", to: "tofu", indirect: true, reason: "the server must not run configuration"},
 	{from: "server/commits", to: "tofu", indirect: true, reason: "the server must not run configuration"},
 	{from: "worker", to: "checkout", indirect: true, reason: "the two drivers share code through runner"},
+	{from: "preview", to: "runner/terragrunt/unitrun", reason: "the runner supplies the inputs of a preview"},
+	{from: "policy", to: "gate", indirect: true, reason: "the gate decides on the results of policies"},
+	{from: "tfconfig", to: "plan", indirect: true, reason: "the loader knows only a module's files"},
+	{from: "tfconfig", to: "check", indirect: true, reason: "the loader knows only a module's files"},
+	{from: "tfconfig", to: "repo/scan", indirect: true, reason: "the loader knows only a module's files"},
+	{from: "tfconfig", to: "state/statemove", indirect: true, reason: "the loader knows only a module's files"},
 	{from: "gate", to: "settings", indirect: true, reason: "the gate decides only by the facts that it is given"},
 }
 

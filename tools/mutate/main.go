@@ -31,6 +31,7 @@ func newGateScope() scope {
 		files: []string{
 			"internal/forge/standing.go",
 			"internal/gate/*.go",
+			"internal/policy/composition/*.go",
 			"internal/plan/compare/attributes.go",
 			"internal/plan/compare/code.go",
 			"internal/plan/compare/cover.go",

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/composition"
 	"github.com/assize-iac/assize/internal/policy/except"
 	"github.com/assize-iac/assize/internal/policy/input"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -211,11 +211,11 @@ func (s Set) composeVerdicts(inputs []Input, out []policy.EvaluatedPlan, now tim
 		for _, f := range s.Exceptions {
 			out[i].Verdicts = append(out[i].Verdicts, policy.Withhold(f.Verdict(in.Plan, used, now), s.secrets))
 		}
-		composition, err := gate.Compose(out[i].Verdicts)
+		composed, err := composition.New(out[i].Verdicts)
 		if err != nil {
 			out[i].Plan.Error, out[i].Plan.Hint = err.Error(), problem.Hint(err)
 			continue
 		}
-		out[i].Plan.Composition = &composition
+		out[i].Plan.Composition = &composed
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit/samecode"
+	"github.com/assize-iac/assize/internal/repo/samecode"
 )
 
 // alignedMax limits the files whose versions are compared. Any further ones count as different.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // withCodeDiffs inserts a diff of the edited source code below each attribute whose document, such as a policy, is known

@@ -4,9 +4,9 @@ import (
 	"io"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // CodeDiffs writes the edits that the tool's own text of a plan does not show, if there are any.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // A sheet lays out diffs for a terminal.

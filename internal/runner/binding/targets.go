@@ -6,9 +6,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/hashing"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file records the Kubernetes cluster or Google Cloud project that a provider finds in its

@@ -16,6 +16,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
@@ -27,7 +29,6 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -40,7 +41,7 @@ type Set struct {
 	secrets     *masking.Secrets
 	readOutputs OutputReader
 
-	unknown map[string]unitrun.UnknownInput // the values that a preview does not know, by variable
+	unknown map[string]preview.UnknownInput // the values that a preview does not know, by variable
 	states  map[string]stack.State          // the states that the tool has read, by stack key
 }
 
@@ -72,7 +73,7 @@ func (s *Set) Read(ctx context.Context, planned map[string]map[string]plan.Outpu
 	}
 	s.work.ReportStep("reading upstream outputs")
 	s.env.DropInputs()
-	s.unknown = map[string]unitrun.UnknownInput{}
+	s.unknown = map[string]preview.UnknownInput{}
 	s.states = map[string]stack.State{}
 
 	m := s.work.Module()
@@ -168,7 +169,7 @@ func (s *Set) setInput(m *rootmodule.Module, v rootmodule.Variable, output plan.
 
 	s.env.AddInput(v.Name, text)
 	if mark.Any(output.AfterUnknown) {
-		s.unknown[v.Name] = unitrun.UnknownInput{Text: text, Unknown: output.AfterUnknown}
+		s.unknown[v.Name] = preview.UnknownInput{Text: text, Unknown: output.AfterUnknown}
 	}
 	return nil
 }
@@ -219,7 +220,7 @@ func (s *Set) Digests(salt string) map[string]string {
 }
 
 // Unknown returns the variables of a preview whose outputs are not known yet.
-func (s *Set) Unknown() map[string]unitrun.UnknownInput { return s.unknown }
+func (s *Set) Unknown() map[string]preview.UnknownInput { return s.unknown }
 
 // UsedNames returns the names of the outputs that the inputs take from the stack with the
 // given key. all is true if that cannot be determined, so any output may be used.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 // Inputs returns the upstream outputs that the tool gets, by variable.

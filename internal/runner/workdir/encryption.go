@@ -1,7 +1,7 @@
 package workdir
 
 import (
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
@@ -16,7 +17,6 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tfconfig"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // Limits of the changed code that a rollout stores.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // sensitiveReadsMax limits the names of sensitive upstream outputs that a rollout stores for one stack.

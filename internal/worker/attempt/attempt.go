@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/check/checkspec"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/state/statemove"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )

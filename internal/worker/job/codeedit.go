@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // reportHiddenCode adds to the result the code edits that the plan cannot show, because they affect documents whose values

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 // encryptPlan generates a separate key for the plan file if OpenTofu is configured to encrypt plans. The policy phase must

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // addStateEdits appends the import and removed blocks that the run requests to a configuration file. The apply makes the

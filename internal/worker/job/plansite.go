@@ -7,10 +7,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/support/redact/hclmask"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file makes [planPhase] the [runner.PlanSite] of a remote run. Later phases run in other sandboxes, so the plan

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )

@@ -15,13 +15,14 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/worker/attempt"
@@ -329,7 +330,7 @@ func (ph *applyPhase) installApplyCredentials(ctx context.Context) error {
 // markDeferred marks the result as deferred if err says that a Terragrunt unit cannot be planned until
 // its upstream outputs are known.
 func (j *job) markDeferred(err error) {
-	if errors.As(err, new(*unitrun.DeferError)) {
+	if errors.As(err, new(*preview.DeferError)) {
 		j.result.Deferred = true
 	}
 }

@@ -13,10 +13,11 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -40,7 +41,7 @@ func (u *Unit) Preview(planned map[string]map[string]plan.Output) error {
 	return err
 }
 
-// deferFailure turns a failure of Terragrunt into a [unitrun.DeferError] if the placeholder for an
+// deferFailure turns a failure of Terragrunt into a [preview.DeferError] if the placeholder for an
 // unknown output may have caused it. The recorded error becomes a warning, which reviewers still see.
 func (u *Unit) deferFailure(ctx context.Context, err error) error {
 	failure, ok := errors.AsType[*unitrun.Failure](err)
@@ -58,7 +59,7 @@ func (u *Unit) deferFailure(ctx context.Context, err error) error {
 			r.Report.Diagnostics[i].Summary = "Deferred while an output is unknown. " + d.Summary
 		}
 	}
-	return &unitrun.DeferError{Reason: "an output is unknown; a literal mock of its type may help. " + d.Summary}
+	return &preview.DeferError{Reason: "an output is unknown; a literal mock of its type may help. " + d.Summary}
 }
 
 // watchHooks returns a check to call after the before hooks of a preview. If the hooks get the placeholder for an unknown
@@ -72,7 +73,7 @@ func (u *Unit) watchHooks() (check func() error) {
 		after := modificationTimes(u.work.ToolDir())
 		for _, name := range slices.Sorted(maps.Keys(after)) {
 			if !after[name].Equal(before[name]) {
-				return &unitrun.DeferError{Reason: "a hook writes " + name + " and uses an output that is known only after the apply"}
+				return &preview.DeferError{Reason: "a hook writes " + name + " and uses an output that is known only after the apply"}
 			}
 		}
 		return nil
@@ -96,21 +97,21 @@ func modificationTimes(dir string) map[string]time.Time {
 const nullInputsFile = ".terragrunt-null-vars.auto.tfvars.json"
 
 // Unknown returns the variables of a previewed stack whose values depend on unknown outputs.
-func (u *Unit) Unknown() map[string]unitrun.UnknownInput {
+func (u *Unit) Unknown() map[string]preview.UnknownInput {
 	if u.forecast == nil {
 		return nil
 	}
 	m := u.work.Module()
 	env := u.work.Tool().Variables()
 	values := m.Resolve(env, u.work.Session().Variables())
-	inputs := map[string]unitrun.UnknownInput{}
+	inputs := map[string]preview.UnknownInput{}
 	for name := range m.Variables {
 		text := env[rootmodule.EnvPrefix+name]
 		value, set := values[name]
 		fromUnit := value.File == nullInputsFile ||
 			(value.Source == api.FromEnvironment && slices.Contains(u.env.UnitEntries(), rootmodule.EnvPrefix+name+"="+text))
 		if parts, ok := u.forecast.UnknownParts(name); parts != nil && (fromUnit || !set) {
-			inputs[name] = unitrun.UnknownInput{Text: text, Unknown: parts, Entangled: !ok}
+			inputs[name] = preview.UnknownInput{Text: text, Unknown: parts, Entangled: !ok}
 		}
 	}
 	return inputs

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // SensitiveUses returns the variables, arguments and outputs of the initialised module that

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 // PinVolatile makes the unit's volatile inputs keep the values that an earlier plan stores.

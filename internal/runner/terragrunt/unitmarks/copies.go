@@ -8,7 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 // A dependency's sensitive output can also reach a plan without an input: through a generate block or a

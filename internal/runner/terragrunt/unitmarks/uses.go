@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 // Uses are the parts of a unit's module that get a dependency's sensitive output, although

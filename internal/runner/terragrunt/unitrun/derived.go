@@ -12,10 +12,10 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/support/lazy"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // Secrets returns the values of the sensitive outputs in given. It adds the texts that functions in

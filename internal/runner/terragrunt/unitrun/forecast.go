@@ -12,24 +12,13 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
 // placeholder is the text that Terragrunt gets in a preview for an unknown output that has
 // neither a mock nor a current value.
 const placeholder = "known-after-apply"
-
-// A DeferError says that a unit cannot be previewed before its upstreams are applied.
-type DeferError struct{ Reason string }
-
-func (e *DeferError) Error() string { return "deferred because " + e.Reason }
-
-// An UnknownInput is an input whose value depends on an output that is unknown in a preview.
-type UnknownInput struct {
-	Text      string // the value of the input's TF_VAR_ entry, with placeholders
-	Unknown   any    // true, or a tree that marks the unknown parts
-	Entangled bool   // the marks in Unknown may also cover parts whose values are in fact known
-}
 
 // A Forecast holds the planned outputs that Terragrunt gets in a preview, instead of the
 // current outputs. Terragrunt cannot represent an unknown value, so it gets a placeholder.
@@ -41,7 +30,7 @@ type Forecast struct {
 }
 
 // Forecast prepares a preview against planned outputs, which are given by unit directory.
-// The error is a [DeferError] if a block other than inputs or a hook uses an unknown output.
+// The error is a [preview.DeferError] if a block other than inputs or a hook uses an unknown output.
 func (u *Unit) Forecast(planned map[string]map[string]plan.Output) (*Forecast, error) {
 	f := &Forecast{Outputs: Outputs{}, unit: u}
 	for dir, outputs := range planned {
@@ -55,7 +44,7 @@ func (u *Unit) Forecast(planned map[string]map[string]plan.Output) (*Forecast, e
 		// after an apply either; see [Run.checkExclusion].
 		if i := slices.IndexFunc(u.Blocks[block], f.isUnknown); i >= 0 && block != "hooks" && block != "exclude" {
 			ref := u.Blocks[block][i]
-			return nil, &DeferError{block + " uses " + strings.TrimSuffix(outputReference(ref.Dependency, ref.Key), ".") + ", which is known only after the apply"}
+			return nil, &preview.DeferError{Reason: block + " uses " + strings.TrimSuffix(outputReference(ref.Dependency, ref.Key), ".") + ", which is known only after the apply"}
 		}
 	}
 	return f, nil

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file reads the outputs of a unit's indirect dependencies. Terragrunt does not need

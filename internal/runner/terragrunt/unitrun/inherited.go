@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/support/redact"
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // Terragrunt passes a sensitive output on as an ordinary value, so the next unit can publish it in an

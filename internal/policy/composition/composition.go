@@ -1,55 +1,54 @@
-package gate
+// Package composition joins the verdicts on one plan into a result with a digest, to which warrants and overrides are bound.
+package composition
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Compose joins the verdicts on one plan into its composition (docs/concepts/policy.md#digests). Their
+// New joins the verdicts on one plan into its composition (docs/concepts/policy.md#digests). Their
 // order is preserved and is part of the digest.
-func Compose(verdicts []api.Verdict) (api.Composition, error) {
+func New(verdicts []api.Verdict) (api.Composition, error) {
 	c := api.Composition{Results: []api.Result{}, Outcome: policy.Strongest(verdicts)}
 	for _, v := range verdicts {
 		digest, err := ResultDigest(v)
 		if err != nil {
 			return api.Composition{}, err
 		}
-		c.Results = append(c.Results, verdictResult(v, digest))
+		c.Results = append(c.Results, Result(v, digest))
 	}
 	var err error
-	c.Digest, err = compositionDigest(c)
+	c.Digest, err = digestOf(c)
 	return c, err
 }
 
-func verdictResult(v api.Verdict, digest string) api.Result {
+// Result returns the entry of a verdict in a composition. digest is its [ResultDigest].
+func Result(v api.Verdict, digest string) api.Result {
 	return api.Result{Policy: v.Path, Engine: v.Engine, PolicyDigest: v.Digest, Enforcement: v.Enforcement, Outcome: v.Outcome, Digest: digest}
 }
 
-// compositionDigest returns the digest of a composition, excluding its own digest field.
-func compositionDigest(c api.Composition) (string, error) {
+// digestOf returns the digest of a composition, excluding its own digest field.
+func digestOf(c api.Composition) (string, error) {
 	c.Digest = ""
-	return canonicalDigest(c)
+	return canonical.Digest(c)
 }
 
-// matchesComposition reports whether a composition matches these verdicts. Their findings may be absent,
+// Matches reports whether a composition matches these verdicts. Their findings may be absent,
 // since a warrant keeps only the results' digests.
-func matchesComposition(c api.Composition, verdicts []api.Verdict) bool {
+func Matches(c api.Composition, verdicts []api.Verdict) bool {
 	if len(c.Results) != len(verdicts) || c.Outcome != policy.Strongest(verdicts) {
 		return false
 	}
 	for i, v := range verdicts {
-		if c.Results[i].Digest == "" || c.Results[i] != verdictResult(v, c.Results[i].Digest) {
+		if c.Results[i].Digest == "" || c.Results[i] != Result(v, c.Results[i].Digest) {
 			return false
 		}
 	}
-	digest, err := compositionDigest(c)
+	digest, err := digestOf(c)
 	return err == nil && digest == c.Digest
 }
 
@@ -74,7 +73,7 @@ func ResultDigest(v api.Verdict) (string, error) {
 		}
 		r.Findings = append(r.Findings, finding{f, string(details)})
 	}
-	return canonicalDigest(r)
+	return canonical.Digest(r)
 }
 
 // A finding is an api.Finding prepared for hashing, with its details as a JSON string. RFC 8785 reads every number as a
@@ -82,18 +81,4 @@ func ResultDigest(v api.Verdict) (string, error) {
 type finding struct {
 	api.Finding
 	Details string `json:"details"`
-}
-
-// canonicalDigest returns the SHA-256 of a value's RFC 8785 form, in which neither white
-// space nor the order of keys matters.
-func canonicalDigest(v any) (string, error) {
-	body, err := json.Marshal(v)
-	if err == nil {
-		err = (*jsontext.Value)(&body).Canonicalize()
-	}
-	if err != nil {
-		return "", problem.New(api.Internal, "cannot compute a digest: %w", err)
-	}
-	sum := sha256.Sum256(body)
-	return "sha256:" + hex.EncodeToString(sum[:]), nil
 }

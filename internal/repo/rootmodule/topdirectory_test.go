@@ -3,7 +3,7 @@ package rootmodule_test
 import (
 	"testing"
 
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 func TestTopDirectoryUse(t *testing.T) {

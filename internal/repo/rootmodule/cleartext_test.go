@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
 func TestReadClearText(t *testing.T) {

@@ -1,0 +1,27 @@
+// Package canonical hashes values by their canonical JSON.
+package canonical
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// Digest returns the SHA-256 of a value's RFC 8785 form, in which neither white
+// space nor the order of keys matters.
+func Digest(v any) (string, error) {
+	body, err := json.Marshal(v)
+	if err == nil {
+		err = (*jsontext.Value)(&body).Canonicalize()
+	}
+	if err != nil {
+		return "", problem.New(api.Internal, "cannot compute a digest: %w", err)
+	}
+	sum := sha256.Sum256(body)
+	return "sha256:" + hex.EncodeToString(sum[:]), nil
+}
