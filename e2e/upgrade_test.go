@@ -17,7 +17,7 @@ import (
 )
 
 // previousRelease is the commit that servers are upgraded from.
-const previousRelease = "0a42e7d5"
+const previousRelease = "7eac51cc"
 
 // TestRollingUpgrade replaces two replicas, one at a time, while each of them runs an apply.
 func TestRollingUpgrade(t *testing.T) {

@@ -32,6 +32,10 @@ const thirdRelease = "a3e3568"
 // fourthRelease has no ledger of approvals, separate pauses, or reviews and unsaved states in CI.
 const fourthRelease = "82f10cc"
 
+// fifthRelease has no approval rules, review links, webhook statuses or pauses of selected stacks. Its CI records
+// neither variables nor deleted stacks.
+const fifthRelease = "0a42e7d"
+
 // binary is the assize built from -source.
 var binary string
 

@@ -60,11 +60,18 @@ func (s pipelineSession) commitInputs(inputs map[string]string) {
 // runJob runs assize ci in a fresh clone of a revision, and returns the stacks that have a saved plan afterwards.
 func (s pipelineSession) runJob(code int, verb, revision, pipeline string, args ...string) (planned []string) {
 	s.t.Helper()
+	planned, _ = s.runLoggedJob(code, verb, revision, pipeline, args...)
+	return planned
+}
+
+// runLoggedJob is [pipelineSession.runJob], and also returns the job's log.
+func (s pipelineSession) runLoggedJob(code int, verb, revision, pipeline string, args ...string) (planned []string, log string) {
+	s.t.Helper()
 	s.exec(0, "git", "clone", "origin", "job")
 	job := *s.session
 	job.dir = filepath.Join(s.dir, "job")
 	job.exec(0, "git", "checkout", "--detach", revision)
-	job.exec(code, binary, append([]string{"ci", verb, "--branch", "main", "--out", "../" + pipeline}, args...)...)
+	stdout, stderr := job.exec(code, binary, append([]string{"ci", verb, "--branch", "main", "--out", "../" + pipeline}, args...)...)
 
 	for _, key := range []string{"app", "dns", "net"} {
 		if _, err := os.Stat(filepath.Join(job.dir, key, ".assize/plan.tfplan")); err == nil {
@@ -72,7 +79,7 @@ func (s pipelineSession) runJob(code int, verb, revision, pipeline string, args 
 		}
 	}
 	must(s.t, os.RemoveAll(job.dir))
-	return planned
+	return planned, stdout + stderr
 }
 
 // recordPipeline leaves three pipelines: one applied, one that failed after net, and one that is only planned.

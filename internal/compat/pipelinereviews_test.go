@@ -114,6 +114,20 @@ func newReviewSession(t *testing.T) reviewSession {
 	return s
 }
 
+func (s reviewSession) packWithForge(archive string) {
+	forge, err := json.Marshal(s.forge)
+	must(s.t, err)
+	s.writeFile("forge.json", string(forge))
+	s.packDirectory(archive)
+}
+
+func loadReviewSession(t *testing.T, archive string) reviewSession {
+	s := newReviewSession(t)
+	s.unpackDirectory(archive)
+	must(t, json.Unmarshal([]byte(s.readFile("forge.json")), s.forge))
+	return s
+}
+
 func (s reviewSession) plan(code int, pipeline string) {
 	s.t.Helper()
 	s.runJob(code, "plan", "main", pipeline, append(s.flags, "--require-review")...)
@@ -124,10 +138,10 @@ func (s reviewSession) apply(pipeline string) {
 	s.runJob(0, "apply", "main", pipeline, s.flags...)
 }
 
-// open opens a pull request with the reviewed change of a stack, and runs its job.
-func (s reviewSession) open(key string) {
+// open opens a pull request that gives a stack other resources, and runs its job.
+func (s reviewSession) open(key, resources string) {
 	s.git("checkout", "-b", key)
-	s.commitStacks(map[string]string{key: stackAfterReview})
+	s.commitStacks(map[string]string{key: resources})
 	head := s.git("rev-parse", "HEAD")
 	s.git("checkout", "main")
 
@@ -154,21 +168,15 @@ func recordReviews(t *testing.T, release string) {
 	s.plan(0, "applied")
 	s.apply("applied")
 
-	s.open("app")
-	s.open("dns")
+	s.open("app", stackAfterReview)
+	s.open("dns", stackAfterReview)
 	s.merge(1)
 	s.plan(0, "planned")
-
-	forge, err := json.Marshal(s.forge)
-	must(t, err)
-	s.writeFile("forge.json", string(forge))
-	s.packDirectory(filepath.Join(release, "reviews.zip"))
+	s.packWithForge(filepath.Join(release, "reviews.zip"))
 }
 
 func verifyReviews(t *testing.T, release string) {
-	s := newReviewSession(t)
-	s.unpackDirectory(filepath.Join(release, "reviews.zip"))
-	must(t, json.Unmarshal([]byte(s.readFile("forge.json")), s.forge))
+	s := loadReviewSession(t, filepath.Join(release, "reviews.zip"))
 
 	s.apply("planned")
 	expectReviewedState(t, s.readFile("app.tfstate"))

@@ -195,7 +195,7 @@ func (s *session) connectRepository(github *githubtest.Server) {
 var (
 	loopbackHost = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 	// wording matches text that the running server composes, which a release may reword.
-	wording = regexp.MustCompile(`^[^=]*(\.hint|\.next_step|\.verdict|\.setup|\.blockers\[\d+\]\.message) = "`)
+	wording = regexp.MustCompile(`^[^=]*(\.hint|\.next_step|\.verdict|\.setup|\.webhook_problem|\.webhook_hint|\.blockers\[\d+\]\.message) = "`)
 )
 
 // addServerValues records the values of a response, without ports and wording.
@@ -282,22 +282,27 @@ func applyWaitingRun(s *session) {
 // checkWebhookSecret sends a webhook as the connected forge. The forge itself is gone, and without
 // --allow-network the server does not dial its address.
 func checkWebhookSecret(s *session) {
-	const body = `{"repository":{"id":4294967297,"full_name":"acme/infra"}}`
 	for secret, accepted := range map[string]bool{s.readFile("webhook-secret"): true, "another secret": false} {
-		mac := hmac.New(sha256.New, []byte(secret))
-		mac.Write([]byte(body))
-		req, err := http.NewRequestWithContext(s.t.Context(), "POST", s.url+"/webhooks/github", strings.NewReader(body))
-		must(s.t, err)
-		req.Header.Set("Content-Type", "application/json")
-		req.Header.Set("X-GitHub-Event", "ping")
-		req.Header.Set("X-GitHub-Delivery", "after-upgrade")
-		req.Header.Set("X-GitHub-Hook-Installation-Target-ID", fmt.Sprint(githubtest.AppID))
-		req.Header.Set("X-Hub-Signature-256", fmt.Sprintf("sha256=%x", mac.Sum(nil)))
-		res, err := s.http.Do(req)
-		must(s.t, err)
-		res.Body.Close()
-		if (res.StatusCode < 300) != accepted {
-			s.t.Errorf("webhook: got %s, want accepted=%t", res.Status, accepted)
+		if status := s.sendPing(secret); (status < 300) != accepted {
+			s.t.Errorf("webhook: got status %d, want accepted=%t", status, accepted)
 		}
 	}
+}
+
+// sendPing sends a webhook of acme/infra that is signed with a secret, and returns the status of the response.
+func (s *session) sendPing(secret string) int {
+	const body = `{"repository":{"id":4294967297,"full_name":"acme/infra"}}`
+	mac := hmac.New(sha256.New, []byte(secret))
+	mac.Write([]byte(body))
+	req, err := http.NewRequestWithContext(s.t.Context(), "POST", s.url+"/webhooks/github", strings.NewReader(body))
+	must(s.t, err)
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("X-GitHub-Event", "ping")
+	req.Header.Set("X-GitHub-Delivery", "after-upgrade")
+	req.Header.Set("X-GitHub-Hook-Installation-Target-ID", fmt.Sprint(githubtest.AppID))
+	req.Header.Set("X-Hub-Signature-256", fmt.Sprintf("sha256=%x", mac.Sum(nil)))
+	res, err := s.http.Do(req)
+	must(s.t, err)
+	res.Body.Close()
+	return res.StatusCode
 }

@@ -23,6 +23,7 @@ type savedRepository struct {
 	Roles  map[string]string
 	Issues []savedIssue
 	Checks []savedCheck
+	Pushes []object // the activity, from which an approval rule learns who has pushed
 }
 
 type savedIssue struct {
@@ -45,8 +46,8 @@ type savedCheck struct {
 	Name, Commit, URL string
 }
 
-// Snapshot returns the App's identity and each repository's commits, roles, pull requests and
-// checks. It omits teams, branch protection, review threads, activity, events and merge queues.
+// Snapshot returns the App's identity and each repository's commits, pushes, roles, pull requests and
+// checks. It omits teams, branch protection, review threads, events and merge queues.
 func (s *Server) Snapshot() []byte {
 	defer s.lock()()
 
@@ -58,7 +59,7 @@ func (s *Server) Snapshot() []byte {
 }
 
 func (r *Repository) save() savedRepository {
-	saved := savedRepository{ID: r.ID, Name: r.Name, Roles: r.roles, Git: []byte(r.RunGit("fast-export", "--all", "--use-done-feature"))}
+	saved := savedRepository{ID: r.ID, Name: r.Name, Roles: r.roles, Pushes: r.activity, Git: []byte(r.RunGit("fast-export", "--all", "--use-done-feature"))}
 
 	for _, p := range r.issues {
 		issue := savedIssue{Issue: *p, Author: p.author, Branch: p.branch, Head: p.head, Base: p.base,
@@ -99,6 +100,7 @@ func Restore(t T, data []byte) (*Server, []*Repository) {
 
 func (r *Repository) restore(saved savedRepository) {
 	r.ID, r.roles = saved.ID, saved.Roles
+	r.activity = saved.Pushes
 	if _, err := r.TryGit(bytes.NewReader(append(saved.Git, '\n')), "fast-import", "--quiet"); err != nil {
 		r.server.t.Fatalf("%v", err)
 	}
