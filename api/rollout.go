@@ -110,6 +110,7 @@ type StackResult struct {
 	Log      string        `json:"log,omitempty"`     // its output log, relative to the root
 	Behind   *Behind       `json:"behind,omitempty"`
 	Drift    []Drift       `json:"drift,omitempty"`
+	Ignored  []Drift       `json:"ignored,omitempty"` // of a drift check: the outside changes that ignore_changes covers
 	Deferred *DeferredPlan `json:"deferred,omitempty"`
 
 	Diagnostics        []Diagnostic `json:"diagnostics,omitempty"` // errors first

@@ -70,6 +70,9 @@ type Binding struct {
 	// ReadOnly lists, by resource type, the attributes that no configuration can set, where the plan's review needs
 	// them to tell drift from a refresh. It is shown, not compared.
 	ReadOnly map[string][]string `json:"read_only,omitempty"`
+	// Ignored lists the entries of ignore_changes, or "*" for all, of the resources that have changed outside the
+	// configuration. Its keys are addresses without instance keys. It is shown, not compared.
+	Ignored map[string][]string `json:"ignored,omitempty"`
 	// Moves are those between stacks that the plan takes part in.
 	Moves []StateMove `json:"moves,omitempty"`
 	// Rollout and RolloutVersion are the ID and [Rollout.Version] of the checkout's last

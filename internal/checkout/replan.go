@@ -169,6 +169,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p.Flags.Moves = r.Warrant.Binding.Moves
 	p.Supplement.ReadOnly = r.Warrant.Binding.ReadOnly
+	p.Supplement.Ignored = r.Warrant.Binding.Ignored
 	return p.WithSensitiveReads(j.Stack.Secrets.SensitiveReads), r.Warrant, nil
 }
 

@@ -288,6 +288,7 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	}
 	defer planned.Close()
 	r.Summary, r.Drift = new(planned.Plan.Summary()), planned.Plan.Drift()
+	r.Ignored = planned.Plan.IgnoredChanges()
 	for _, d := range r.Drift {
 		if d.Cause == api.DriftOutside {
 			r.Drifted++

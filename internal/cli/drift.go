@@ -15,6 +15,7 @@ import (
 
 const driftHelp = `List the resources and attributes that were changed outside the configuration, and
 configuration that has not been applied. No plan is saved and no policy is checked.
+Changes that ignore_changes covers are listed as ignored, and are not drift.
 In a stack's directory, checks that stack; elsewhere, all stacks.
 
 Exit code: 2 if a stack has drifted.`

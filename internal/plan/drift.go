@@ -13,16 +13,26 @@ import (
 )
 
 // OutsideChanges returns the resources that were deleted outside the stack, or changed in an attribute that a
-// configuration could set. It leaves out the differences that any refresh produces (docs/reference/rollouts.md#drift).
-func (p *Plan) OutsideChanges() []api.Drift { return p.listDrifted(p.Settable) }
-
-// RefreshedChanges is [Plan.OutsideChanges] with the read-only attributes too.
-func (p *Plan) RefreshedChanges() []api.Drift {
-	return p.listDrifted(func(c *Change) *Change { return c })
+// configuration could set. It leaves out the differences that any refresh produces, and those that ignore_changes
+// covers (docs/reference/rollouts.md#drift).
+func (p *Plan) OutsideChanges() []api.Drift {
+	return p.listDrifted(func(c *Change) []Path { return changedPaths(p.withoutIgnored(p.Settable(c))) })
 }
 
+// IgnoredChanges returns the outside changes that are no drift only because ignore_changes covers them.
+func (p *Plan) IgnoredChanges() []api.Drift {
+	if len(p.Supplement.Ignored) == 0 {
+		return nil
+	}
+	all := p.listDrifted(func(c *Change) []Path { return p.listIgnoredChanges(p.Settable(c)) })
+	return slices.DeleteFunc(all, func(d api.Drift) bool { return d.Action == string(Delete) })
+}
+
+// RefreshedChanges is [Plan.OutsideChanges] with the read-only and the ignored attributes too.
+func (p *Plan) RefreshedChanges() []api.Drift { return p.listDrifted(changedPaths) }
+
 // RecordedChanges returns the outside changes that a review shows. A refresh-only plan does nothing but record outside
-// changes, so for such a plan they include the read-only attributes.
+// changes, so for such a plan they include the read-only and the ignored attributes.
 func (p *Plan) RecordedChanges() []api.Drift {
 	if p.Flags.RefreshOnly {
 		return p.RefreshedChanges()
@@ -30,8 +40,8 @@ func (p *Plan) RecordedChanges() []api.Drift {
 	return p.OutsideChanges()
 }
 
-// listDrifted lists each drifted resource with its changed attributes. narrow removes the attributes to ignore.
-func (p *Plan) listDrifted(narrow func(*Change) *Change) (out []api.Drift) {
+// listDrifted lists each drifted resource with the changed attributes that listChanged returns for it.
+func (p *Plan) listDrifted(listChanged func(*Change) []Path) (out []api.Drift) {
 	if len(p.Drifted) == 0 {
 		return nil
 	}
@@ -53,7 +63,7 @@ func (p *Plan) listDrifted(narrow func(*Change) *Change) (out []api.Drift) {
 		c := &p.Drifted[i]
 		d := api.Drift{Address: p.RedactAddress(c.Address), Cause: api.DriftOutside, Action: string(c.Action)}
 		reverted := changedPaths(planned[c.Address])
-		for _, at := range changedPaths(narrow(c)) {
+		for _, at := range listChanged(c) {
 			managed := slices.ContainsFunc(reverted, func(r Path) bool { return r[0] == at[0] })
 			if (managed || !sideEffect(c, at[0].Key, holders, planned[c.Address] != nil)) && !isDefaultTagEdit(c, at[0].Key) {
 				d.Attributes = append(d.Attributes, p.Redact(at.String()))

@@ -18,17 +18,24 @@ func describeDrift(all []api.Drift) string {
 
 func TestDriftInEstate(t *testing.T) {
 	t.Parallel()
-	for name, want := range map[string]string{
-		"network-untouched":    "",
-		"data-untouched":       "",
-		"app-untouched":        "",
-		"network-console-edit": "module.vpc.aws_vpc.this[0] tags.Ticket,tags_all.Ticket",
-		"data-autoscaled":      "module.carts.aws_dynamodb_table.this[0] read_capacity",
-		"data-console-edit": "module.carts.aws_dynamodb_table.this[0] read_capacity; module.database.aws_db_instance.this[0] instance_class; " +
-			"module.orders.aws_sqs_queue.this[0] visibility_timeout_seconds",
+	const capacity = "module.carts.aws_dynamodb_table.this[0] read_capacity"
+	for name, want := range map[string]struct{ drift, ignored string }{
+		"network-untouched":    {},
+		"data-untouched":       {},
+		"app-untouched":        {},
+		"network-console-edit": {drift: "module.vpc.aws_vpc.this[0] tags.Ticket,tags_all.Ticket"},
+		"data-autoscaled":      {ignored: capacity},
+		"data-console-edit": {
+			drift:   "module.database.aws_db_instance.this[0] instance_class; module.orders.aws_sqs_queue.this[0] visibility_timeout_seconds",
+			ignored: capacity,
+		},
 	} {
-		if got := describeDrift(estatetest.Supplemented(t, name).Drift()); got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
+		p := estatetest.Supplemented(t, name)
+		if got := describeDrift(p.Drift()); got != want.drift {
+			t.Errorf("%s: the drift is %q, want %q", name, got, want.drift)
+		}
+		if got := describeDrift(p.IgnoredChanges()); got != want.ignored {
+			t.Errorf("%s: the ignored changes are %q, want %q", name, got, want.ignored)
 		}
 	}
 }

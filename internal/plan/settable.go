@@ -12,6 +12,9 @@ type Supplement struct {
 	// ReadOnly lists, by resource type, the attributes that no configuration can set. A nested attribute
 	// follows the names of its blocks, as in metadata.uid.
 	ReadOnly map[string][]string `json:"read_only,omitempty"`
+	// Ignored lists the entries of ignore_changes of the resources that have changed outside, by address without
+	// instance keys. An entry is a [Path], or [IgnoreAll].
+	Ignored map[string][]string `json:"ignored,omitempty"`
 	// Blocks has the traced blocks of the plan's changes, by address without instance keys. An output's is output.NAME.
 	Blocks map[string]TracedBlock `json:"blocks,omitempty"`
 	// Hidden is nil if the plan's code could not be traced.
@@ -26,7 +29,7 @@ type TracedBlock struct {
 
 // Ignores reports whether the block ignores the changes of an attribute.
 func (b TracedBlock) Ignores(attribute string) bool {
-	return slices.Contains(b.Ignored, attribute) || slices.Contains(b.Ignored, "*")
+	return slices.Contains(b.Ignored, attribute) || slices.Contains(b.Ignored, IgnoreAll)
 }
 
 // A Trace identifies the code that feeds one argument. It is zero for an argument that is not set.
@@ -80,7 +83,7 @@ func (p *Plan) Settable(c *Change) *Change {
 }
 
 // WithoutReadOnly returns a copy of p without the attributes that its supplement lists as read-only. It also drops the
-// drifted resources in which only such attributes changed.
+// outside changes that ignore_changes covers, and the drifted resources in which nothing else changed.
 func (p *Plan) WithoutReadOnly() *Plan {
 	narrow := func(changes []Change) (narrowed []Change) {
 		for _, c := range changes {
@@ -90,7 +93,12 @@ func (p *Plan) WithoutReadOnly() *Plan {
 	}
 	out := *p
 	out.Changes = narrow(p.Changes)
-	out.Drifted = slices.DeleteFunc(narrow(p.Drifted), func(c Change) bool { return reflect.DeepEqual(c.Before, c.After) })
+	out.Drifted = nil
+	for _, c := range narrow(p.Drifted) {
+		if rest := p.withoutIgnored(&c); !reflect.DeepEqual(rest.Before, rest.After) {
+			out.Drifted = append(out.Drifted, *rest)
+		}
+	}
 	return &out
 }
 

@@ -354,6 +354,7 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 	}
 	p.Plan.Supplement = s.supplementPlan(ctx, p.Plan, c.options.Compared)
 	p.Binding.ReadOnly = p.Plan.Supplement.ReadOnly
+	p.Binding.Ignored = p.Plan.Supplement.Ignored
 	s.RecordPlanScope(p.Flags)
 	s.Secrets.RedactReport()
 

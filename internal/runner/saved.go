@@ -137,6 +137,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 		return nil, err
 	}
 	p.Supplement.ReadOnly = b.ReadOnly
+	p.Supplement.Ignored = b.Ignored
 	v.binding = b
 	v.flags = flags
 	v.freezeVariables(p, s.Work.Module())
@@ -200,6 +201,7 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 		return nil, err
 	}
 	p.Supplement.ReadOnly = b.ReadOnly
+	p.Supplement.Ignored = b.Ignored
 	return p, nil
 }
 

@@ -98,7 +98,7 @@ func (p parser) addBlock(name string, body *hclsyntax.Body) {
 	for _, nested := range body.Blocks {
 		d := p.declare(name, nameNested(nested), nested.Range(), findNestedReferences(nested.Body))
 		if a := nested.Body.Attributes["ignore_changes"]; a != nil && nested.Type == "lifecycle" {
-			d.ignored = listIgnored(a.Expr)
+			d.ignored = parseIgnored(a.Expr)
 		}
 	}
 }
@@ -127,19 +127,6 @@ func (p parser) addLocal(a *hclsyntax.Attribute) {
 		at := hcl.RangeBetween(item.KeyExpr.Range(), item.ValueExpr.Range())
 		p.declare(name, keyOf(item.KeyExpr), at, withoutPassing(findReferences(item.ValueExpr)))
 	}
-}
-
-func listIgnored(list hcl.Expression) (names []string) {
-	if hcl.ExprAsKeyword(list) == "all" {
-		return []string{wildcard}
-	}
-	items, _ := hcl.ExprList(list)
-	for _, item := range items {
-		if name := hcl.ExprAsKeyword(item); name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // jsonSchema lists the types of blocks that can contain references. In JSON syntax, only a schema tells blocks from arguments.
@@ -180,10 +167,8 @@ func (p parser) addJSONBlock(name string, attributes hcl.Attributes) {
 			continue
 		}
 		d := p.declare(name, a.Name, a.Range, findJSONReferences(a.Expr))
-		for _, m := range members {
-			if a.Name == "lifecycle" && keyOf(m.Key) == "ignore_changes" {
-				d.ignored = listIgnored(m.Value)
-			}
+		if a.Name == "lifecycle" {
+			d.ignored = parseJSONLifecycle(a.Expr)
 		}
 	}
 }

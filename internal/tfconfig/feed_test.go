@@ -129,7 +129,7 @@ func TestUntracedFeeds(t *testing.T) {
 func TestJSONSyntax(t *testing.T) {
 	t.Parallel()
 	const text = `{"locals": {"port": 80}, "resource": {"a": {"b": {
-		"dynamic": {"ingress": {"for_each": "${local.port}"}}, "lifecycle": {"ignore_changes": ["size", "tags.a"]}}}}}`
+		"dynamic": {"ingress": {"for_each": "${local.port}"}}}}}}`
 	parse := func(text string) *Graph { return New(Sources{"": {"main.tf.json": []byte(text)}}) }
 	digest := func(text string) string {
 		f, _ := parse(text).Feeds("a.b", "ingress")
@@ -137,8 +137,5 @@ func TestJSONSyntax(t *testing.T) {
 	}
 	if digest(text) != digest(strings.ReplaceAll(text, ": ", ":")) || digest(text) == digest(strings.Replace(text, "80", "22", 1)) {
 		t.Error("the digest must follow the code, and not its spaces")
-	}
-	if got := parse(text).IgnoredChanges("a.b"); !slices.Equal(got, []string{"size"}) {
-		t.Errorf("ignored: %q", got)
 	}
 }

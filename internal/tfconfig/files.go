@@ -2,6 +2,7 @@ package tfconfig
 
 import (
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -72,6 +73,18 @@ func Files(names []string, tool string) []string {
 		}
 	}
 	return append(primary, overrides...)
+}
+
+// Loaded returns the sources without the files that a tool does not load; see [Files].
+func Loaded(sources Sources, tool string) Sources {
+	loaded := Sources{}
+	for key, files := range sources {
+		loaded[key] = map[string][]byte{}
+		for _, name := range Files(slices.Sorted(maps.Keys(files)), tool) {
+			loaded[key][name] = files[name]
+		}
+	}
+	return loaded
 }
 
 // FileNames returns the names of a directory's entries, without its subdirectories.

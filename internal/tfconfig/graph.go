@@ -44,9 +44,9 @@ type Declaration struct {
 	Text string // the source, from the argument's name to the end of its value
 
 	References []Reference
-	readsFiles bool     // the declaration calls a function that reads files, such as templatefile
-	code       string   // the cached result of [Declaration.Code]
-	ignored    []string // the entries of a lifecycle block's ignore_changes; see [Graph.IgnoredChanges]
+	readsFiles bool          // the declaration calls a function that reads files, such as templatefile
+	code       string        // the cached result of [Declaration.Code]
+	ignored    []IgnoredPath // the entries of a lifecycle block's ignore_changes
 }
 
 // Name identifies the declaration in every version of a configuration, as in module.app.local.tags.
@@ -121,16 +121,6 @@ func (g *Graph) Arguments(address string) (names []string, found bool) {
 func (g *Graph) isRepeated(moduleKey, block string) bool {
 	declarations, _ := g.Declarations(moduleKey, block)
 	return slices.ContainsFunc(declarations, func(d *Declaration) bool { return d.Argument == "count" || d.Argument == "for_each" })
-}
-
-// IgnoredChanges returns the attributes and nested blocks that a resource lists in ignore_changes, or "*" for all. The address
-// has no instance keys. An entry for only part of an attribute, such as tags.owner, is left out.
-func (g *Graph) IgnoredChanges(address string) (paths []string) {
-	declarations, _ := g.Declarations(splitAddress(address))
-	for _, d := range declarations {
-		paths = append(paths, d.ignored...)
-	}
-	return paths
 }
 
 // splitAddress divides an address without instance keys into a module key and a block's name.

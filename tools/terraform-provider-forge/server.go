@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
+	"os"
 
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -106,8 +108,24 @@ func (m *serverModel) decide() {
 	}
 }
 
-// Read keeps the state unchanged, since there is no remote object.
-func (server) Read(context.Context, resource.ReadRequest, *resource.ReadResponse) {}
+// Read keeps the state, since there is no remote object. The file outside.json in the working directory stands for
+// changes outside the tool: it can set the size of every server, and that of its first disk.
+func (server) Read(ctx context.Context, _ resource.ReadRequest, resp *resource.ReadResponse) {
+	text, err := os.ReadFile("outside.json")
+	if err != nil {
+		return
+	}
+	var outside struct{ Size, Disk *int64 }
+	if err := json.Unmarshal(text, &outside); err != nil {
+		resp.Diagnostics.AddError("Invalid outside.json", err.Error())
+	}
+	if outside.Size != nil {
+		resp.Diagnostics.Append(resp.State.SetAttribute(ctx, path.Root("size"), *outside.Size)...)
+	}
+	if outside.Disk != nil {
+		resp.Diagnostics.Append(resp.State.SetAttribute(ctx, path.Root("disk").AtListIndex(0).AtName("size"), *outside.Disk)...)
+	}
+}
 
 func (server) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
 	var m serverModel

@@ -23,7 +23,7 @@ func Outline(p *plan.Plan, lineage string, o review.Options, summaryOnly bool) (
 	}
 
 	for _, item := range review.Items(&settable, nil, o) {
-		if slices.Contains([]string{"read", "unchanged", "drift", "check", "output"}, item.Kind()) {
+		if slices.Contains([]string{"read", "unchanged", "drift", "ignored", "check", "output"}, item.Kind()) {
 			continue
 		}
 		c := Change{Address: item.Address, Kind: item.Kind(), planned: &facts{}}

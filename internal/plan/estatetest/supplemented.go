@@ -42,6 +42,7 @@ func Supplemented(t testing.TB, name string, edits ...Edit) *plan.Plan {
 			}
 		}
 	}
+	p.Supplement.Ignored = supplement.Ignored(p, sources)
 	p.Supplement.Blocks = supplement.TraceBlocks(p, sources)
 	p.Supplement.Hidden = supplement.TraceHidden(p, sources)
 	return p

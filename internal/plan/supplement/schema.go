@@ -13,8 +13,8 @@ import (
 
 const builtinProvider = "terraform.io/builtin/terraform"
 
-// DriftNeedsSchemas reports whether provider schemas could show that an outside change is no drift.
-func DriftNeedsSchemas(p *plan.Plan) bool {
+// DriftNeedsFacts reports whether provider schemas or the configuration could show that an outside change is no drift.
+func DriftNeedsFacts(p *plan.Plan) bool {
 	return slices.ContainsFunc(p.RefreshedChanges(), func(d api.Drift) bool { return len(d.Attributes) > 0 })
 }
 

@@ -44,7 +44,7 @@ var valueless = []string{"count", "for_each", "depends_on"}
 
 func traceBlock(graph *tfconfig.Graph, address string) (_ plan.TracedBlock, traced bool) {
 	arguments, found := graph.Arguments(address)
-	b := plan.TracedBlock{Arguments: map[string]plan.Trace{}, Ignored: graph.IgnoredChanges(address)}
+	b := plan.TracedBlock{Arguments: map[string]plan.Trace{}, Ignored: listIgnoredAttributes(graph, address)}
 	for _, name := range arguments {
 		if slices.Contains(valueless, name) {
 			continue

@@ -53,13 +53,19 @@ func RecordClosing(w io.Writer, rollout api.Rollout, o Options) error {
 	return err
 }
 
-// writeRemarks writes drift, warnings, changed outputs and costs.
+// writeRemarks writes drift, ignored changes, warnings, changed outputs and costs.
 func writeRemarks(p *page.Page, rollout api.Rollout, rows []*row) {
 	for _, r := range rows {
 		if len(r.Drift) > 0 {
 			p.Line(0, p.Paint(page.Bold, "drift in "+displayLine(r.Stack)+":"))
 		}
 		for _, d := range r.Drift {
+			p.Line(2, displayLine(describeDrift(d)))
+		}
+		if len(r.Ignored) > 0 {
+			p.Line(0, "ignored in "+displayLine(r.Stack)+", by ignore_changes:")
+		}
+		for _, d := range r.Ignored {
 			p.Line(2, displayLine(describeDrift(d)))
 		}
 		for _, warning := range r.Warnings {

@@ -38,6 +38,9 @@ func Summary(w io.Writer, rollout api.Rollout) error {
 		for _, d := range r.Drift {
 			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(describeDrift(d), textMax)))
 		}
+		for _, d := range r.Ignored {
+			wrong = append(wrong, fmt.Sprintf("<li>%s: ignored: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(describeDrift(d), textMax)))
+		}
 		for _, warning := range r.Warnings {
 			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code("warning: "+warning, textMax)))
 		}

@@ -175,7 +175,7 @@ func (r *Report) partFor(kinds []string) *Part {
 	case FailedCheck:
 		return &r.Checks
 	}
-	if mainKind(kinds) == "drift" {
+	if kind := mainKind(kinds); kind == "drift" || kind == "ignored" {
 		return &r.Drift
 	}
 	return &r.Changes

@@ -16,7 +16,7 @@ import (
 )
 
 // Kinds lists the kinds of items in display order, the most dangerous first.
-var Kinds = []string{"destroy", "replace", "forget", "update", "create", "import", "move", "action", "read", "deferred", "unchanged", "drift", "check", "output"}
+var Kinds = []string{"destroy", "replace", "forget", "update", "create", "import", "move", "action", "read", "deferred", "unchanged", "drift", "ignored", "check", "output"}
 
 // An Item is a resource change, action, drifted resource, failed check or output.
 type Item struct {
@@ -236,10 +236,18 @@ func (b builder) driftItems() (items []Item) {
 	for _, d := range b.plan.RecordedChanges() {
 		outside[d.Address] = d
 	}
+	ignoredNotes := map[string][]string{}
+	for _, d := range b.plan.IgnoredChanges() {
+		ignoredNotes[d.Address] = []string{"ignored by ignore_changes: " + b.safeText(strings.Join(d.Attributes, ", "))}
+	}
 	for i := range b.plan.Drifted {
 		c := &b.plan.Drifted[i]
-		found, ok := outside[b.plan.RedactAddress(c.Address)]
+		address := b.plan.RedactAddress(c.Address)
+		found, ok := outside[address]
 		if !ok {
+			if notes := ignoredNotes[address]; notes != nil {
+				items = append(items, Item{Address: b.safeAddress(c.Address), Label: c.Label(), Kinds: []string{"ignored"}, Notes: notes})
+			}
 			continue
 		}
 		d, what := differ{builder: b.forChange(c)}, "changed outside the configuration: "+b.safeText(strings.Join(found.Attributes, ", "))
@@ -255,7 +263,8 @@ func (b builder) driftItems() (items []Item) {
 				fold.writeResource(c)
 			})
 		}
-		items = append(items, Item{Address: b.safeAddress(c.Address), Label: c.Label(), Kinds: []string{"drift"}, Notes: []string{what}, Lines: d.lines, Omitted: d.omitted})
+		notes := append([]string{what}, ignoredNotes[address]...)
+		items = append(items, Item{Address: b.safeAddress(c.Address), Label: c.Label(), Kinds: []string{"drift"}, Notes: notes, Lines: d.lines, Omitted: d.omitted})
 	}
 	return items
 }

@@ -35,6 +35,7 @@ var sections = []struct {
 	{"read", "Read during apply", page.Cyan},
 	{"deferred", "Deferred to another plan", page.Yellow},
 	{"drift", "Changed outside the configuration", page.Yellow},
+	{"ignored", "Changed outside, and ignored", page.Plain},
 	{"output", "Outputs", page.Plain},
 }
 

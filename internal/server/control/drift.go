@@ -70,7 +70,7 @@ type DriftRevert struct {
 
 // RevertDrift plans the configuration that a stack's last drift check used. For a repository's stack, it plans the
 // default branch instead, and waits up to wait for that rollout to begin. Neither plan is applied automatically. If the
-// configuration ignores the drift, the apply only records the drift.
+// configuration does not set what has drifted, the apply only records the drift.
 func (c *Control) RevertDrift(ctx context.Context, who identity.Principal, check *postgres.Run, wait time.Duration) (out DriftRevert, err error) {
 	if err := c.View(ctx, func(v *postgres.View) error { return checkRevertible(ctx, v, who, check) }); err != nil {
 		return out, err

@@ -76,13 +76,18 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 	sources = preview.NativeSources(sources)
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}
 	isCompared := ph.Request.Source == run.FromRollout
-	if supplement.DriftNeedsSchemas(p) || isCompared && supplement.ComparisonNeedsSchemas(p) {
+	hasDrift := supplement.DriftNeedsFacts(p)
+	if hasDrift {
+		planned, _ := binding.PlannedSources(ph.planFile()) // an encrypted plan yields no sources
+		facts.Ignored = supplement.Ignored(p, planned)
+	}
+	if hasDrift || isCompared && supplement.ComparisonNeedsSchemas(p) {
 		ph.session = ph.session.WithErr(io.Discard)
 		if schemas, err := readSchemas(); err == nil {
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}
-	if len(facts.Blocks)+len(facts.ReadOnly) > 0 || facts.Hidden != nil {
+	if len(facts.Blocks)+len(facts.ReadOnly)+len(facts.Ignored) > 0 || facts.Hidden != nil {
 		text, _ := json.Marshal(facts) // strings always encode
 		_ = ph.uploadFile(run.FileSupplement, text)
 	}
