@@ -33,19 +33,14 @@ type Membership struct {
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
-	// Moved are the entries of the moved settings that name the stack. PastMoves are the moved entries that unmerged
-	// pull requests have applied.
-	Moved     []statemove.Entry   `json:"moved,omitempty"`
-	PastMoves []statemove.Entry   `json:"past_moves,omitempty"`
-	Locations statemove.Locations `json:"locations,omitzero"`
+	StackInputs
+
+	// PastMoves are the moved entries that unmerged pull requests have applied.
+	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
 	// The run's plan found no objects in the state that the change leaves behind (Locations.Left).
 	LeavesNothing bool `json:"leaves_nothing,omitempty"`
 	// CheckSecrets names the secrets of all the repository's checks, including the checks that this run does not have.
 	CheckSecrets []string `json:"check_secrets,omitempty"`
-	// SensitiveReads names the outputs that the Upstream stacks declare sensitive.
-	SensitiveReads []string `json:"sensitive_reads,omitempty"`
-	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
-	FormerInputs []string `json:"former_inputs,omitempty"`
 
 	// The following two fields record the stack's applied and drifted flags from before the apply was granted. The
 	// flags are restored if the apply changes nothing.

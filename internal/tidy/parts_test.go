@@ -74,6 +74,15 @@ func (i onlyImport) Import(path string) (*types.Package, error) {
 // checkTypes resolves the names in a package without its tests, as far as they come from the package itself or from imported.
 func checkTypes(t *testing.T, fset *token.FileSet, dir string, imported *types.Package, info *types.Info) (*types.Package, []*ast.File) {
 	t.Helper()
+	files := parseFiles(t, fset, dir)
+	config := types.Config{Importer: onlyImport{imported}, Error: func(error) {}}
+	checked, _ := config.Check(dir, fset, files, info)
+	return checked, files
+}
+
+// parseFiles parses a package without its tests.
+func parseFiles(t *testing.T, fset *token.FileSet, dir string) []*ast.File {
+	t.Helper()
 	paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
 	var files []*ast.File
 	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
@@ -86,9 +95,7 @@ func checkTypes(t *testing.T, fset *token.FileSet, dir string, imported *types.P
 	if len(files) == 0 {
 		t.Fatalf("%s has no Go files", dir)
 	}
-	config := types.Config{Importer: onlyImport{imported}, Error: func(error) {}}
-	checked, _ := config.Check(dir, fset, files, info)
-	return checked, files
+	return files
 }
 
 // findReceiver returns the name of a method's receiver type, or "".
@@ -112,6 +119,17 @@ func listWrittenFields(declaration ast.Decl) (fields []*ast.Ident) {
 }
 
 func listTargets(node ast.Node) []ast.Expr {
+	targets := listAssigned(node)
+	if call, ok := node.(*ast.CallExpr); ok && targets == nil {
+		if method, ok := call.Fun.(*ast.SelectorExpr); ok && !slices.Contains(flowReaders, method.Sel.Name) {
+			return []ast.Expr{method.X}
+		}
+	}
+	return targets
+}
+
+// listAssigned returns the expressions that a node assigns to, takes the address of, or changes in place.
+func listAssigned(node ast.Node) []ast.Expr {
 	switch n := node.(type) {
 	case *ast.AssignStmt:
 		return n.Lhs
@@ -122,11 +140,8 @@ func listTargets(node ast.Node) []ast.Expr {
 			return []ast.Expr{n.X}
 		}
 	case *ast.CallExpr:
-		if slices.Contains([]string{"clear", "delete", "maps.Copy", "maps.DeleteFunc", "slices.DeleteFunc", "slices.Sort"}, types.ExprString(n.Fun)) {
+		if slices.Contains([]string{"clear", "delete", "maps.Copy", "maps.DeleteFunc", "slices.DeleteFunc", "slices.Sort", "slices.SortFunc"}, types.ExprString(n.Fun)) {
 			return n.Args[:1]
-		}
-		if method, ok := n.Fun.(*ast.SelectorExpr); ok && !slices.Contains(flowReaders, method.Sel.Name) {
-			return []ast.Expr{method.X}
 		}
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -14,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // This file tracks the changes that pull requests have applied without being merged (docs/reference/pull-requests.md#unmerged-applies).
@@ -89,17 +87,6 @@ func (st *State) ownApplies() []string {
 	return rollout.Union(keys, nil)
 }
 
-// noteEarlierApplies lists in a new rollout the stacks that the pull request has already
-// applied. It also warns the reviewers, because the new plans no longer show those changes.
-func (st *State) noteEarlierApplies(r *hosted.Rollout) {
-	if r.AppliedBefore = st.ownApplies(); len(r.AppliedBefore) > 0 {
-		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
-	}
-	for _, key := range r.AppliedBefore {
-		r.Retract(rollout.NoMatch, key)
-	}
-}
-
 // noteUndoneApplies adds a warning for each plan that changes a resource which another pull request has applied without being merged.
 func (st *State) noteUndoneApplies() {
 	r := st.Rollout
@@ -110,7 +97,7 @@ func (st *State) noteUndoneApplies() {
 			continue
 		}
 
-		m.Undoes = nil
+		var numbers []int
 		var parts []string
 		for _, number := range slices.Sorted(maps.Keys(unmerged)) {
 			applied := unmerged[number].Addresses
@@ -122,15 +109,11 @@ func (st *State) noteUndoneApplies() {
 			if applied != nil && len(touched) > 0 && !m.SummaryOnly {
 				part += " (" + stack.Abbreviate(touched, 5) + ")"
 			}
-			m.Undoes = append(m.Undoes, number)
+			numbers = append(numbers, number)
 			parts = append(parts, part)
 		}
 
-		r.Retract(rollout.UndoesApply, m.Key)
-		if len(parts) > 0 {
-			r.Warn(problem.Notice{Code: rollout.UndoesApply, Subject: m.Key, Stacks: []string{m.Key},
-				Message: "the plan of " + m.Key + " undoes or changes " + strings.Join(parts, " and ") + "; to keep that, first bring those changes to the base branch"})
-		}
+		r.ObserveUndoneApplies(m, numbers, parts)
 	}
 }
 

@@ -83,15 +83,16 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	}
 	st.Reviews.observeRule(d, commit)
 
-	r.ApprovalRule = nil
+	var shown *v1.RuleDecision
 	if d.Approves() || d.Outcome == v1.RuleNeedsReview {
-		r.ApprovalRule = new(d.Document(commit))
+		shown = new(d.Document(commit))
 		// After a user's cancel, an approval rule may not start an apply even for a later push, because bots rebase
 		// their branches without being asked.
 		isHeld := st.RuleHeld == r.Head || st.KeptOpen
 		mayStart := st.PullRequest.Open && r.Appliable() && !r.Rules.OnMerge && !isHeld
-		r.ApprovalRule.AutoApply = d.Approves() && d.Rule.AutoApply && mayStart && r.AuthorMayApply(users)
+		shown.AutoApply = d.Approves() && d.Rule.AutoApply && mayStart && r.AuthorMayApply(users)
 	}
+	r.ObserveRuleDecision(shown)
 	st.ruleWaits = d.Waits
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -14,8 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
-
-const approversMax = 100
 
 // Reviews is the part of a [Record] that ties a pull request's approvals to the plans that the reviewers could see.
 type Reviews struct {
@@ -157,14 +154,7 @@ func listPushers(r *hosted.Rollout, author string, known, reported []string) []s
 func (rv *Reviews) markApproved(r *hosted.Rollout) {
 	if r != nil {
 		rv.Approved = r.ID
-		r.Dropped = nil
-		for _, m := range r.Members {
-			m.SinceApproval = ""
-			m.ApprovalNote = ""
-			if m.Review != nil {
-				m.Review.SinceApproval = v1.ChangeList{}
-			}
-		}
+		r.ObserveApproval()
 	}
 }
 
@@ -215,17 +205,11 @@ func (st *State) approvePush(request *hosted.PushRequest) {
 	if request.Rollout != r.ID {
 		return
 	}
-	r.Requests++
-	r.Refusals = nil
-	switch {
-	case r.Stale || r.Busy() || st.Diverged:
-		r.Refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
-	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == request.User.ID }):
-	case len(r.Approvers) >= approversMax:
-		r.Refusals = []problem.Notice{{What: hosted.LayerReview, Message: "a rollout can have at most 100 approvals"}}
-	default:
-		r.Approvers = append(r.Approvers, request.User)
+	if r.Stale || r.Busy() || st.Diverged {
+		r.AnswerRequest([]problem.Notice{{What: hosted.LayerPlan, Message: "the plans have changed", Hint: "review them again"}})
+		return
 	}
+	r.Approve(request.User)
 }
 
 // recordReview stores in a run the users who approved its stack, for the Explorer's history.

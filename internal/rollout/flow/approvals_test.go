@@ -126,7 +126,7 @@ func TestAcceptMergedPlans(t *testing.T) {
 // atApproverLimit adds the most approvals that a merge and a branch can have.
 func atApproverLimit(st *State) {
 	st.Ledger = &approval.Ledger{Entries: make([]approval.Entry, approval.EntriesMax)}
-	st.Rollout.Approvers = slices.Repeat([]v1.Approver{{ID: "eve"}}, approversMax)
+	st.Rollout.Approvers = slices.Repeat([]v1.Approver{{ID: "eve"}}, hosted.ApproversMax)
 }
 
 func TestApproveCommand(t *testing.T) {
@@ -172,7 +172,7 @@ func TestApprovePush(t *testing.T) {
 		{name: "stale plans", given: setup{stale}, refusal: "have changed"},
 		{name: "unfinished plans", given: setup{planning}, refusal: "have changed"},
 		{name: "a divergence", given: setup{diverged}, refusal: "have changed"},
-		{name: "one approver too many", given: setup{atApproverLimit}, approvers: approversMax, refusal: "at most 100"},
+		{name: "one approver too many", given: setup{atApproverLimit}, approvers: hosted.ApproversMax, refusal: "at most 100"},
 	} {
 		st := tc.given.build(onBranch)
 		c := hosted.Command{Verb: hosted.VerbApprove, Push: &hosted.PushRequest{Rollout: "current", User: v1.Approver{ID: "uma"}}}

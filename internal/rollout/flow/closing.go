@@ -21,10 +21,10 @@ import (
 
 const closingStacksMax = 20 // the most stacks that get a line of their own
 
-// openApply begins to track the rollout's apply in progress, so that its end is reported.
-func (st *State) openApply() {
+// describeApply returns what the closing comment needs to know about the rollout's apply in progress.
+func (st *State) describeApply() hosted.OpenApply {
 	r := st.Rollout
-	a := &hosted.OpenApply{
+	a := hosted.OpenApply{
 		ID:            rollout.ShortDigest(r.ID, st.Now.UnixNano(), r.Applies, r.Selected),
 		Selected:      r.Selected,
 		AppliesBefore: r.Applies,
@@ -36,7 +36,7 @@ func (st *State) openApply() {
 		a.Login = request.Login
 		a.PullRequests = st.Push.listAwaitingApply(r.Selected, request.PullRequest)
 	}
-	r.OpenApply = a
+	return a
 }
 
 // adoptApply begins to track an apply that an older release has started, and that is still in progress.
@@ -45,8 +45,9 @@ func (st *State) adoptApply() {
 	if r == nil || r.Selected == nil || r.OpenApply != nil {
 		return
 	}
-	st.openApply()
-	r.OpenApply.AppliesBefore = 0 // an older release started this apply, and did not store which of the applied stacks belong to it
+	a := st.describeApply()
+	a.AppliesBefore = 0 // an older release started this apply, and did not store which of the applied stacks belong to it
+	r.TrackApply(a)
 }
 
 // listAwaitingApply returns the numbers of the merged pull requests that wait for the result of a branch's apply. They
@@ -74,14 +75,8 @@ func (st *State) closeApply() {
 		return
 	}
 	st.Settle()
-	r.OpenApply = nil
-	r.Recorded = true
 	n := st.describeClosing(a)
-	// The comment that reports the end of the apply already gives the result, so no separate notification of the plans
-	// is needed.
-	if !r.Busy() || len(n.failed) > 0 {
-		r.AwaitsFirstPlans = false
-	}
+	r.CloseApply(n.failed)
 
 	text := n.render(r)
 	if st.Kind != v1.RolloutPush {

@@ -11,7 +11,7 @@ import (
 )
 
 func stateWithPlan(read time.Time) *State {
-	m := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "dns", Status: api.StackPlanned}, PlanRead: read}
+	m := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "dns", Status: api.StackPlanned}, LastResult: hosted.LastResult{PlanRead: read}}
 	return &State{Rollout: &hosted.Rollout{Members: []*hosted.Member{m}}}
 }
 

@@ -2,7 +2,6 @@ package flow
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -11,21 +10,6 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
-
-// hasUnappliedChanges reports whether a member of an approved rollout has planned changes that have not been applied yet.
-func hasUnappliedChanges(m *hosted.Member) bool {
-	return m.Summary != nil && !m.Linked && !m.Is(api.StackUnchanged, api.StackApplied)
-}
-
-// ListDropped returns the keys of the stacks that have unapplied changes in the approved rollout, but are missing from the new rollout r.
-func ListDropped(approved, r *hosted.Rollout) (keys []string) {
-	for _, m := range approved.Members {
-		if r.Member(m.Key) == nil && hasUnappliedChanges(m) {
-			keys = append(keys, m.Key)
-		}
-	}
-	return keys
-}
 
 // A Comparison asks the caller to find out whether a stack's new plan has changes that an earlier plan did not show.
 type Comparison struct {
@@ -48,8 +32,7 @@ func (st *State) SelectComparison(m *hosted.Member, x *run.Remote, approved *hos
 		return nil
 	}
 
-	m.SinceApproval = ""
-	m.ApprovalNote = ""
+	m.ForgetApprovalNotes()
 	if st.Approved == "" || st.Approved == st.Rollout.ID {
 		return nil
 	}
@@ -59,8 +42,8 @@ func (st *State) SelectComparison(m *hosted.Member, x *run.Remote, approved *hos
 		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
 	}
 	sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{})
-	if hasUnappliedChanges(was) && !sameUpdate {
-		m.ApprovalNote = "The plan has no changes now: the approved ones will not be applied."
+	if was.HasUnappliedChanges() && !sameUpdate {
+		m.ObserveVanishedChanges()
 	}
 	return nil
 }
@@ -73,24 +56,17 @@ func (st *State) isEditedSince(approved *hosted.Rollout, m *hosted.Member) bool 
 // plan, and is "" if it does not. During an apply, a plan that exceeds its preview stops the apply.
 func (st *State) ObserveComparison(m *hosted.Member, approved *hosted.Rollout, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
-		if m.Difference, m.Review.Difference = reason, changes; reason != "" {
+		m.ObserveDifference(reason, changes)
+		if reason != "" {
 			st.Reviews.noteDivergence()
 			st.haltApply([]problem.Notice{unreviewedPlan(m)})
 		}
 		return
 	}
 
-	m.SinceApproval = reason
-	m.Review.SinceApproval = changes
-	if !st.isEditedSince(approved, m) {
-		return
-	}
-	if approved.Member(m.Key) != nil {
-		m.ApprovalNote = fmt.Sprintf("Plans do not show edits to provider settings, to provisioners or to values that are known only after the apply. "+
-			"For those, read the commits since %.8s.", approved.Head)
-	}
-	if m.SinceApproval == "" {
-		m.ApprovalNote = "The plan reads the same as the approved one. " + m.ApprovalNote
+	m.ObserveChangesSinceApproval(reason, changes)
+	if st.isEditedSince(approved, m) {
+		m.ObserveEditsSince(approved)
 	}
 }
 

@@ -33,7 +33,9 @@ func TestListDropped(t *testing.T) {
 		{name: "it was linked", approved: setup{linked}, given: setup{withoutDB}},
 		{name: "it had no plan", approved: setup{func(st *State) { dbOf(st).Summary = nil }}, given: setup{withoutDB}},
 	} {
-		expectEqual(t, tc.name, ListDropped(tc.approved.buildApproved(), tc.given.build().Rollout), strings.Fields(tc.want))
+		r := tc.given.build().Rollout
+		r.CompareWithApproved(tc.approved.buildApproved())
+		expectEqual(t, tc.name, r.Dropped, strings.Fields(tc.want))
 	}
 }
 

@@ -115,7 +115,7 @@ func (rv *Reviews) planOf(head string, m *hosted.Member) approval.Plan {
 }
 
 // ListUncompared returns the IDs of the earlier runs that users have seen for a stack, and that have not been compared
-// with the stack's current plan yet. The caller compares them, and stores the results in [hosted.Member.Within].
+// with the stack's current plan yet. The caller compares them, and calls [hosted.Member.ObserveCoverage].
 func (st *State) ListUncompared(m *hosted.Member) (runs []string) {
 	ledger := st.Ledger
 	if source := st.Push.sourceOf(st.Rollout, m); source != nil {
@@ -145,8 +145,7 @@ func (st *State) ListUncompared(m *hosted.Member) (runs []string) {
 // spendApprovals marks the changes that a stack's ended apply has made as used, so that the
 // existing approvals do not cover the same changes a second time.
 func (st *State) spendApprovals(m *hosted.Member) {
-	ended := m.Is(api.StackApplied) || m.PartlyApplied
-	if !ended || m.Spent {
+	if !m.SpendApprovals() {
 		return
 	}
 
@@ -159,7 +158,6 @@ func (st *State) spendApprovals(m *hosted.Member) {
 	} else {
 		st.Push.spend(m.Key, used)
 	}
-	m.Spent = true
 }
 
 // spend marks changes of a stack as applied, so that no approval so far covers the same changes a second time.

@@ -34,31 +34,9 @@ func (st *State) SelectDestroyPreview(r *hosted.Rollout) (s hosted.Selection, ne
 	return s, len(s.Named) > 0
 }
 
-// AddDestroyPreview gives the new rollout r the deleted stacks to preview. It takes them from base, the rollout that
-// the caller has resolved from [State.SelectDestroyPreview]. If base has failed, there are none, and assize destroy
-// would report the error.
-func AddDestroyPreview(r, base *hosted.Rollout) {
-	abandoned := r.ListAbandoned()
-	var previews hosted.Members
-	for _, m := range base.Members {
-		deleted := slices.ContainsFunc(abandoned, func(gone api.RemovedStack) bool { return r.CoversRemoved(gone, m.Key) })
-		planned := slices.ContainsFunc(r.Members, func(other *hosted.Member) bool { return other.Key == m.Key || other.MovedFrom == m.Key })
-		// Preview at most requestedMax stacks, because a pull request cannot destroy more stacks than that.
-		if !deleted || planned || len(previews) == requestedMax {
-			continue
-		}
-		m.Operation = &api.Operation{Destroy: true, BaseCommit: base.Commit}
-		m.Archive = base.Archive
-		m.After = nil
-		m.Reads = nil
-		// Refresh fully, as the real destroy plan does, or that plan could differ from its preview.
-		m.MinimalRefresh = false
-		previews = append(previews, m)
-	}
-	if len(previews) > 0 {
-		r.DestroyPreview = hosted.DestroyPreview{Members: previews, Diffs: map[string]v1.Diff{}}
-	}
-}
+// AddDestroyPreview gives the new rollout r the deleted stacks to preview, but no more than a pull request can destroy.
+// It takes them from base, the rollout that the caller has resolved from [State.SelectDestroyPreview].
+func AddDestroyPreview(r, base *hosted.Rollout) { r.AddDestroyPreview(base, requestedMax) }
 
 // SelectDuePreviews returns the deleted stacks whose previews can start. The settings hold a preview back like any other plan.
 func (st *State) SelectDuePreviews() (due []*hosted.Member) {

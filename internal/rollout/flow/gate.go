@@ -73,7 +73,7 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	st.observeReviewFacts(facts, users)
 	st.checkRules(facts.TipRules, users)
 	st.allowPlans()
-	r.Reviews = st.reviewRefusals(users, nil)
+	r.ObserveReviewLayer(st.reviewRefusals(users, nil))
 	var refusals []problem.Notice
 	if r.Selected != nil {
 		refusals = slices.Concat(st.requesterRefusals(users), st.reviewRefusals(users, r.Selected), r.StackRefusals())
@@ -109,8 +109,7 @@ func (st *State) IsMergeApplyDue() bool {
 func (st *State) haltApply(refusals []problem.Notice) {
 	if len(refusals) > 0 && st.Rollout.Selected != nil {
 		st.adoptApply()
-		st.Rollout.OpenApply.Stops = refusals
-		st.Rollout.Selected = nil
+		st.Rollout.HaltApply(refusals)
 		// The base branch changed a stack during the apply, which delayed planning the pull request against the new
 		// base. Schedule that plan now that the apply has stopped.
 		if isBehind(st.Rollout) {
@@ -214,7 +213,6 @@ func (st *State) applyRefusals(users People, login string, selected []string, mo
 // admitApply returns the apply if there are no refusals. Otherwise it replies with the refusals and returns nil.
 func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
 	if a.request != nil {
-		st.Rollout.Refusals = refusals
 		defer st.RedirectReplies(a.request)
 	}
 	if len(refusals) == 0 {
@@ -234,21 +232,23 @@ func (st *State) StartApply(a *Apply, locked bool) {
 	r := st.Rollout
 	if !locked {
 		st.ScheduleAfter(time.Second)
+		refusals := []problem.Notice{justLocked()}
+		if a.request != nil {
+			r.RecheckRequest(refusals)
+		}
 		if !a.ofMerge && a.rule == "" {
-			st.admitApply(a, []problem.Notice{justLocked()})
+			st.admitApply(a, refusals)
 		}
 		return
 	}
 
 	st.closeApply() // report the end of the previous apply first, in case that apply has only just ended
-	r.Selected = a.Selected
-	r.AppliedBy = a.requester
-	r.AppliedByRule = a.rule
+	r.StartApply(a.Selected, a.requester, a.rule)
 	st.Gate.observeStart(r, a)
 	if a.request != nil {
 		st.Push.observeStart(a.request)
 	}
-	st.openApply()
+	r.TrackApply(st.describeApply())
 	r.Settle()
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // unappliedEdits are the imports and state removals that merged pull requests requested but did not apply, by stack key.
@@ -90,10 +89,7 @@ func (st *State) inheritEdits(r *hosted.Rollout) {
 			own = *m.Operation
 		}
 		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // if both import the same address, the pull request's own import wins
-		m.Operation = &own
-		m.InheritedEdits = digest
-		r.Warn(problem.Notice{Stacks: []string{m.Key}, Message: "the plan of " + m.Key + " includes the imports and state removals that a merged pull request left unapplied; " +
-			"to plan without them, comment: assize reset " + m.Key})
+		r.InheritEdits(m, own, digest)
 	}
 }
 

@@ -23,43 +23,15 @@ func (st *State) reservePlans() {
 	if !pushed || applying || r.PolicyChange != nil {
 		return
 	}
-	r.Reserved = nil
-	for _, m := range r.Members {
-		if r.MayKeep(m) {
-			r.Reserved = append(r.Reserved, m.Run)
-		}
-	}
-}
-
-// ReleasePlans gives up the plans that a rollout has reserved for reuse after a push, and reports whether it had any. r may be nil.
-func ReleasePlans(r *hosted.Rollout) bool {
-	if r == nil || len(r.Reserved) == 0 {
-		return false
-	}
-	r.Reserved = nil
-	return true
+	r.ReservePlans()
 }
 
 // OfferPlans offers each stack of the next rollout the plan that the current rollout has
 // reserved for it, unless the stack is among those that the push affects.
 func (st *State) OfferPlans(next *hosted.Rollout, affected []*hosted.Member) {
-	last := st.Rollout
-	push := hosted.Rollout{Members: affected}
 	// If the pull request changes settings or policies, the list of affected stacks cannot be trusted.
-	if !st.PullRequest.Open || next.PolicyChange != nil {
-		return
-	}
-	for _, m := range next.Members {
-		was := last.Member(m.Key)
-		if was == nil || !slices.Contains(last.Reserved, was.Run) || push.Member(m.Key) != nil {
-			continue
-		}
-		if m.Is(v1.StackPending) && m.Operation == nil && last.HasSameBasis(was, next, m) {
-			m.Offered = &hosted.OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: last.Commit}
-			if was.Kept != nil {
-				m.Offered.Commit = was.Kept.Commit
-			}
-		}
+	if st.PullRequest.Open && next.PolicyChange == nil {
+		st.Rollout.OfferPlans(next, affected)
 	}
 }
 

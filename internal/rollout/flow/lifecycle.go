@@ -8,28 +8,15 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/run/wait"
 )
 
 // AdoptRollout makes r the current rollout. It records how often each stack has been unlocked, so that later passes can
 // tell whether another pull request or branch has held the stack's lock since.
 func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
-	r.ID = id
-	r.URL = url
-	r.Kind = st.Kind
-	r.Created = st.Now.UTC()
-	r.Repository = st.Repository.ID
-	r.RepositoryName = st.Repository.Name
-	r.PlanOnly = st.Repository.PlanOnly
-	r.Branch = st.branchOf(r)
-	r.EnvironmentBranch = r.EnvBranch.Name
+	r.Begin(hosted.Beginning{ID: id, URL: url, Kind: st.Kind, Repository: st.Repository, Branch: st.branchOf(r), Head: st.PullRequest.Head, At: st.Now})
 	aliases := st.indexAliases()
 	for _, m := range r.Members {
-		m.AliasUnlocks = aliases.countUnlocks(m)
-		m.Unlocks = st.Stacks[m.Key].Unlocks
-		m.Starters = st.startersOf(m)
-		m.FormerUnlocks = st.Stacks[m.MovedFrom].Unlocks
-		m.LocksFormer = m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
+		m.Begin(st.startersOf(m), st.Stacks, aliases.countUnlocks(m))
 	}
 
 	st.Rollout = r
@@ -38,8 +25,6 @@ func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 	st.Requests.observeNewRollout()
 	st.TakeoverAllowed = false
 	if st.Kind == v1.RolloutPullRequest {
-		r.Head = st.PullRequest.Head
-		r.AwaitsFirstPlans = true
 		st.Renames = slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Renames })
 		st.Requests.followSkips(st.Stacks, r)
 		r.Members.SetSkips(st.Skips)
@@ -55,8 +40,7 @@ func (st *State) StopRollout() bool {
 	if r == nil || r.Retired() {
 		return false
 	}
-	r.Selected = nil
-	outdate(st.Rollout, replaced)
+	r.Stop(string(replaced))
 	return true
 }
 
@@ -69,15 +53,7 @@ func (st *State) EndRollout(status string) bool {
 	}
 
 	st.closeApply()
-	if r.Status != v1.RolloutApplied && (r.Busy() || r.Appliable()) {
-		r.Status = status
-	}
-	for _, m := range r.Members {
-		m.SetWait(wait.Wait{})
-		if m.Is(v1.StackPending, v1.StackPlanning) {
-			m.Status = api.StackSkipped
-		}
-	}
+	r.End(status)
 	return true
 }
 

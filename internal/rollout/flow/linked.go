@@ -29,10 +29,13 @@ func (l LinkedStack) key() string {
 // NewMember returns the rollout member for a speculative plan of the linked stack. trusted
 // are the settings that the base branch has for the stack's directory.
 func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *hosted.Member {
-	return &hosted.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
-		Requires: require.ForPlans(trusted),
+	return &hosted.Member{
+		Basis:        hosted.Basis{SummaryOnly: trusted.PlanOutput == "summary"},
+		Requirements: hosted.Requirements{Requires: require.ForPlans(trusted)},
+		Preparation:  hosted.Preparation{Archive: archive},
 		RolloutStack: v1.RolloutStack{Key: l.key(), Stack: l.ID, StackName: l.Name, Status: v1.StackPending, Linked: true,
-			Reasons: []api.Reason{api.ReasonChanged}}}
+			Reasons: []api.Reason{api.ReasonChanged}},
+	}
 }
 
 // TargetsLink reports whether the pull request's base is the branch that a link follows.
@@ -51,7 +54,7 @@ func (st *State) SelectLinks(r *hosted.Rollout, links []LinkedStack, changed []s
 		}
 		r.Retract(rollout.Claimed, l.Spec.Directory)
 		if l.Obstacle != "" {
-			r.Warnings = append(r.Warnings, l.Name+" is not planned: "+l.Obstacle)
+			r.AddWarnings(l.Name + " is not planned: " + l.Obstacle)
 			continue
 		}
 		if l.Speculative {
@@ -64,7 +67,7 @@ func (st *State) SelectLinks(r *hosted.Rollout, links []LinkedStack, changed []s
 	}
 	for _, note := range []string{noteNoPlans, noteAutoApply, noteConfirm, noteTags, noteNoRuns, noteUntriggered} {
 		if len(notes[note]) > 0 {
-			r.Warnings = append(r.Warnings, note+": "+stack.Abbreviate(notes[note], 10))
+			r.AddWarnings(note + ": " + stack.Abbreviate(notes[note], 10))
 		}
 	}
 	return selected

@@ -112,21 +112,8 @@ func (st *State) ObserveUnlock(keys []string) {
 		s.Applied = false
 		s.Unlocks = s.Unlocks + 1
 		st.Stacks[key] = s
-		if st.Rollout == nil {
-			continue
-		}
-		// Raise the unlock counts that the rollout has recorded too. Otherwise this unlock would look like that of
-		// another pull request, and would outdate the rollout's plans.
-		for _, m := range st.Rollout.Members {
-			if s.State.ID != "" && s.State == m.State && s.Stack != m.Stack {
-				m.AliasUnlocks++
-			}
-			switch key {
-			case m.Key:
-				m.Unlocks = s.Unlocks
-			case m.MovedFrom:
-				m.FormerUnlocks = s.Unlocks
-			}
+		if st.Rollout != nil {
+			st.Rollout.ObserveOwnUnlock(key, s)
 		}
 	}
 }

@@ -96,8 +96,7 @@ func (st *State) QueueNotifications() {
 	if r.HasEndedApply() {
 		st.closeApply()
 	}
-	if r.AwaitsFirstPlans && !r.Busy() && !r.Stale {
-		r.AwaitsFirstPlans = false
+	if r.CompleteFirstPlans() {
 		st.announcePlans()
 	}
 }

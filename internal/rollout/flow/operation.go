@@ -296,7 +296,7 @@ func (st *State) CompleteOperations() {
 func (rq *Requests) deductApplied(r *hosted.Rollout) (targeted []string) {
 	for _, m := range r.Members {
 		if o, pending := rq.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
-			m.OperationDone = true
+			m.CompleteOperation()
 			o.Operation = m.Partial.Deduct(o.Operation)
 			o.Unknown = rollout.Union(o.Unknown, m.Partial.Unknown)
 			rq.setOperation(m.Key, o)
@@ -311,7 +311,7 @@ func (rq *Requests) deductApplied(r *hosted.Rollout) (targeted []string) {
 		if m.OperationDone || !pending {
 			continue
 		}
-		m.OperationDone = true
+		m.CompleteOperation()
 		switch {
 		case o.DestroysAll():
 			o.Destroyed = true

@@ -18,9 +18,7 @@ func (st *State) AddOperations(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		o := st.Operations[m.Key].Operation
 		o.ForceUnlock = st.ForceUnlocks[m.Key]
-		if len(o.Parts()) > 0 {
-			m.Operation = &o
-		}
+		m.RequestOperation(o)
 		warnOfRepeats(r, m, st.Operations[m.Key].Unknown, "comment: assize plan "+m.Key)
 	}
 }
@@ -105,54 +103,17 @@ func (st *State) SelectDeleted(r *hosted.Rollout) (all []hosted.Selection) {
 // rollout that the caller has resolved from one selection of [State.SelectDeleted].
 func (st *State) AddDeletedStacks(r, base *hosted.Rollout) {
 	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
-	if base.Error != "" {
-		r.Fail("cannot plan the destroy of " + deleted[0] + " from the base commit: " + base.Error + "; to withdraw it, comment: assize reset " + deleted[0])
-		return
+	r.AddDeletedStacks(base, deleted)
+	if r.Error == "" {
+		st.dropRemovalNotes(r)
 	}
-	changed := slices.Clone(r.Members)
-	for _, key := range deleted {
-		m := base.Member(key)
-		if m == nil {
-			r.Fail("the base commit has no stack " + key + "; comment: assize reset " + key)
-			return
-		}
-		updateSharers(m, changed)
-		m.Archive = base.Archive
-		m.Behind = false // after the merge, the deletion itself is a newer change on the default branch, which must not count as being behind
-		for _, kept := range r.Members {
-			if was := base.Member(kept.Key); was != nil && was != kept && slices.Contains(was.After, key) {
-				kept.After = append(kept.After, key)
-			}
-		}
-		r.Members = append(r.Members, m)
-	}
-	r.Dropped = slices.DeleteFunc(r.Dropped, func(key string) bool { return slices.Contains(deleted, key) })
-	st.dropRemovalNotes(r)
 }
 
 // dropRemovalNotes removes a rollout's warnings that a deleted stack's resources are left
 // behind, for the deleted stacks that the pull request destroys.
 func (st *State) dropRemovalNotes(r *hosted.Rollout) {
-	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
+	r.SettleRemovals(func(s api.RemovedStack) bool {
 		keys := slices.DeleteFunc(st.KnownKeys(), func(key string) bool { return !r.CoversRemoved(s, key) || st.otherBranchOf(r, key) != "" })
-		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !st.Operations[key].DestroysAll() }) {
-			return false
-		}
-		r.Retract(stack.Moved, s.Key)
-		return true
+		return len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return !st.Operations[key].DestroysAll() })
 	})
-}
-
-// updateSharers corrects the list of stacks that share a deleted stack's state. That list comes from the base
-// commit, so it is wrong for the stacks that the pull request has added or given another state address.
-func updateSharers(deleted *hosted.Member, changed []*hosted.Member) {
-	deleted.Ties.StateSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers)
-	deleted.Ties.PossibleSharers = nil
-	for _, other := range changed {
-		sharers := slices.DeleteFunc(deleted.Ties.StateSharers, func(key string) bool { return key == other.Key })
-		if deleted.State.ID != "" && other.State.Address() == deleted.State.Address() {
-			sharers = append(sharers, other.Key)
-		}
-		deleted.Ties.StateSharers = sharers
-	}
 }

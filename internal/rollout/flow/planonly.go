@@ -49,11 +49,3 @@ func (st *State) SelectPlanned(commit string) hosted.Selection {
 	}
 	return s
 }
-
-// KeepDriftIssues copies the setting drift.open_issue from the current rollout to the next
-// rollout, if the next rollout failed before it could read its settings.
-func (st *State) KeepDriftIssues(next *hosted.Rollout) {
-	if st.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
-		next.Rules.DriftIssues = st.Rollout.Rules.DriftIssues
-	}
-}

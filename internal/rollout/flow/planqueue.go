@@ -29,18 +29,16 @@ func (st *State) IsAutomaticReplan() bool {
 // QueuePlans marks the next rollout as an automatic replan, and makes it wait for the merged or older pull requests
 // that are about to apply one of its stacks. It does not wait if the pull request holds locks or has a waiting apply.
 func (st *State) QueuePlans(next *hosted.Rollout, others []Contributor) {
-	next.Automatic = true
-	if len(st.HeldStacks()) > 0 || st.Waiting != nil {
-		return
-	}
+	var ahead []int
+	mayWait := len(st.HeldStacks()) == 0 && st.Waiting == nil
 	for _, c := range others {
 		pr := c.PullRequest
 		isEarlier := pr.Merged || pr.Number < st.PullRequest.Number
-		if isEarlier && c.intendsToApply(next) {
-			next.YieldsTo = append(next.YieldsTo, pr.Number)
+		if mayWait && isEarlier && c.intendsToApply(next) {
+			ahead = append(ahead, pr.Number)
 		}
 	}
-	slices.Sort(next.YieldsTo)
+	next.QueueReplan(ahead)
 }
 
 func (r *Record) intendsToApply(other *hosted.Rollout) bool {
@@ -54,12 +52,12 @@ func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
 	holds := slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.LockedBy == r.YieldsTo[0] })
 	switch {
 	case st.Now.Sub(r.Created) >= yieldMax:
-		r.YieldsTo = nil
+		r.StopYielding()
 	case holds || first.intendsToApply(r):
 		st.ScheduleAfter(turnPoll)
 		return true
 	default:
-		r.YieldsTo = r.YieldsTo[1:]
+		r.AdvanceQueue()
 		st.Hinted = true // read the forge again, because the awaited pull request may have been merged
 	}
 	return false
@@ -68,7 +66,7 @@ func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
 // stopYielding ends the rollout's wait for other pull requests, because a user now needs its plans.
 func (st *State) stopYielding() {
 	if st.Rollout != nil {
-		st.Rollout.YieldsTo = nil
+		st.Rollout.StopYielding()
 	}
 }
 

@@ -51,8 +51,7 @@ func (st *State) NeedsForge() bool {
 
 func (st *State) describePullRequest() {
 	if st.Rollout != nil {
-		pr := st.PullRequest
-		st.Rollout.PullRequest = &v1.PullRequest{Number: pr.Number, Title: pr.Title, URL: pr.URL, Author: pr.Author, Merged: pr.Merged}
+		st.Rollout.ObservePullRequest(st.PullRequest)
 	}
 }
 
@@ -176,9 +175,9 @@ const (
 // DecideTransition decides whether next, a rollout from a new scan of the pull request, must replace the current rollout.
 // It first adds to next the inherited imports and state removals, and the warnings about earlier applies and skips.
 func (st *State) DecideTransition(next *hosted.Rollout, f Freshness) Transition {
-	next.Target = st.PullRequest.Base
+	next.ObserveTarget(st.PullRequest.Base, st.Links)
 	st.inheritEdits(next)
-	st.noteEarlierApplies(next)
+	next.ObserveEarlierApplies(st.ownApplies())
 	st.noteEarlierSkips(next)
 	if st.PullRequest.Merged {
 		if !next.Rules.OnMerge || !st.HasApplyBase() {

@@ -221,30 +221,22 @@ func (st *State) pendingOf(key string) *pendingStack {
 // branch: stricter requirements, and their former keys, state addresses and dependencies.
 func (st *State) InheritPending(r *hosted.Rollout) {
 	st.inheritCutovers(r)
-	// Copy each stack's former state address from the current rollout. After a pull request is merged, its new rollouts
-	// are not compared with the base branch, and so cannot find those addresses.
 	if st.PullRequest.Merged && st.Rollout != nil {
-		for _, m := range st.Rollout.Members {
-			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
-				r.Member(m.Key).Ties.StateChange.Was = was
-				r.Member(m.Key).Locations.Left = m.Locations.Left
-			}
-		}
+		r.InheritFromMerged(st.Rollout)
 	}
 	if len(st.Push.Pending)+len(st.base.Pending) == 0 {
 		return
 	}
 	aliases := st.indexAliases()
 	for _, m := range r.Members {
-		m.Inherit(combinePending(st.pendingOf, aliases, r, m))
 		own := st.pendingOf(m.Key)
 		former := st.pendingOf(formerKey(m, r.Removed))
-
-		m.RenamedFrom = cmp.Or(own.RenamedFrom, former.RenamedFrom, m.RenamedFrom)
-		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)
-		if own.FormerBackend.ID != "" {
-			m.Locations.Left = own.FormerBackend
-		}
+		m.InheritPending(hosted.PendingChange{
+			Requires:      combinePending(st.pendingOf, aliases, r, m),
+			RenamedFrom:   cmp.Or(own.RenamedFrom, former.RenamedFrom),
+			FormerState:   cmp.Or(former.FormerState, own.FormerState),
+			FormerBackend: own.FormerBackend,
+		})
 	}
 }
 
@@ -263,17 +255,8 @@ func (st *State) inheritCutovers(r *hosted.Rollout) {
 		if keys := rollout.Union(st.pendingOf(m.Key).FormerDependencies, st.pendingOf(formerKey(m, r.Removed)).FormerDependencies); len(keys) > 0 {
 			cutovers[m.Key] = keys
 		}
-		// Copy the stack's former dependencies from the current rollout. After a pull request is merged, its new
-		// rollouts are not compared with the base branch, and so cannot find those dependencies.
-		if st.PullRequest.Merged && st.Rollout != nil && st.Rollout.Member(m.Key) != nil {
-			m.FormerDependencies = rollout.Union(m.FormerDependencies, st.Rollout.Member(m.Key).FormerDependencies)
-		}
 	}
-
-	r.PendingCutovers = nil
-	if len(cutovers) > 0 {
-		r.PendingCutovers = cutovers
-	}
+	r.InheritCutovers(cutovers)
 }
 
 // combinePending returns the strictest requirements that the branch's unapplied changes put

@@ -57,14 +57,14 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 	s := &st.Push
 	r := st.Rollout
 	if st.Diverged {
-		r.Approvers = nil
+		r.VoidApprovals()
 	}
 	s.countReviews(r, facts, st.Diverged, users)
 	if !st.Repository.WithholdsSecrets {
 		s.checkSourceRules(r, facts, users)
 	}
 	if r.Selected != nil {
-		r.Refusals = slices.Concat(r.PushRefusals(users, s.Requester, r.Selected, s.reviews), r.StackRefusals())
+		r.RecheckRequest(slices.Concat(r.PushRefusals(users, s.Requester, r.Selected, s.reviews), r.StackRefusals()))
 		st.haltApply(r.Refusals)
 	}
 }
@@ -87,7 +87,7 @@ func (b *Branch) countReviews(r *hosted.Rollout, facts PushFacts, diverged bool,
 // Call it after the pass has answered its requests to approve or apply.
 func (st *State) SettlePushGate(users People) {
 	r := st.Rollout
-	r.Reviews = r.PushRefusals(users, nil, r.Keys(), st.Push.reviews)
+	r.ObserveReviewLayer(r.PushRefusals(users, nil, r.Keys(), st.Push.reviews))
 	st.Reviews.SettleApprovals()
 }
 
@@ -129,7 +129,7 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
 		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "there is nothing to apply"}}
 	}
-	r.Requests++
+	r.AnswerRequest(refusals)
 	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
 }
 

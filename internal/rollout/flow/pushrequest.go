@@ -17,7 +17,7 @@ func (b *Branch) AddRequestedStacks(r *hosted.Rollout, requests []hosted.Command
 		case c.Push.Operation == nil:
 			others = append(others, c)
 		case r != nil && r.Status == v1.RolloutApplying:
-			r.Warnings = append(r.Warnings, c.Stacks[0]+" was not planned as requested, because this apply had started")
+			r.AddWarnings(c.Stacks[0] + " was not planned as requested, because this apply had started")
 		default:
 			pending := b.addPending(r, c.Stacks[0])
 			pending.Requested = true
@@ -44,7 +44,7 @@ func (b *Branch) completeRequests(r *hosted.Rollout) {
 		if m.Operation == nil || m.OperationDone || !tookEffect {
 			continue
 		}
-		m.OperationDone = true
+		m.CompleteOperation()
 		switch pending := b.Pending[m.Key]; {
 		case pending == nil:
 		case m.Partial != nil:
@@ -82,9 +82,7 @@ func (b *Branch) AddRequestedOperations(r *hosted.Rollout) {
 		if !o.Destroy {
 			o = mergeStateEdits(o, pending.Edits)
 		}
-		if len(o.Parts()) > 0 {
-			m.Operation = &o
-		}
+		m.RequestOperation(o)
 		warnOfRepeats(r, m, pending.Unknown, "start a new plan of the stack")
 	}
 }

@@ -84,9 +84,9 @@ func (b *Branch) handOver(aliases aliasIndex, next *hosted.Rollout) {
 		b.Pending = pending
 	}
 	if b.Warning != "" {
-		next.Warnings = append(next.Warnings, b.Warning)
+		next.AddWarnings(b.Warning)
 	}
-	next.Removed = b.Removed
+	next.InheritRemovals(b.Removed)
 	b.Requested = false
 	b.Removed = nil
 	b.Warning = ""

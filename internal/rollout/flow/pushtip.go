@@ -145,8 +145,6 @@ func (st *State) NeedsRebase() bool {
 // RebasePush keeps the branch's plans if they still hold under the new settings and policies, and outdates
 // them otherwise. next has the current rollout's stacks and commit, resolved under the new settings.
 func (st *State) RebasePush(next *hosted.Rollout) {
-	for _, m := range next.Members {
-		m.Behind = false // comparing the old and the new tip has already shown that the stack is unchanged
-	}
+	next.MarkBehind(nil, nil) // comparing the old and the new tip has already shown that the stacks are unchanged
 	st.rebase(next)
 }

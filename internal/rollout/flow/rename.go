@@ -29,7 +29,7 @@ func (st *State) PreviewRenames(r *hosted.Rollout, renamed map[string]string, wi
 		if !succeeds || slices.Contains(withState, m.Key) {
 			continue
 		}
-		m.MovedFrom = from
+		m.SucceedStack(from)
 		stacks[m.Key] = stacks[from]
 		delete(stacks, from)
 		if takesState {
@@ -40,15 +40,11 @@ func (st *State) PreviewRenames(r *hosted.Rollout, renamed map[string]string, wi
 		if takesState {
 			taken = "the state"
 		}
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s takes over %s of %s when this is merged", m.Key, taken, from))
+		r.AddWarnings(fmt.Sprintf("%s takes over %s of %s when this is merged", m.Key, taken, from))
 	}
-	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
+	r.SettleRemovals(func(s api.RemovedStack) bool {
 		left := slices.ContainsFunc(withState, func(key string) bool { return stack.Selects(s.Key, key) && stacks[key].Stack != "" })
-		if left || !slices.ContainsFunc(withState, func(key string) bool { return stack.Selects(s.Key, key) }) {
-			return false
-		}
-		r.Retract(stack.Moved, s.Key)
-		return true
+		return !left && slices.ContainsFunc(withState, func(key string) bool { return stack.Selects(s.Key, key) })
 	})
 	return stacks
 }
@@ -143,7 +139,7 @@ func (st *State) RefuseMissedRename(r *hosted.Rollout) *hosted.Rollout {
 	if !r.Rules.OnMerge { // this repository applies before merging, so no rollout will show the error; reply instead
 		st.queueReply("**Rename incomplete:** " + report.Prose(message))
 	}
-	return &hosted.Rollout{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
+	return &hosted.Rollout{Baseline: hosted.Baseline{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules}, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
 }
 
 // HasPendingRename reports whether any stack of a rollout has been renamed on its branch, and has not been applied since.
@@ -156,8 +152,7 @@ func (st *State) HasPendingRename(r *hosted.Rollout) bool {
 func (st *State) FailUnmovedStacks(r *hosted.Rollout, withState []string) {
 	for _, m := range r.Members {
 		if from := st.pendingOf(m.Key).RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
-			m.Status = api.StackFailed
-			m.Error = "the state of " + from + " was not moved to this stack; copy it with assize state pull and assize state push"
+			m.FailUnmoved(from)
 		}
 	}
 }

@@ -35,7 +35,7 @@ type reviewFacts struct {
 // ObserveObjections stores in the rollout the reviewers whose request for changes still
 // stands. listed are the reviews as the forge lists them.
 func (st *State) ObserveObjections(listed []forge.Review, users People) error {
-	st.Rollout.ChangesRequestedBy = hosted.Objectors(users, listed)
+	st.Rollout.ObserveObjections(users, listed)
 	return users.Err()
 }
 
@@ -62,11 +62,13 @@ func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
 // count works out whose approvals count for each stack in this pass. The author cannot approve, and neither can the users who
 // requested an operation or, with apply.four_eyes, the users who pushed.
 func (rv *Reviews) count(r *hosted.Rollout, pr forge.PullRequest, facts ReviewFacts, requesters []string, users People) {
-	r.Pushers = listPushers(r, pr.Author, rv.Pushers, facts.Pushers)
-	rv.Pushers = rollout.Union(rv.Pushers, r.Pushers)
+	pushers := listPushers(r, pr.Author, rv.Pushers, facts.Pushers)
+	rv.Pushers = rollout.Union(rv.Pushers, pushers)
 	rv.counted = &reviewFacts{ReviewFacts: facts}
-	rv.counted.standing = listStanding(rv.Ledger, facts.Reviews, users, slices.Concat(requesters, r.Pushers, []string{pr.Author})...)
-	rv.counted.approvers, r.Voided = rv.countApprovals(r, pr.Head, rv.counted.standing)
+	rv.counted.standing = listStanding(rv.Ledger, facts.Reviews, users, slices.Concat(requesters, pushers, []string{pr.Author})...)
+	approvers, voided := rv.countApprovals(r, pr.Head, rv.counted.standing)
+	rv.counted.approvers = approvers
+	r.ObserveCount(pushers, voided)
 }
 
 // checksPollTime is how long after a pull request's last update the checks of other tools
@@ -115,8 +117,10 @@ func (st *State) allowPlans() {
 	r := st.Rollout
 	pr := st.PullRequest
 	if r.Head == pr.Head {
-		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.counted.standing, st.hasAllCode)
-		r.PlanRequested = r.PlanRequested || pr.Merged || st.ForkScanned == pr.Head
+		r.AllowPlans(hosted.PlanConsent{
+			Approved:  pr.Merged || slices.ContainsFunc(st.counted.standing, st.hasAllCode),
+			Requested: pr.Merged || st.ForkScanned == pr.Head,
+		})
 	}
 }
 

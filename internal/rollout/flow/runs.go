@@ -29,8 +29,7 @@ func (st *State) SelectChangedRuns(runs []hosted.RunProgress) (changed []*hosted
 		switch n := events[m.Run]; {
 		case m.Run == "" || (r.Stale && !m.Is(api.StackApplying)):
 		case n == 0:
-			m.Status = api.StackFailed
-			m.Error = "the stack was deleted on the server"
+			m.ObserveLostRun()
 		case n != m.Events, st.Hinted && mayExpire, m.Is(api.StackPlanned) && m.Destroys():
 			changed = append(changed, m)
 		}
@@ -38,20 +37,13 @@ func (st *State) SelectChangedRuns(runs []hosted.RunProgress) (changed []*hosted
 	return changed
 }
 
-// HasNewPlan reports whether a stack's run has finished a plan that the rollout has not read yet.
-func HasNewPlan(m *hosted.Member, x *run.Remote) bool {
-	return m.Is(v1.StackPlanning) && x.Files[run.FileResults] != "" && !x.Expired
-}
-
 // ObserveRun updates a stack's status, blockers and overrides from its run.
 func (st *State) ObserveRun(m *hosted.Member, x *run.Remote, conditions run.Conditions) {
-	if HasNewPlan(m, x) {
-		m.PlanRead = st.Now
+	if m.HasNewPlan(x) {
 		st.newPlans = append(st.newPlans, m.Key)
 	}
-	m.RunBlockers = x.ReleaseBlockers(conditions, st.Now)
-	m.Overridden = x.OverriddenPolicies(conditions, st.Now)
-	report.MarkOverridden(&m.RolloutStack, m.Overridden)
+	m.ObserveBlockers(x, conditions, st.Now)
+	m.ObserveFindings(labelOverridden(m))
 	if len(x.Overrides) > 0 {
 		st.Requests.noteOverride(m.Key, x.ID)
 	}
@@ -60,6 +52,13 @@ func (st *State) ObserveRun(m *hosted.Member, x *run.Remote, conditions run.Cond
 	if m.FailedInApply() || m.Canceled || m.Is(v1.StackUncertain) {
 		st.Gate.holdRule(st.Rollout.Head)
 	}
+}
+
+// labelOverridden returns a stack's findings with the labels that its present overrides call for.
+func labelOverridden(m *hosted.Member) hosted.Findings {
+	s := v1.RolloutStack{Findings: slices.Clone(m.Findings), FindingLayout: slices.Clone(m.FindingLayout)}
+	report.MarkOverridden(&s, m.Overridden)
+	return hosted.Findings{Lines: s.Findings, Layout: s.FindingLayout, Omitted: m.FindingsOmitted}
 }
 
 // SettleRuns updates the rollout after the pass has read its runs, locks and named checks.

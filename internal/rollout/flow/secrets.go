@@ -1,8 +1,6 @@
 package flow
 
 import (
-	"slices"
-
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -17,11 +15,8 @@ func (st *State) WithholdsSecrets() bool {
 // releaseSecrets lets the stacks that wait for sensitive variables start their plans, once
 // the pull request is approved or the repository stops withholding secrets.
 func (st *State) releaseSecrets() {
-	if st.WithholdsSecrets() {
-		return
-	}
-	for _, m := range slices.Concat(st.Rollout.Members, st.Rollout.DestroyPreview.Members) {
-		m.NeedsSecrets = false
+	if !st.WithholdsSecrets() {
+		st.Rollout.ReleaseSecrets()
 	}
 }
 

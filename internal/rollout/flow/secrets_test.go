@@ -34,13 +34,13 @@ func TestMayReadOtherState(t *testing.T) {
 		want                      bool
 	}{
 		{name: "its own state", hasState: true},
-		{name: "a new stack", member: hosted.Member{Added: true}},
-		{name: "a new stack inherits a state", member: hosted.Member{Added: true}, hasState: true, want: true},
+		{name: "a new stack", member: hosted.Member{ScanFacts: hosted.ScanFacts{Added: true}}},
+		{name: "a new stack inherits a state", member: hosted.Member{ScanFacts: hosted.ScanFacts{Added: true}}, hasState: true, want: true},
 		{name: "the server shares one", shared: true, want: true},
-		{name: "its code reads one", member: hosted.Member{SharesState: true}, want: true},
-		{name: "it takes another key's", member: hosted.Member{MovedFrom: "old"}, want: true},
-		{name: "it changes its backend", member: hosted.Member{LeavesState: true}, want: true},
-		{name: "it has a dependency", member: hosted.Member{Upstream: []run.Upstream{{Key: "net"}}}, want: true},
+		{name: "its code reads one", member: hosted.Member{ScanFacts: hosted.ScanFacts{SharesState: true}}, want: true},
+		{name: "it takes another key's", member: hosted.Member{Basis: hosted.Basis{MovedFrom: "old"}}, want: true},
+		{name: "it changes its backend", member: hosted.Member{ScanFacts: hosted.ScanFacts{LeavesState: true}}, want: true},
+		{name: "it has a dependency", member: hosted.Member{Preparation: hosted.Preparation{Upstream: []run.Upstream{{Key: "net"}}}}, want: true},
 		{name: "an unmerged apply may have read one", applied: true, want: true},
 	} {
 		st := setup{}.build()

@@ -5,10 +5,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -16,7 +14,7 @@ const forkHint = "review it and push it to a branch of this repository; if it af
 
 // RefuseFork returns a failed rollout for a pull request from a fork, which is not scanned until a maintainer asks for that.
 func (st *State) RefuseFork() *hosted.Rollout {
-	return &hosted.Rollout{Tip: st.FetchedTip, EnvBranch: st.EnvBranch, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: hosted.ForkMessage + "; " + forkHint}}
+	return &hosted.Rollout{Baseline: hosted.Baseline{Tip: st.FetchedTip, EnvBranch: st.EnvBranch}, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: hosted.ForkMessage + "; " + forkHint}}
 }
 
 // IsMergedIntoApplyBase reports whether the pull request has been merged into a branch from which stacks are applied.
@@ -105,17 +103,6 @@ func (st *State) MayHideRevert(next *hosted.Rollout) bool {
 		return false
 	}
 	return next.Commit == pr.Head && len(next.Members) > 0 && !isBehind(next)
-}
-
-// MarkBehind marks a member of next as behind if later commits have edited its own files or
-// deleted its stack. It clears the mark on all other members.
-func MarkBehind(next *hosted.Rollout, affected []*hosted.Member, removed []api.RemovedStack) {
-	for _, m := range next.Members {
-		changed := slices.ContainsFunc(affected, func(later *hosted.Member) bool {
-			return later.Key == m.Key && later.HasEditedInput()
-		})
-		m.Behind = changed || slices.ContainsFunc(removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.Key) })
-	}
 }
 
 // MayKeepCommit reports whether a merged pull request may keep the plans of its own commit, provided that the caller

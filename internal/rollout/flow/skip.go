@@ -70,9 +70,9 @@ func (st *State) noteEarlierSkips(r *hosted.Rollout) {
 		}
 		skipped := hosted.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
 		if r.Member(key) != nil {
-			r.Warnings = append(r.Warnings, skipped+"this plan includes those changes")
+			r.AddWarnings(skipped + "this plan includes those changes")
 		} else if slices.ContainsFunc(r.Members, reads) {
-			r.Warnings = append(r.Warnings, skipped+"its dependents are planned without those changes")
+			r.AddWarnings(skipped + "its dependents are planned without those changes")
 		}
 	}
 }

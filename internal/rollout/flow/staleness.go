@@ -28,13 +28,13 @@ const (
 
 // outdate marks the rollout r as stale, so that a new rollout replaces it. r may be nil.
 func outdate(r *hosted.Rollout, why cause) {
+	if r == nil {
+		return
+	}
 	if why != replaced {
-		ReleasePlans(r)
+		r.ReleasePlans()
 	}
-	if r != nil && !r.Stale {
-		r.Stale = true
-		r.StaleCause = string(why)
-	}
+	r.Outdate(string(why))
 }
 
 // outdateStack marks the rollout r as stale if it has a stack with the key, or if the key is allStacks. r may be nil.
@@ -60,7 +60,7 @@ func (st *State) checkBasis() {
 	settled := r.ListSettledReaders()
 	for _, m := range r.Members {
 		if m.Linked || slices.Contains(settled, m) {
-			m.LockedBy = 0
+			m.ObserveHolder(0)
 			continue
 		}
 		s := st.Stacks[m.Key]
@@ -71,7 +71,7 @@ func (st *State) checkBasis() {
 			unlocks = m.FormerUnlocks
 		}
 		unlocked := m.LockedBy != 0 || s.Unlocks != unlocks || aliases.countUnlocks(m) != m.AliasUnlocks
-		m.LockedBy = st.findHolder(aliases, m)
+		m.ObserveHolder(st.findHolder(aliases, m))
 		if r.SpareReader(m) {
 			continue
 		}

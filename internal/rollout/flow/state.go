@@ -98,7 +98,7 @@ func (st *State) queueReply(text string) { st.Published.queueReply(text) }
 // save.
 func (st *State) Settle() {
 	if r := st.Rollout; r != nil {
-		r.KeepOpen = r.Rules.AutoMerge != "" && st.Merge.Head != r.Head && !st.mayMergeWithoutApply()
+		r.ObserveMergeRequest(hosted.MergeRequest{Head: st.Merge.Head, OnApproval: st.mayMergeWithoutApply()})
 		r.Settle()
 	}
 	if st.Rollout != nil && st.Ledger != nil {

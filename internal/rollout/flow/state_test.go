@@ -33,7 +33,7 @@ type setup []func(*State)
 
 // build returns the state, after the steps that all cases of a test share.
 func (s setup) build(shared ...func(*State)) *State {
-	r := &hosted.Rollout{Head: "head", Rules: hosted.Rules{MaxParallel: 1}, Members: []*hosted.Member{newMember("db")}}
+	r := &hosted.Rollout{Head: "head", Baseline: hosted.Baseline{Rules: hosted.Rules{MaxParallel: 1}}, Members: []*hosted.Member{newMember("db")}}
 	r.Rollout = v1.Rollout{ID: "current", Kind: v1.RolloutPullRequest, Status: v1.RolloutPlanned, Commit: "head", PullRequest: &v1.PullRequest{Number: 1, Author: "ann"}}
 
 	st := &State{Rollout: r, Facts: Facts{Kind: r.Kind, Now: time.Unix(1e9, 0), Stacks: map[string]hosted.ServerStack{}}}

@@ -41,6 +41,29 @@ func (r *Rollout) SetCode(code approvalrule.Code, tip string) {
 	r.RuleFacts.Tip = tip
 }
 
+// ObserveNewDependent records the key of a stack that the base branch has made a dependent since the plans, or "".
+func (r *Rollout) ObserveNewDependent(key string) { r.RuleFacts.NewDependent = key }
+
+// ObserveBranchPushes records who has pushed to the pull request's branch, for the rules that name authors.
+func (r *Rollout) ObserveBranchPushes(pushers approvalrule.Pushers) { r.RuleFacts.Pushers = pushers }
+
+// ObserveRuleDecision records what the approval rules have decided. It is nil if no rule concerns the pull request.
+func (r *Rollout) ObserveRuleDecision(d *v1.RuleDecision) { r.ApprovalRule = d }
+
+// PrepareReplay keeps a replay of the approval rules from holding against a past rollout what its plans no longer tell.
+func (r *Rollout) PrepareReplay() {
+	for _, m := range r.Members {
+		switch o := m.Outline; {
+		case o == nil:
+		case o.Obstacle == approvalrule.NoPlan:
+			m.Outline = nil
+		case o.HiddenRead == approvalrule.Untraced: // earlier releases did not trace plans for hidden reads and edits
+			o.HiddenEdit = ""
+			o.HiddenRead = ""
+		}
+	}
+}
+
 // ListUnoutlined returns the stacks whose latest plan has not been summarised for the approval rules yet.
 func (members Members) ListUnoutlined() Members {
 	return slices.DeleteFunc(slices.Clone(members), func(m *Member) bool {

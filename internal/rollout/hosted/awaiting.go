@@ -58,3 +58,14 @@ func (r *Rollout) MergesUnchanged() bool {
 	hasWork := slices.ContainsFunc(r.Members, func(m *Member) bool { return !m.Is(api.StackUnchanged) || m.IsSkipped() })
 	return !hasWork && len(r.Members.ownMembers()) > 0
 }
+
+// A MergeRequest says what has asked for the automatic merge of a pull request.
+type MergeRequest struct {
+	Head       string // the head commit that is to be merged, or ""
+	OnApproval bool   // an approval is enough, because no stack has changes
+}
+
+// ObserveMergeRequest records whether the pull request stays open despite apply.auto_merge.
+func (r *Rollout) ObserveMergeRequest(q MergeRequest) {
+	r.KeepOpen = r.Rules.AutoMerge != "" && q.Head != r.Head && !q.OnApproval
+}

@@ -1,10 +1,6 @@
 package hosted
 
-import (
-	"reflect"
-
-	"github.com/assize-iac/assize/internal/run"
-)
+import "reflect"
 
 // A planBasis holds everything from a rollout's commits that its plans and policy results depend on.
 type planBasis struct {
@@ -13,17 +9,16 @@ type planBasis struct {
 	stacks                                     []stackBasis
 }
 
+// A stackBasis is a stack's [Basis], with the fields of its other parts that count too.
 type stackBasis struct {
-	key, linkedStack, takeover, movedFrom, environment string
-	unreadable, summaryOnly, renames                   bool
-	policies                                           []run.Policy
+	Basis
+	key, linkedStack, environment string
 }
 
 func (r *Rollout) basisOf(members []*Member) planBasis {
 	b := planBasis{commit: r.Commit, mergedWith: r.MergedWith, branch: r.EnvBranch.Name, hooks: r.Hooks, failure: r.Error, repair: r.Repair}
 	for _, m := range members {
-		s := stackBasis{key: m.Key, takeover: m.Takeover, movedFrom: m.MovedFrom, environment: m.Environment,
-			unreadable: m.Unreadable, summaryOnly: m.SummaryOnly, renames: m.Renames, policies: m.Policies}
+		s := stackBasis{Basis: m.Basis, key: m.Key, environment: m.Environment}
 		if m.Linked {
 			s.linkedStack = m.Stack
 		}
@@ -45,27 +40,10 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 		return false
 	}
 
-	r.Tip = next.Tip
+	r.Baseline = next.Baseline
 	r.BaseCommit = next.BaseCommit
-	r.Rules = next.Rules
-	r.EnvBranch = next.EnvBranch
-	r.Lowered = next.Lowered
-	r.Footprint = next.Footprint
-	r.HeadOnly = next.HeadOnly
-	r.Target = next.Target
 	for i, m := range next.Members {
-		members[i].Behind = m.Behind
-		members[i].Requires = m.Requires
-		members[i].Inherits = m.Inherits
-		members[i].Uninherited = m.Uninherited
-		members[i].HasHistory = m.HasHistory
-		members[i].AppliedFrom = m.AppliedFrom
-		members[i].NeedsSecrets = m.NeedsSecrets
-		members[i].KeepFor = m.KeepFor
-		members[i].Ties.SharesWith = m.Ties.SharesWith
-		members[i].Ties.StateSharers = m.Ties.StateSharers
-		members[i].SharesState = members[i].SharesState || m.SharesState
-		members[i].Added = members[i].Added || m.Added
+		members[i].rebase(m)
 	}
 	// The linked stacks have changed, so take the new warnings, which describe the merge's effect on those stacks.
 	if r.Links != next.Links {
@@ -74,4 +52,14 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 		r.Notices = next.Notices
 	}
 	return true
+}
+
+// rebase takes the requirements of next, and the other facts that follow the base branch.
+func (m *Member) rebase(next *Member) {
+	m.Requirements = next.Requirements
+	m.Behind = next.Behind
+	m.Ties.SharesWith = next.Ties.SharesWith
+	m.Ties.StateSharers = next.Ties.StateSharers
+	m.SharesState = m.SharesState || next.SharesState
+	m.Added = m.Added || next.Added
 }

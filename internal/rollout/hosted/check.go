@@ -2,6 +2,7 @@ package hosted
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -48,6 +49,32 @@ type Dependent struct {
 
 // DestroysAll reports whether the stack's plan destroys the whole stack, and not only some targets.
 func (m *Member) DestroysAll() bool { return m.Destroys() && !m.Targeted() }
+
+// ObserveDependent records what has been read of the state of one of the stack's dependents.
+func (m *Member) ObserveDependent(read Dependent) {
+	for i, d := range m.Ties.Dependents {
+		if d.Key == read.Key {
+			m.Ties.Dependents[i] = read
+		}
+	}
+}
+
+// ObserveKeepers records which other states hold the objects that the plans destroy. managers has the IDs of the
+// stacks that manage each object. keys has the keys of the repository's stacks by ID, or "" for a stack that is gone.
+func (r *Rollout) ObserveKeepers(managers map[string][]string, keys map[string]string) {
+	r.Keepers = map[string][]string{}
+	for _, object := range slices.Sorted(maps.Keys(managers)) {
+		for _, id := range managers[object] {
+			key, own := keys[id]
+			if !own { // show only the ID, because the repository's readers may not be allowed to see the stack's name
+				key = id
+			}
+			if m := r.Member(key); key != "" && (m == nil || m.Ties.Destroyed[object] == "") {
+				r.Keepers[key] = append(r.Keepers[key], object)
+			}
+		}
+	}
+}
 
 // listFacts returns the input of [rollout.Check] for an apply of the selected stacks, or of all stacks if selected is nil.
 func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {

@@ -18,8 +18,8 @@ func (members Members) totalCost() *api.Cost {
 // rollout's stacks, but every stack may list at least three resources.
 const unpricedMax = 500
 
-// SetCost finds the cost estimate in a stack's verdicts, and records it for the stack.
-func (r *Rollout) SetCost(m *Member, verdicts []api.Verdict) {
+// setCost finds the cost estimate in a stack's verdicts, and records it for the stack.
+func (r *Rollout) setCost(m *Member, verdicts []api.Verdict) {
 	m.Cost = nil
 	if found := api.CostOf(verdicts); found != nil {
 		cost := *found

@@ -44,8 +44,8 @@ func TestCutover(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			blue := &Member{RolloutStack: v1.RolloutStack{Key: "blue", Status: api.StackPlanned, Summary: &api.Summary{Destroy: 1}}}
-			dns := &Member{RolloutStack: v1.RolloutStack{Key: "dns", Status: api.StackPlanned}, FormerDependencies: []string{"blue"}}
-			r := &Rollout{Members: Members{blue, dns}, Selected: []string{"blue", "dns"}, Rules: Rules{MaxParallel: 2}}
+			dns := &Member{RolloutStack: v1.RolloutStack{Key: "dns", Status: api.StackPlanned}, ScanFacts: ScanFacts{FormerDependencies: []string{"blue"}}}
+			r := &Rollout{Members: Members{blue, dns}, Selected: []string{"blue", "dns"}, Baseline: Baseline{Rules: Rules{MaxParallel: 2}}}
 			tt.edit(r, blue, dns)
 
 			if _, apply := r.NextApplies(); !slices.Equal(Members(apply).Keys(), tt.starts) {

@@ -83,7 +83,7 @@ func (s scenario) runInCheckout(t *testing.T) (taken []string) {
 }
 
 func (s scenario) runInPullRequest() (taken []string) {
-	r := &Rollout{Rules: Rules{MaxParallel: 1, Replan: s.replan}}
+	r := &Rollout{Baseline: Baseline{Rules: Rules{MaxParallel: 1, Replan: s.replan}}}
 	for i, planned := range scenarioStacks() {
 		planned.Status = s.planned[i]
 		r.Members = append(r.Members, &Member{RolloutStack: planned})

@@ -15,7 +15,7 @@ import (
 
 // plannedRollout returns a pull request in which app depends on net, and dns stands alone.
 func plannedRollout() *Rollout {
-	r := &Rollout{Rules: Rules{MaxParallel: 6}}
+	r := &Rollout{Baseline: Baseline{Rules: Rules{MaxParallel: 6}}}
 	r.Kind, r.PullRequest = v1.RolloutPullRequest, &v1.PullRequest{Number: 1}
 	for _, s := range []v1.RolloutStack{{Key: "dns"}, {Key: "net"}, {Key: "app", Wave: 1, After: []string{"net"}}} {
 		s.Status = api.StackPlanned
@@ -340,17 +340,17 @@ func TestStackHasOneRefusalForOneCause(t *testing.T) {
 		want   string
 	}{
 		{name: "a failed run", member: Member{RolloutStack: failed}, want: "the last run failed"},
-		{name: "unreadable code", member: Member{RolloutStack: failed, Unreadable: true}, want: "has errors"},
-		{name: "a takeover", member: Member{RolloutStack: failed, Takeover: "other"}, want: "may not take over"},
+		{name: "unreadable code", member: Member{RolloutStack: failed, Basis: Basis{Unreadable: true}}, want: "has errors"},
+		{name: "a takeover", member: Member{RolloutStack: failed, Basis: Basis{Takeover: "other"}}, want: "may not take over"},
 		{name: "a policy", member: Member{RolloutStack: denied}, want: "policy denies"},
-		{name: "a check", member: Member{RolloutStack: denied, OnlyChecks: true}, want: "checks deny"},
-		{name: "a policy's error", member: Member{RolloutStack: denied, Unevaluated: true}, want: "has an error"},
-		{name: "the causes of an earlier denial", member: Member{RolloutStack: planned, Unevaluated: true, OnlyChecks: true}},
+		{name: "a check", member: Member{RolloutStack: denied, LastResult: LastResult{OnlyChecks: true}}, want: "checks deny"},
+		{name: "a policy's error", member: Member{RolloutStack: denied, LastResult: LastResult{Unevaluated: true}}, want: "has an error"},
+		{name: "the causes of an earlier denial", member: Member{RolloutStack: planned, LastResult: LastResult{Unevaluated: true, OnlyChecks: true}}},
 		{name: "destroying its own state", member: Member{RolloutStack: destroyed}},
-		{name: "destroying another stack's state", member: Member{RolloutStack: destroyed, MovedFrom: "old"}, want: "withdraw the destroy"},
-		{name: "changing another stack's state", member: Member{RolloutStack: planned, MovedFrom: "old"}, want: "give it its own state"},
-		{name: "a declared rename", member: Member{RolloutStack: planned, MovedFrom: "old", Renames: true}},
-		{name: "a rename with nothing to apply", member: Member{RolloutStack: unchanged, MovedFrom: "old"}},
+		{name: "destroying another stack's state", member: Member{RolloutStack: destroyed, Basis: Basis{MovedFrom: "old"}}, want: "withdraw the destroy"},
+		{name: "changing another stack's state", member: Member{RolloutStack: planned, Basis: Basis{MovedFrom: "old"}}, want: "give it its own state"},
+		{name: "a declared rename", member: Member{RolloutStack: planned, Basis: Basis{MovedFrom: "old", Renames: true}}},
+		{name: "a rename with nothing to apply", member: Member{RolloutStack: unchanged, Basis: Basis{MovedFrom: "old"}}},
 	} {
 		tc.member.Key = "db"
 		r := &Rollout{Members: []*Member{&tc.member}}
@@ -380,16 +380,16 @@ func TestLockRefusals(t *testing.T) {
 }
 
 func TestLocksOfAnUnselectedStack(t *testing.T) {
-	renamed := Member{MovedFrom: "old", LocksFormer: true, Unlocks: 1, FormerUnlocks: 2}
+	renamed := Member{Basis: Basis{MovedFrom: "old"}, Preparation: Preparation{LocksFormer: true}, UnlockCounts: UnlockCounts{Unlocks: 1, FormerUnlocks: 2}}
 	for _, tc := range []struct {
 		name   string
 		member Member
 		merged bool
 		want   map[string]int
 	}{
-		{name: "a free stack is locked", member: Member{Unlocks: 1}, want: map[string]int{"db": 1}},
-		{name: "an unreadable stack is not", member: Member{Unreadable: true}},
-		{name: "another repository's stack is not", member: Member{Takeover: "other"}},
+		{name: "a free stack is locked", member: Member{UnlockCounts: UnlockCounts{Unlocks: 1}}, want: map[string]int{"db": 1}},
+		{name: "an unreadable stack is not", member: Member{Basis: Basis{Unreadable: true}}},
+		{name: "another repository's stack is not", member: Member{Basis: Basis{Takeover: "other"}}},
 		{name: "a rename locks the former key", member: renamed, want: map[string]int{"old": 2}},
 		{name: "a merged rename locks the new key", member: renamed, merged: true, want: map[string]int{"db": 1}},
 	} {

@@ -41,10 +41,10 @@ func TestOtherKeys(t *testing.T) {
 		want          string
 	}{
 		{name: "a stack of the default branch has its own", defaultBranch: States{"db": db, "copy": db}},
-		{name: "a declared rename", member: Member{Renames: true, MovedFrom: "old"}, want: "old"},
-		{name: "a key is listed once", member: Member{Renames: true, MovedFrom: "old"}, defaultBranch: States{"old": db}, want: "old"},
-		{name: "the default branch precedes the server", member: Member{Added: true}, defaultBranch: States{"old": db}, want: "old"},
-		{name: "an added stack succeeds a deleted one", member: Member{Added: true}, want: "deleted"},
+		{name: "a declared rename", member: Member{Basis: Basis{Renames: true, MovedFrom: "old"}}, want: "old"},
+		{name: "a key is listed once", member: Member{Basis: Basis{Renames: true, MovedFrom: "old"}}, defaultBranch: States{"old": db}, want: "old"},
+		{name: "the default branch precedes the server", member: Member{ScanFacts: ScanFacts{Added: true}}, defaultBranch: States{"old": db}, want: "old"},
+		{name: "an added stack succeeds a deleted one", member: Member{ScanFacts: ScanFacts{Added: true}}, want: "deleted"},
 		{name: "an existing environment-only stack does not"},
 	} {
 		tc.member.Key, tc.member.State = "db", db

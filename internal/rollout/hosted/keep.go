@@ -29,6 +29,53 @@ func (r *Rollout) MayKeep(m *Member) bool {
 	return m.KeepFor > 0 && finished && reusable
 }
 
+// ReservePlans keeps the runs of the finished plans open when the rollout ends, so that the next rollout can reuse them.
+func (r *Rollout) ReservePlans() {
+	r.Reserved = nil
+	for _, m := range r.Members {
+		if r.MayKeep(m) {
+			r.Reserved = append(r.Reserved, m.Run)
+		}
+	}
+}
+
+// ReleasePlans gives up the reserved plans, and reports whether there were any. r may be nil.
+func (r *Rollout) ReleasePlans() bool {
+	if r == nil || len(r.Reserved) == 0 {
+		return false
+	}
+	r.Reserved = nil
+	return true
+}
+
+// TakeOverRuns makes a new rollout responsible for keeping or ending the runs that the previous rollout has reserved.
+func (r *Rollout) TakeOverRuns(previous *Rollout) { r.Previous = previous.ID }
+
+// ObservePreviousStops notes that the previous rollout's needless runs have been stopped. That rollout is forgotten once
+// none of its plans may still be reused.
+func (r *Rollout) ObservePreviousStops() {
+	if len(r.ListOffered()) == 0 {
+		r.Previous = ""
+	}
+}
+
+// OfferPlans offers each stack of the next rollout the plan that r has reserved for it, unless the stack is among
+// those that the push affects.
+func (r *Rollout) OfferPlans(next *Rollout, affected Members) {
+	for _, m := range next.Members {
+		was := r.Member(m.Key)
+		if was == nil || !slices.Contains(r.Reserved, was.Run) || affected.Find(m.Key) != nil {
+			continue
+		}
+		if m.Is(v1.StackPending) && m.Operation == nil && r.HasSameBasis(was, next, m) {
+			m.Offered = &OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: r.Commit}
+			if was.Kept != nil {
+				m.Offered.Commit = was.Kept.Commit
+			}
+		}
+	}
+}
+
 // HasFilesOf reports whether two rollouts plan the same commit or merge.
 func (r *Rollout) HasFilesOf(other *Rollout) bool {
 	return r.Commit == other.Commit && r.MergedWith == other.MergedWith

@@ -35,3 +35,11 @@ func (members Members) linkedOverrideAdvice() string {
 	}
 	return " A linked stack's soft-mandatory failure can be overridden only on its run after the merge."
 }
+
+// AddLinkedStack adds a linked stack to a new rollout. archive is the digest of the commit's files, which a rollout
+// without stacks of its own has not stored before.
+func (r *Rollout) AddLinkedStack(m *Member, archive string) {
+	r.Archive = archive
+	r.Members = append(r.Members, m)
+	slices.SortStableFunc(r.Members, func(a, b *Member) int { return a.Wave - b.Wave })
+}

@@ -12,9 +12,9 @@ import (
 )
 
 func withLinkedStack(status api.StackStatus) *hosted.Rollout {
-	return &hosted.Rollout{Rollout: v1.Rollout{Kind: v1.RolloutPullRequest, PullRequest: &v1.PullRequest{Number: 1}}, Rules: hosted.Rules{MaxParallel: 5, Replan: true},
+	return &hosted.Rollout{Rollout: v1.Rollout{Kind: v1.RolloutPullRequest, PullRequest: &v1.PullRequest{Number: 1}}, Baseline: hosted.Baseline{Rules: hosted.Rules{MaxParallel: 5, Replan: true}},
 		Members: []*hosted.Member{
-			{RolloutStack: v1.RolloutStack{Key: "net", Status: api.StackPlanned}, Replanned: true},
+			{RolloutStack: v1.RolloutStack{Key: "net", Status: api.StackPlanned}, CurrentRun: hosted.CurrentRun{Replanned: true}},
 			{RolloutStack: v1.RolloutStack{Key: "dns:prod", Status: status, Linked: true}},
 		}}
 }

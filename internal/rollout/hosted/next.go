@@ -2,7 +2,6 @@ package hosted
 
 import (
 	"slices"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -276,38 +275,3 @@ func (members Members) sharesState(m *Member, starting []*Member) bool {
 
 // IsReplan reports whether a stack's next plan is part of an apply.
 func (r *Rollout) IsReplan(m *Member) bool { return !m.Is(v1.StackPending) && r.Selected != nil }
-
-// StartPlan assigns a new run to a stack, and clears the results of the stack's previous run.
-func (r *Rollout) StartPlan(m *Member, id, url string, started time.Time) {
-	m.PlanStarted = started
-	m.Offered = nil
-	m.Kept = nil
-	m.Reviewed = m.Run
-	m.Replanned = r.IsReplan(m)
-	m.WasDeferred = m.Is(api.StackDeferred)
-	if m.WasDeferred {
-		m.Reviewed = ""
-	}
-	m.PlannedAt = r.Applies
-	m.Plans = m.Plans + 1
-
-	m.Run = id
-	m.RunURL = url
-	m.Status = v1.StackPlanning
-	m.Events = 0
-	m.RunBlockers = nil
-	m.Error = ""
-	m.Diagnostics = nil
-	m.DiagnosticsOmitted = 0
-	m.Apply = nil
-	m.Granted = false
-	m.Canceled = false
-	m.OnlySoft = false
-	m.SkipReason = ""
-	m.Cost = nil
-	m.Sections = nil
-	m.Within = nil
-	m.Spent = false
-	m.Spared = false
-	m.CancelledBy = ""
-}

@@ -27,6 +27,9 @@ func (r *Rollout) Warn(n problem.Notice) {
 	}
 }
 
+// AddWarnings adds warnings that no code looks for, and that every reader of the rollout may see.
+func (r *Rollout) AddWarnings(texts ...string) { r.Warnings = append(r.Warnings, texts...) }
+
 // Warns reports whether r has a warning with the code and subject.
 func (r *Rollout) Warns(code problem.NoticeCode, subject string) bool {
 	return slices.ContainsFunc(r.Notices, func(n problem.Notice) bool { return n.Code == code && n.Subject == subject })

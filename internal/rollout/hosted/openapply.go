@@ -40,3 +40,29 @@ func (m *Member) FailedInApply() bool {
 	granted := m.Granted || m.PartlyApplied || m.Apply != nil // older releases did not store Granted
 	return granted && m.Is(api.StackFailed)
 }
+
+// StartApply starts an apply of the selected stacks, which a user or else an approval rule has asked for.
+func (r *Rollout) StartApply(selected []string, requester, rule string) {
+	r.Selected = selected
+	r.AppliedBy = requester
+	r.AppliedByRule = rule
+}
+
+// TrackApply remembers the apply in progress until [Rollout.CloseApply], so that its end is reported.
+func (r *Rollout) TrackApply(a OpenApply) { r.OpenApply = &a }
+
+// HaltApply keeps the tracked apply from starting more stacks, and keeps the refusals for its closing comment.
+func (r *Rollout) HaltApply(refusals []problem.Notice) {
+	r.OpenApply.Stops = refusals
+	r.Selected = nil
+}
+
+// CloseApply notes that the tracked apply gets its closing comment, which reports the given stacks as failed.
+func (r *Rollout) CloseApply(failed Members) {
+	r.OpenApply = nil
+	r.Recorded = true
+	// The closing comment already gives the result, so no separate notification of the plans is needed.
+	if !r.Busy() || len(failed) > 0 {
+		r.AwaitsFirstPlans = false
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
@@ -14,6 +15,17 @@ func (m *Member) Destroys() bool { return m.Operation != nil && m.Operation.Dest
 
 // Targeted reports whether the stack's plan leaves out part of its configuration.
 func (m *Member) Targeted() bool { return m.Operation != nil && len(m.Operation.Targets) > 0 }
+
+// RequestOperation makes the stack's plans include an operation, unless that is empty.
+func (m *Member) RequestOperation(o api.Operation) {
+	if len(o.Parts()) > 0 {
+		m.Operation = &o
+	}
+}
+
+// CompleteOperation notes that the applied parts of the stack's operation have been deducted from the pending
+// requests, so that they are not deducted twice.
+func (m *Member) CompleteOperation() { m.OperationDone = true }
 
 // A DestroyPreview holds the plans that assize destroy would make for the stacks that a pull request deletes. Those
 // stacks are not members of the rollout, so that no apply can select them and no check waits for them.

@@ -135,6 +135,34 @@ func (members Members) listNeedingStatus() []string {
 	return members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
 }
 
+// AnswerRequest counts a user's request to approve or apply a branch's rollout, and records why it was refused, if it was.
+func (r *Rollout) AnswerRequest(refusals []problem.Notice) {
+	r.Requests++
+	r.Refusals = refusals
+}
+
+// RecheckRequest records why the apply that the last request has asked for can no longer go on. nil means that it can.
+func (r *Rollout) RecheckRequest(refusals []problem.Notice) { r.Refusals = refusals }
+
+// ApproversMax is the number of users of the server who can approve one rollout.
+const ApproversMax = 100
+
+// Approve answers the request of a user of the server to approve the current plans of a branch.
+func (r *Rollout) Approve(user v1.Approver) {
+	var out refusals
+	switch {
+	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == user.ID }):
+	case len(r.Approvers) >= ApproversMax:
+		out.add(LayerReview, "", "a rollout can have at most %d approvals", ApproversMax)
+	default:
+		r.Approvers = append(r.Approvers, user)
+	}
+	r.AnswerRequest(out)
+}
+
+// VoidApprovals drops the approvals that users of the server have given, because a plan has changed since.
+func (r *Rollout) VoidApprovals() { r.Approvers = nil }
+
 // serverApprovers returns the server's users who have approved the rollout, without the requester. The author
 // of a push is unknown, so one more person than the required approvals must take part. If a comment or a
 // shared token made the request, no approval counts, because the requester could be any of the approvers.

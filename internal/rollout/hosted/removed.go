@@ -88,3 +88,14 @@ func (r *Rollout) removalVerdict() string {
 func (r *Rollout) OnlyRemoves() bool {
 	return r.Kind == v1.RolloutPullRequest && len(r.Members) == 0 && len(r.ListAbandoned()) > 0
 }
+
+// SettleRemovals forgets the removed stacks that leave nothing behind, and retracts the warnings about them.
+func (r *Rollout) SettleRemovals(leavesNothing func(api.RemovedStack) bool) {
+	r.Removed = slices.DeleteFunc(r.Removed, func(gone api.RemovedStack) bool {
+		if !leavesNothing(gone) {
+			return false
+		}
+		r.Retract(stack.Moved, gone.Key)
+		return true
+	})
+}

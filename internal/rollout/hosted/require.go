@@ -47,6 +47,18 @@ func (rules Rules) BranchOf(key, defaultBranch string) string {
 	return ""
 }
 
+// A PlanConsent says which of the conditions for a first plan the head commit meets.
+type PlanConsent struct {
+	Approved  bool
+	Requested bool // a maintainer has commented assize plan
+}
+
+// AllowPlans lets the plans start that wait for the given consent. A consent lasts as long as the rollout.
+func (r *Rollout) AllowPlans(c PlanConsent) {
+	r.PlanApproved = r.PlanApproved || c.Approved
+	r.PlanRequested = r.PlanRequested || c.Requested
+}
+
 // Holds reports whether a stack's first plan waits for an approval or a comment.
 func (r *Rollout) Holds(m *Member) bool { return r.awaitsApproval(m) || r.awaitsComment(m) }
 

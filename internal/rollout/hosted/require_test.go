@@ -14,7 +14,7 @@ import (
 )
 
 func memberRequiring(key string, q require.Set) *Member {
-	return &Member{RolloutStack: v1.RolloutStack{Key: key}, Requires: q}
+	return &Member{RolloutStack: v1.RolloutStack{Key: key}, Requirements: Requirements{Requires: q}}
 }
 
 func TestMergeStatusRefusals(t *testing.T) {
@@ -44,7 +44,7 @@ func TestMergeStatusRefusals(t *testing.T) {
 		"glob of a named check": {q: require.Set{Checks: []string{"*scan"}}, want: "required checks have not finished: *scan"},
 		"not reported":          {q: require.Set{Checks: []string{"build"}}, want: "required checks have not finished: build"},
 	} {
-		r := &Rollout{Rules: Rules{OnMerge: c.onMerge}, Members: []*Member{memberRequiring("dev", require.Set{}), memberRequiring("prod", c.q)}}
+		r := &Rollout{Baseline: Baseline{Rules: Rules{OnMerge: c.onMerge}}, Members: []*Member{memberRequiring("dev", require.Set{}), memberRequiring("prod", c.q)}}
 		r.Checks = []v1.NamedCheck{{Key: "prod", Name: "lint", Status: "warn"}, {Key: "prod", Name: "test", Status: "fail"}}
 		var got []string
 		for _, refusal := range r.MergeStatusRefusals(status, nil) {
@@ -133,7 +133,7 @@ func TestHeldPlans(t *testing.T) {
 
 func TestOnMergeLeavesProtectionToTheForge(t *testing.T) {
 	for kind, want := range map[string]bool{v1.RolloutPullRequest: false, v1.RolloutPush: true} {
-		r := &Rollout{Rules: Rules{OnMerge: true}, Members: []*Member{memberRequiring("db", require.Set{Mergeable: true})}}
+		r := &Rollout{Baseline: Baseline{Rules: Rules{OnMerge: true}}, Members: []*Member{memberRequiring("db", require.Set{Mergeable: true})}}
 		r.Kind = kind
 		if got := r.NeedsMergeStatus(); got != want {
 			t.Errorf("%s: needs the status is %t", kind, got)

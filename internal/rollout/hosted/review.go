@@ -101,6 +101,23 @@ func Objectors(people require.People, reviews []forge.Review) (logins []string) 
 	return slices.DeleteFunc(rollout.Union(logins, nil), func(login string) bool { return !people.CanPush(login) })
 }
 
+// ObserveObjections records the reviewers whose request for changes still stands.
+func (r *Rollout) ObserveObjections(people require.People, reviews []forge.Review) {
+	r.ChangesRequestedBy = Objectors(people, reviews)
+}
+
+// ObserveCount records whose approvals do not count: those of the users who pushed, and those that do not cover every plan.
+func (r *Rollout) ObserveCount(pushers, voided []string) {
+	r.Pushers = pushers
+	r.Voided = voided
+}
+
+// ObserveReviewLayer records the refusals that the gate's review layer has for an apply of all stacks.
+func (r *Rollout) ObserveReviewLayer(refusals []problem.Notice) { r.Reviews = refusals }
+
+// ObserveNamedChecks records the named checks of the head commit.
+func (r *Rollout) ObserveNamedChecks(checks []v1.NamedCheck) { r.Checks = checks }
+
 // PullRequestRefusals begins the gate's review layer: the pull request must be in a state to be applied.
 func (r *Rollout) PullRequestRefusals(pr forge.PullRequest, defaultBranch string) []problem.Notice {
 	var out refusals

@@ -122,7 +122,7 @@ func TestPullRequestRefusals(t *testing.T) {
 		{name: "merged with on_merge", pr: forge.PullRequest{Base: "main", Merged: true}, onMerge: true},
 		{name: "closed with on_merge", pr: forge.PullRequest{Base: "main"}, onMerge: true, want: "closed"},
 	} {
-		r := &Rollout{Rules: Rules{OnMerge: tc.onMerge}, EnvBranch: EnvBranch{Name: tc.branch}}
+		r := &Rollout{Baseline: Baseline{Rules: Rules{OnMerge: tc.onMerge}, EnvBranch: EnvBranch{Name: tc.branch}}}
 		expectRefusal(t, tc.name, r.PullRequestRefusals(tc.pr, "main"), tc.want)
 	}
 }

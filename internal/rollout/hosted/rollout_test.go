@@ -14,7 +14,7 @@ func TestStacksWithOneStateApplyInTurn(t *testing.T) {
 	r := &Rollout{}
 	r.Rules.MaxParallel = 6
 	for _, m := range [][2]string{{"dev", "shared"}, {"prod", "shared"}, {"other", "own"}} {
-		r.Members = append(r.Members, &Member{RolloutStack: v1.RolloutStack{Key: m[0], Status: api.StackPlanned}, State: stack.State{Type: "s3", ID: m[1]}})
+		r.Members = append(r.Members, &Member{RolloutStack: v1.RolloutStack{Key: m[0], Status: api.StackPlanned}, ScanFacts: ScanFacts{State: stack.State{Type: "s3", ID: m[1]}}})
 		r.Selected = append(r.Selected, m[0])
 	}
 	for _, want := range []string{"dev other ", "", "prod "} {
@@ -65,7 +65,7 @@ func TestOutdatedEmptyPlanIsNotCalledAChange(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{v1.RolloutPullRequest, v1.RolloutPush} {
 		r := &Rollout{Applies: 1, Members: []*Member{
-			{RolloutStack: v1.RolloutStack{Key: "net", Status: api.StackApplied}, AppliedAt: 1},
+			{RolloutStack: v1.RolloutStack{Key: "net", Status: api.StackApplied}, History: History{AppliedAt: 1}},
 			{RolloutStack: v1.RolloutStack{Key: "app", Status: api.StackUnchanged, After: []string{"net"}}},
 		}}
 		r.Kind, r.PullRequest = kind, &v1.PullRequest{}

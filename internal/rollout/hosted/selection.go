@@ -18,6 +18,7 @@ const ForkMessage = "pull requests from forks are not planned, because a plan ru
 type Selection struct {
 	Commit    string
 	MergeWith string   // a commit of the base branch to merge with Commit before planning, or ""
+	HeadOnly  bool     // the base branch may not be merged; see [Baseline]
 	Trusted   string   // the commit that supplies settings and policies
 	Diff      bool     // select the stacks that differ between Commit and Trusted
 	Named     []string // keys or patterns of further stacks to select

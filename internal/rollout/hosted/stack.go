@@ -26,3 +26,22 @@ type RunProgress struct {
 	Events    int
 	Released  bool
 }
+
+// ObserveHolder records the other pull request or branch that the stack must wait for. 0 means none.
+func (m *Member) ObserveHolder(holder int) { m.LockedBy = holder }
+
+// ObserveOwnUnlock raises the unlock counts after the rollout's own pull request or branch has released the stack s,
+// which has the given key. Otherwise the unlock would look like another's, and would outdate the plans.
+func (r *Rollout) ObserveOwnUnlock(key string, s ServerStack) {
+	for _, m := range r.Members {
+		if s.State.ID != "" && s.State == m.State && s.Stack != m.Stack {
+			m.AliasUnlocks++
+		}
+		switch key {
+		case m.Key:
+			m.Unlocks = s.Unlocks
+		case m.MovedFrom:
+			m.FormerUnlocks = s.Unlocks
+		}
+	}
+}

@@ -84,6 +84,20 @@ func (r *Rollout) Encode() ([]byte, error) {
 	return json.Marshal(stored)
 }
 
+// CompleteDecoding adds to a decoded rollout the parts that the database stores beside it, and then calls [Rollout.DecodeLegacy].
+func (r *Rollout) CompleteDecoding(members Members, number int64) {
+	r.Members = members
+	r.Number = number
+	r.DecodeLegacy()
+}
+
+// WithoutMembers returns a shallow copy of r that has no stacks, as in a list of rollouts.
+func (r *Rollout) WithoutMembers() *Rollout {
+	copied := *r
+	copied.Members = nil
+	return &copied
+}
+
 // decodeRequirements gives each stack the requirements that older releases store once for the rollout.
 func (r *Rollout) decodeRequirements() {
 	root := r.Rules.Root

@@ -3,6 +3,7 @@ package hosted
 import (
 	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -74,7 +75,7 @@ func TestStoredFormKeepsEveryRequirement(t *testing.T) {
 		var want require.Set
 		reflect.ValueOf(&want).Elem().FieldByIndex(field.Index).Set(value)
 
-		r := &Rollout{Rules: Rules{Root: require.Set{Approvals: 1}}, Members: []*Member{memberRequiring("db", want)}}
+		r := &Rollout{Baseline: Baseline{Rules: Rules{Root: require.Set{Approvals: 1}}}, Members: []*Member{memberRequiring("db", want)}}
 		read := mustDecode[*Rollout](t, mustEncode(t, r))
 		read.DecodeLegacy()
 		if diff := cmp.Diff(want, read.Member("db").Requires); diff != "" {
@@ -96,7 +97,7 @@ func TestReleasedKeysAreWritten(t *testing.T) {
 	m := memberRequiring("db", newReleasedRequirements())
 	m.AppliedFrom, m.NeedsSecrets = "live", true
 	// Only the stack has four eyes, but the release reads them from the rules.
-	r := &Rollout{Rules: Rules{Root: require.Set{Approvals: 1, CodeOwner: true}}, Members: []*Member{m}}
+	r := &Rollout{Baseline: Baseline{Rules: Rules{Root: require.Set{Approvals: 1, CodeOwner: true}}}, Members: []*Member{m}}
 	expectKeys(t, mustDecode[any](t, mustEncode(t, r)), mustDecode[any](t, releasedRollout))
 
 	var c MergeConsent
@@ -125,5 +126,24 @@ func TestStoredRequirementsOfRulesAndStackCombine(t *testing.T) {
 func TestDamagedRequirementIsAnError(t *testing.T) {
 	if err := json.Unmarshal([]byte(`{"requires": {"approvals": "two"}}`), new(Member)); err == nil {
 		t.Error("it was read as no requirement")
+	}
+}
+
+// encoding/json silently drops the fields of two embedded structs that have the same name.
+func TestGroupsShareNoJSONName(t *testing.T) {
+	for _, whole := range []reflect.Type{reflect.TypeFor[Rollout](), reflect.TypeFor[Member]()} {
+		groups := map[string]string{}
+		for group := range whole.Fields() {
+			if !group.Anonymous {
+				continue
+			}
+			for field := range group.Type.Fields() {
+				name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+				if other := groups[name]; other != "" && name != "-" {
+					t.Errorf("%s and %s both store %q", other, group.Name, name)
+				}
+				groups[name] = group.Name
+			}
+		}
 	}
 }

@@ -57,7 +57,7 @@ func (m *mirror) changedCode(ctx context.Context, s hosted.Selection) (check.Cha
 
 // storeBase stores the files of the base branch, if a check may need them. If the base can never be archived, the
 // checks run without it, so that the pull request that repairs the base is not blocked.
-func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout) error {
+func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout, files *hosted.PlanFiles) error {
 	s := rd.request.Selection
 	if !s.Diff {
 		return nil
@@ -74,9 +74,9 @@ func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout) e
 		data, err = snapshot.Archive(ctx)
 	}
 	if err == nil {
-		r.BaseArchive, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
+		files.BaseArchive, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
 	} else if !control.Retryable(err) {
-		r.Warnings = append(r.Warnings, "checks cannot read the base branch, so every result counts: "+rd.DescribeFault(err))
+		r.AddWarnings("checks cannot read the base branch, so every result counts: " + rd.DescribeFault(err))
 		return nil
 	}
 	return err
@@ -84,10 +84,10 @@ func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout) e
 
 // storeFormerCode stores the base commit's version of the changed source files. A plan uses them to show the code edits
 // behind values that are unknown until the apply.
-func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *hosted.Rollout) error {
-	former, err := m.readFormerCode(ctx, rd.request.Selection, r.Changed)
+func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *hosted.Rollout, files *hosted.PlanFiles) error {
+	former, err := m.readFormerCode(ctx, rd.request.Selection, files.Changed)
 	if err != nil {
-		r.Warnings = append(r.Warnings, "the edits behind unknown values are not shown: "+rd.DescribeFault(err))
+		r.AddWarnings("the edits behind unknown values are not shown: " + rd.DescribeFault(err))
 		return ctx.Err()
 	}
 	if len(former) == 0 {
@@ -95,7 +95,7 @@ func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *hosted.Roll
 	}
 	data, err := json.Marshal(former)
 	if err == nil {
-		r.FormerCode, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
+		files.FormerCode, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
 	}
 	return err
 }
@@ -145,20 +145,20 @@ const unlistedChanges = "the changed files cannot be listed, and checks read all
 
 // checkWarnings warns about the changed files and ignore comments that have no effect on checks, and about the changed
 // files that may influence a check's result.
-func checkWarnings(base repo.Config, r *hosted.Rollout) []string {
+func checkWarnings(base repo.Config, members hosted.Members, files *hosted.PlanFiles) []string {
 	if base.Settings == nil || len(base.Settings.Checks) == 0 { // nil if the default branch is broken
 		return nil
 	}
-	if r.Ignores.Unknown {
-		return append(r.Ignores.Warnings(), unlistedChanges)
+	if files.Ignores.Unknown {
+		return append(files.Ignores.Warnings(), unlistedChanges)
 	}
 	var keys []stack.Key
-	for _, member := range r.Members {
+	for _, member := range members {
 		if key, err := stack.ParseKey(member.Key); err == nil { // a member with an invalid key has no run
 			keys = append(keys, key)
 		}
 	}
-	return append(base.CheckFileWarnings(slices.Collect(maps.Keys(r.Changed)), keys), r.Ignores.Warnings()...)
+	return append(base.CheckFileWarnings(slices.Collect(maps.Keys(files.Changed)), keys), files.Ignores.Warnings()...)
 }
 
 // readDirectories reads, in both commits, the directories that contain the given files. It returns the content of each

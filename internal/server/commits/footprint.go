@@ -4,7 +4,6 @@ import (
 	"path"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -17,8 +16,8 @@ func (r *selector) findFootprint(selected []stack.Key) *stack.Footprint {
 	if !r.Diff || r.out.ChangesGate || slices.ContainsFunc(changed, isGlobal) {
 		return nil
 	}
-	hasNewState := func(m *hosted.Member) bool { return m.Added || m.LeavesState || m.Unreadable }
-	if len(r.out.Removed) > 0 || slices.ContainsFunc(r.out.Members, hasNewState) {
+	hasNewState := func(m *draft) bool { return m.Added || m.LeavesState || m.Unreadable }
+	if len(r.out.Removed) > 0 || slices.ContainsFunc(r.drafts, hasNewState) {
 		return nil
 	}
 	return r.head.Graph.Footprint(changed, selected)

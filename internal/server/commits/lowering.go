@@ -23,7 +23,7 @@ import (
 
 // listOtherBranches returns placeholder members for the stacks that a pull request into the default branch affects, but
 // that an environment branch applies. This rollout does not plan them.
-func (r *selector) listOtherBranches() (members []*hosted.Member) {
+func (r *selector) listOtherBranches() (members []*draft) {
 	if !r.Open || r.EnvBranch.Name != "" {
 		return nil
 	}
@@ -33,7 +33,8 @@ func (r *selector) listOtherBranches() (members []*hosted.Member) {
 			// The stack also counts as unreadable if only the default branch cannot read its settings, because this
 			// pull request may be the one that repairs them.
 			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil
-			members = append(members, &hosted.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
+			members = append(members, &draft{RolloutStack: v1.RolloutStack{Key: key},
+				ScanFacts: hosted.ScanFacts{State: s.State, Added: true}, Basis: hosted.Basis{Unreadable: unreadable}})
 		}
 	}
 	return members
@@ -123,8 +124,8 @@ func (r *selector) noteNewRules() {
 		}
 		need := readRequirements(r.base.Config, k)
 		need.Owners = owners
-		if m := hosted.Members(r.out.Members).Find(key); m != nil {
-			need = m.Requires
+		if i := slices.IndexFunc(r.drafts, func(d *draft) bool { return d.Key == key }); i >= 0 {
+			need = r.drafts[i].Requires
 		}
 		note(key, need)
 	}

@@ -7,8 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 )
@@ -25,7 +23,7 @@ func (r *selector) addMoves(ctx context.Context) error {
 		return err
 	}
 
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		m.Moved, m.DroppedMoves = statemove.Select(m.Key, moves.Entries)
 		for _, e := range slices.Concat(m.Moved, m.DroppedMoves) {
 			source, destination := e.Sides()
@@ -47,7 +45,7 @@ func (r *selector) addMoves(ctx context.Context) error {
 // cannot write another stack's state if the server stores it.
 func isExternal(s stack.State) bool { return s.Type != "local" && s.Type != "remote" }
 
-func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *hosted.Member, e statemove.Entry, side statemove.Side) error {
+func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *draft, e statemove.Entry, side statemove.Side) error {
 	s, exists := findStack(r.head.Graph, side.Key)
 	// A deleted stack is looked up in the base commit only if the moved entry names objects. An entry that moves a
 	// whole state gives it to the stack's successor.
@@ -78,8 +76,8 @@ func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *hosted.Mem
 
 // addSuccessors finds the new stacks that take over the state of a stack that the change deletes or renames.
 func (r *selector) addSuccessors() error {
-	successors := map[string]*hosted.Member{}
-	for _, m := range r.out.Members {
+	successors := map[string]*draft{}
+	for _, m := range r.drafts {
 		k, _ := stack.ParseKey(m.Key)
 		for _, e := range m.Moved {
 			if _, existed := findStack(r.former.Graph, e.Source); !existed || !e.TakesFormerState() || e.Source == m.Key {
@@ -133,17 +131,10 @@ func findStack(g stack.Graph, key string) (stack.Stack, bool) {
 	return g.Stack(k)
 }
 
-func (r *selector) addPartner(m *hosted.Member, s stack.Stack) {
+func (r *selector) addPartner(m *draft, s stack.Stack) {
 	key := s.Key.String()
 	if partner := (KeyedState{key, s.State.Address()}); key != m.Key && !slices.Contains(r.out.Upstream[m.Key], partner) {
 		r.out.States[key] = partner.State
 		r.out.Upstream[m.Key] = append(r.out.Upstream[m.Key], partner)
 	}
-}
-
-// keepsPolicies reports whether a renamed stack has every mandatory policy and check of its former key.
-func keepsPolicies(former, own []run.Policy) bool {
-	return !slices.ContainsFunc(former, func(was run.Policy) bool {
-		return was.Enforcement != api.Advisory && !slices.ContainsFunc(own, func(p run.Policy) bool { return p.Name == was.Name && p.Enforcement == was.Enforcement })
-	})
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -103,7 +102,7 @@ func (r *selector) describeOtherBranches(others otherBranches) require.Lookup {
 
 // addSharersElsewhere records each of otherKeys as sharing the member's state, if the tip of that key's own environment
 // branch still has the stack.
-func (r *selector) addSharersElsewhere(m *hosted.Member, others otherBranches, otherKeys []string) {
+func (r *selector) addSharersElsewhere(m *draft, others otherBranches, otherKeys []string) {
 	for _, key := range otherKeys {
 		k, _ := stack.ParseKey(key)
 		if b := others[key]; b != nil && b.last[k].Commit == r.OtherTips[r.envBranchOf(key)] {

@@ -35,7 +35,7 @@ func (rd *reader) checkPolicyChange(ctx context.Context, r *hosted.Rollout, base
 	if last := rd.request.Last; last.IsLive() && last.HasFilesOf(r) && last.PolicyChange != nil {
 		// The last rollout checked the same files, and only the default branch has changed since, so its result is
 		// reused.
-		r.PolicyChange = last.PolicyChange
+		r.ObservePolicyChange(last.PolicyChange)
 		return nil
 	}
 	head, err := repo.Settings(headDir)
@@ -51,20 +51,21 @@ func (rd *reader) checkPolicyChange(ctx context.Context, r *hosted.Rollout, base
 	bounded, cancel := context.WithTimeout(ctx, policyCheckTime)
 	defer cancel()
 	checked, err := policyset.CheckRepository(bounded, rd.Policies, head, dirs)
-	r.PolicyChange = &v1.PolicyChange{Policies: checked.Policies, Tests: checked.Tests}
+	result := &v1.PolicyChange{Policies: checked.Policies, Tests: checked.Tests}
+	defer r.ObservePolicyChange(result)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case bounded.Err() != nil:
-		r.PolicyChange.Error = fmt.Sprintf("compiling and testing the policies took more than %v", policyCheckTime)
+		result.Error = fmt.Sprintf("compiling and testing the policies took more than %v", policyCheckTime)
 	case err != nil:
-		r.PolicyChange.Error = fmt.Sprintf("%.4000s", rd.DescribeFault(err))
+		result.Error = fmt.Sprintf("%.4000s", rd.DescribeFault(err))
 	case rd.request.PullRequest.Fork:
-		r.PolicyChange.Note = "Policies from a fork do not get to read recent plans."
+		result.Note = "Policies from a fork do not get to read recent plans."
 	case rd.repository.WithholdsSecrets: // recent plans are not evaluated, because a verdict can reveal their values
-		r.PolicyChange.Note = "Recent plans were not evaluated, because this repository withholds secrets from unreviewed code."
+		result.Note = "Recent plans were not evaluated, because this repository withholds secrets from unreviewed code."
 	case rd.request.Kind == v1.RolloutPullRequest:
-		replay := policyReplay{reader: rd, out: r.PolicyChange, base: base, head: head,
+		replay := policyReplay{reader: rd, out: result, base: base, head: head,
 			present: map[string][]run.Policy{}, proposed: map[string][]run.Policy{}}
 		return replay.replayRecent(ctx)
 	}

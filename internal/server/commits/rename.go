@@ -7,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -31,7 +30,7 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 
 // listRenamedKeys returns the former keys whose state a new stack may take over. If the state address of the new stack
 // or of a removed stack is unknown, that removed stack is a candidate.
-func (r *selector) listRenamedKeys(m *hosted.Member) (keys []string) {
+func (r *selector) listRenamedKeys(m *draft) (keys []string) {
 	s, _ := findStack(r.head.Graph, m.Key)
 	if from := cmp.Or(r.out.Renamed[m.Key], r.renamedFrom(s)); from != "" {
 		return []string{from}
@@ -50,7 +49,7 @@ func (r *selector) listRenamedKeys(m *hosted.Member) (keys []string) {
 
 // noteMove warns if a change points a stack at another state and leaves the old state behind, or if a moved stack loses
 // the policies of its old directory. Stacks with local state are checked separately.
-func (r *selector) noteMove(m *hosted.Member, s stack.Stack) {
+func (r *selector) noteMove(m *draft, s stack.Stack) {
 	// Lost policies are checked here too, because Git may not recognise the stack's move as a rename.
 	if from, err := stack.ParseKey(m.MovedFrom); err == nil && m.MovedFrom != "" {
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)

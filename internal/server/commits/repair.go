@@ -76,12 +76,7 @@ func (rd *reader) acceptRepair(r *hosted.Rollout, found Result, broken error) er
 	if found.NoRepair != "" {
 		return needsRepair(broken, "; this one "+found.NoRepair)
 	}
-	r.Repair = true
-	r.Members = nil
-	r.Removed = nil
-	r.Notices = nil
-	r.Warnings = []string{"this repairs an error " + rd.describeMessage(broken),
-		"no stack is planned for a repair; if it changes a stack's settings, plan that stack after the merge"}
+	r.AcceptRepair(rd.describeMessage(broken))
 	return nil
 }
 

@@ -44,11 +44,11 @@ func (r *selector) addSettings(ctx context.Context) error {
 	otherKeys := map[string][]string{}
 	retired := map[string][]string{}
 	var keys []string
-	members := slices.Concat(r.out.Members, r.listOtherBranches())
+	members := slices.Concat(r.drafts, r.listOtherBranches())
 	for _, m := range members {
-		otherKeys[m.Key] = append(r.listRenamedKeys(m), m.OtherKeys(onDefault, r.States)...)
+		otherKeys[m.Key] = append(r.listRenamedKeys(m), m.newMember().OtherKeys(onDefault, r.States)...)
 		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
-		retired[m.Key] = m.RetiredKeys(onDefault, r.States)
+		retired[m.Key] = m.newMember().RetiredKeys(onDefault, r.States)
 		keys = append(keys, retired[m.Key]...)
 	}
 	untraceable, err := r.listUntraceable(ctx)
@@ -104,7 +104,7 @@ func indexStates(r *repo.Repository) hosted.States {
 }
 
 // addPlanSettings gives a member its settings other than the requirements.
-func (r *selector) addPlanSettings(m *hosted.Member, defaultBranch *branchSettings, otherKeys []string) error {
+func (r *selector) addPlanSettings(m *draft, defaultBranch *branchSettings, otherKeys []string) error {
 	k, _ := stack.ParseKey(m.Key) // defaultBranch.declared reports an invalid key
 	trusted, errBase := defaultBranch.declared(m.Key)
 	own, errHead := r.head.Config.Declared(k)
@@ -160,17 +160,17 @@ func (rd *reader) addPolicies(ctx context.Context, r *hosted.Rollout, base repo.
 		if err != nil {
 			return err
 		}
-		m.CheckSecrets = base.CheckSecrets()
-		if m.Policies, err = rd.policiesOf(ctx, base, k, bundles); err != nil {
+		own, err := rd.policiesOf(ctx, base, k, bundles)
+		if err != nil {
 			return onDefaultBranch(err)
 		}
+		var former []run.Policy
 		if from, _ := stack.ParseKey(m.MovedFrom); m.Renames {
-			former, err := rd.policiesOf(ctx, base, from, bundles)
-			if err != nil {
+			if former, err = rd.policiesOf(ctx, base, from, bundles); err != nil {
 				return onDefaultBranch(err)
 			}
-			m.Renames = keepsPolicies(former, m.Policies)
 		}
+		m.AssignPolicies(own, former, base.CheckSecrets())
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	if err != nil {
 		return err
 	}
-	r.Rules = rulesOf(m.base.Settings)
+	r.ObserveRules(rulesOf(m.base.Settings))
 	snapshot, missing, err := rd.fetchSnapshot(ctx, m, s.Commit)
 	if err := cmp.Or(err, missing); err != nil {
 		return err
@@ -63,7 +63,9 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 		return err
 	}
 	hooks, brokenHooks := m.trustedHooks()
-	archive := rd.startArchive(ctx, r, snapshot, hooks)
+	files := new(r.PlanFiles)
+	defer func() { r.ObserveStoredFiles(*files) }() // also after an error, so that the next rollout can reuse the archive
+	archive := rd.startArchive(ctx, r, files, snapshot, hooks)
 	q := scanRequest{Selection: s, HeadDir: head.Dir(), Skipped: snapshot.Skipped, Tip: cmp.Or(s.EnvBranch.Tip, rd.request.Tip), DefaultBranch: rd.request.DefaultBranch,
 		Open: rd.request.PullRequest.Open, Drift: rd.request.Kind == v1.RolloutDrift, Applied: rd.request.Applied, Skip: rd.request.Skip, Claims: rd.request.Claims, Repair: broken != nil}
 	if q.BranchDir, err = rd.checkoutEnvBranch(ctx, m, s.EnvBranch); err != nil {
@@ -76,15 +78,8 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	if len(found.MissingBranches) > 0 {
 		return err
 	}
-	r.Warnings = append(found.Warnings, hookWarnings(hooks, head.Dir())...)
-	r.Removed = found.Removed
-	r.Members = found.Members
-	r.Notices = found.Notices
-	r.Replaced = found.Replaced
-	r.Lowered = found.Lowered
-	r.Footprint = found.Footprint
-	r.Diagnostics = found.Report.Diagnostics
-	r.DiagnosticsOmitted = found.Report.Omitted
+	r.ObserveScan(found.ScanResult)
+	r.AddWarnings(hookWarnings(hooks, head.Dir())...)
 	if found.Graph != nil {
 		if saveErr := rd.Store.SaveCommitGraph(ctx, rd.repository.ID, r.Commit, *found.Graph); saveErr != nil {
 			err = saveErr
@@ -100,8 +95,8 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	case len(r.Members) > 0 && brokenHooks != nil:
 		return brokenHooks
 	case len(r.Members) > 0:
-		r.Changed, r.Ignores = m.changedCode(ctx, s)
-		if broken, err = rd.prepareRuns(ctx, m, r, found, archive); err != nil {
+		files.Changed, files.Ignores = m.changedCode(ctx, s)
+		if broken, err = rd.prepareRuns(ctx, m, r, files, found, archive); err != nil {
 			return err
 		}
 		if err := rd.addSharersByVariables(ctx, m, q, r, found.Unlocated); err != nil {
@@ -121,15 +116,15 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 
 // startArchive returns a function that creates the commit's archive once. It also calls that function in the
 // background, unless the last rollout's archive can be reused.
-func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, snapshot *git.Snapshot, hooks *git.Overlay) func() ([]byte, error) {
+func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, files *hosted.PlanFiles, snapshot *git.Snapshot, hooks *git.Overlay) func() ([]byte, error) {
 	if hooks != nil {
-		r.Hooks = rollout.ShortDigest(hooks.Entries)
+		files.Hooks = rollout.ShortDigest(hooks.Entries)
 	}
 	archive := sync.OnceValues(func() ([]byte, error) { return snapshot.ArchiveWith(ctx, hooks) })
 	last := rd.request.Last
-	sameFiles := last != nil && last.HasFilesOf(r) && last.Hooks == r.Hooks
+	sameFiles := last != nil && last.HasFilesOf(r) && last.Hooks == files.Hooks
 	if sameFiles && last.FullArchive {
-		r.Archive = last.Archive
+		files.Archive = last.Archive
 	} else {
 		go archive() // creates the archive while the commit is scanned
 	}
@@ -138,9 +133,9 @@ func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, snapshot 
 
 // prepareRuns gives each stack of the rollout its stack on the server, its policies and the commit's archive. If a
 // policy of the default branch cannot be used, broken says why.
-func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout, found Result, archive func() ([]byte, error)) (broken, err error) {
+func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout, files *hosted.PlanFiles, found Result, archive func() ([]byte, error)) (broken, err error) {
 	trusted := widenPolicies(m.base, found)
-	r.Warnings = append(r.Warnings, checkWarnings(trusted, r)...)
+	r.AddWarnings(checkWarnings(trusted, r.Members, files)...)
 	// The default branch's policies or checks may be among the files that its checkout lacks.
 	if m.baseMissing != nil && len(m.base.Settings.Policies)+len(m.base.Settings.Checks) > 0 {
 		return nil, m.baseMissing
@@ -153,17 +148,17 @@ func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout,
 		return err, nil
 	}
 	if err == nil {
-		err = rd.storeBase(ctx, m, r)
+		err = rd.storeBase(ctx, m, r, files)
 	}
 	if err == nil {
-		err = rd.storeFormerCode(ctx, m, r)
+		err = rd.storeFormerCode(ctx, m, r, files)
 	}
-	if err != nil || r.Archive != "" {
+	if err != nil || files.Archive != "" {
 		return nil, err
 	}
 	data, err := archive()
 	if err == nil {
-		r.Archive, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
+		files.Archive, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
 	}
 	return nil, err
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/confine"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // ScanWork is the name under which a binary registers [Scan] with [confine.Child].
@@ -56,21 +55,15 @@ type scanRequest struct {
 // A Result is the outcome of scanning a commit. If Error is set, it holds what the scan had found until then. Most maps
 // are by stack key.
 type Result struct {
+	hosted.ScanResult
+
 	Graph     *api.Graph
-	Warnings  []string
-	Notices   []problem.Notice // as in [hosted.Rollout]
-	Removed   []api.RemovedStack
-	Replaced  []string               // as in [hosted.Rollout]
-	Lowered   map[string]require.Set // what the merge needs for each stack whose requirements the change lowers
-	Footprint *stack.Footprint
-	Members   []*hosted.Member
 	States    map[string]stack.State // the state address of each stack key that needs a stack on the server
 	Upstream  map[string][]KeyedState
 	Unlocated []string          // all stacks whose state the repository's files do not identify
 	Renamed   map[string]string // the former key of each renamed stack with local state
 	Widened   map[string]string // the corrected form of each policy pattern of the default branch that misses stacks
 	Extended  map[int][]string  // additional stack patterns for the default branch's policies, by the policy's index
-	Report    diagnostic.Report // the problems of an incomplete scan
 	Error     *problem.Error
 
 	ExtendedChecks map[string][]string // additional stack patterns for the default branch's checks, by the check's name
@@ -118,13 +111,14 @@ func Scan() confine.Handler {
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
 			out: Result{States: map[string]stack.State{}, Upstream: map[string][]KeyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
-				Lowered: map[string]require.Set{}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
+				ScanResult: hosted.ScanResult{Lowered: map[string]require.Set{}}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}
 		if err := scan(r); err != nil {
 			r.out.Error = portableError(err)
 		}
+		r.out.Members = r.listMembers()
 		r.dropClaimedResults()
 		response, err := json.Marshal(r.out)
 		return response, err == nil

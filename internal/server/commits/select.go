@@ -22,6 +22,7 @@ import (
 type selector struct {
 	scanRequest
 	out        Result
+	drafts     []*draft // the selected stacks, which become out.Members
 	base, head *repo.Repository
 	former     *repo.Repository // the stacks before the change: base, or the environment branch
 	behind     []stack.Key
@@ -74,7 +75,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if err := r.addSuccessors(); err != nil {
 		return err
 	}
-	if err := hosted.CheckApplied(r.Applied, r.States, r.out.Members); err != nil && r.Open {
+	if err := hosted.CheckApplied(r.Applied, r.States, r.listMembers()); err != nil && r.Open {
 		return err
 	}
 	r.addTies()
@@ -235,7 +236,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 	for wave, inWave := range stack.Waves(g, keys) {
 		for _, k := range inWave {
 			s, _ := g.Stack(k)
-			m := &hosted.Member{State: s.State, Unit: s.Unit, RolloutStack: v1.RolloutStack{
+			m := &draft{ScanFacts: hosted.ScanFacts{State: s.State, Unit: s.Unit}, RolloutStack: v1.RolloutStack{
 				Key: k.String(), Wave: wave, Status: v1.StackPending, After: r.nearestDependencies(edges, k.String())}}
 			r.failUnreadable(m, k, hosted.ReportBytes(len(keys)))
 			if !m.Unreadable {
@@ -263,7 +264,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 					m.Reads = append(m.Reads, key)
 				}
 			}
-			r.out.Members = append(r.out.Members, m)
+			r.drafts = append(r.drafts, m)
 		}
 	}
 	r.addOrder(edges)
@@ -277,7 +278,7 @@ func (r *selector) addOrder(edges map[string][]api.Edge) {
 			edges[k.String()] = append(edges[k.String()], api.Edge{To: earlier})
 		}
 	}
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		m.Follows = slices.DeleteFunc(r.nearestDependencies(edges, m.Key), func(key string) bool { return slices.Contains(m.After, key) })
 	}
 }
@@ -301,7 +302,7 @@ func passedUpstreams(g stack.Graph, s stack.Stack) map[string]bool {
 }
 
 // describeMove records the other key whose state a stack takes over.
-func (r *selector) describeMove(m *hosted.Member, s stack.Stack) {
+func (r *selector) describeMove(m *draft, s stack.Stack) {
 	if from := r.renamedFrom(s); from != "" {
 		r.out.Renamed[m.Key] = from
 	}

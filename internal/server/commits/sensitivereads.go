@@ -19,7 +19,7 @@ const sensitiveReadsMax = 200
 // terraform_remote_state does not keep them marked as sensitive.
 func (r *selector) addSensitiveReads() {
 	byDirectory := map[string][]string{}
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		var names []string
 		for _, upstream := range r.out.Upstream[m.Key] {
 			k, err := stack.ParseKey(upstream.Key)
@@ -40,13 +40,13 @@ func (r *selector) addSensitiveReads() {
 // commits, because the unit's state may still hold those secrets.
 func (r *selector) addFormerInputs(ctx context.Context) {
 	var dirs []string
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		if m.Unit != "" {
 			dirs = append(dirs, path.Dir(m.Unit))
 		}
 	}
 	inputs := r.head.FormerSecretInputs(ctx, rollout.Union(dirs, nil))
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		dir, _, _ := strings.Cut(m.Key, ":")
 		m.FormerInputs = inputs[dir]
 	}

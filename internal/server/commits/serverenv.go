@@ -3,6 +3,7 @@ package commits
 import (
 	"context"
 	"crypto/rand"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,16 +29,10 @@ func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRe
 	}
 
 	found, err := rd.scanRepository(ctx, m, q)
-	for _, located := range found.Members {
-		member := r.Member(located.Key)
-		if member == nil {
-			continue
-		}
-		member.Ties.StateSharers = rollout.Union(member.Ties.StateSharers, located.Ties.StateSharers)
-		// Without the variables, all stacks with an empty pg or kubernetes backend seem to have the same address, so
-		// the first scan's MovedFrom may be wrong.
-		if from := member.MovedFrom; q.External.Env[from] != nil && !slices.Contains(member.Ties.StateSharers, from) {
-			member.MovedFrom = located.MovedFrom
+	located := slices.Collect(maps.Keys(q.External.Env))
+	for _, rescanned := range found.Members {
+		if member := r.Member(rescanned.Key); member != nil {
+			member.ObserveRescan(rescanned, located)
 		}
 	}
 	return err

@@ -20,7 +20,7 @@ func (r *selector) hasCommittedState(s stack.State) bool {
 // noteCommittedStates warns about local states in Git, which the server never updates.
 func (r *selector) noteCommittedStates() {
 	var files []string
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		if name := hosted.StateFile(m.State); r.hasCommittedState(m.State) {
 			files = append(files, name)
 			m.CommitsState = r.Open && r.head.Changed(name)

@@ -15,11 +15,11 @@ import (
 // addTies gives each member its import blocks, its dependents, its former dependencies, and the stacks that have its state.
 func (r *selector) addTies() {
 	g := r.head.Graph
-	members := map[string]*hosted.Member{}
+	members := map[string]*draft{}
 	unreadable := r.head.ListUnreadableSettings()
 	// No directories are passed as unreadable, because the graph has a placeholder for each unreadable stack.
 	former := g.FormerDependencies(r.former.Graph, r.head.FormerDirs, nil)
-	for _, m := range r.out.Members {
+	for _, m := range r.drafts {
 		members[m.Key] = m
 		m.FormerDependencies = former[m.Key]
 		m.Ties.UnreadableSettings = unreadable
@@ -56,7 +56,7 @@ func isUnlocated(s stack.Stack) bool {
 // sharersOnServer returns the keys of the sharers that would still share the state of stack k on the server. It omits
 // the other instances of a directory with the local backend, because the server keeps a separate state for each
 // instance.
-func sharersOnServer(m *hosted.Member, k stack.Key, sharers []stack.Key) (keys []string) {
+func sharersOnServer(m *draft, k stack.Key, sharers []stack.Key) (keys []string) {
 	for _, other := range sharers {
 		if hosted.StateFile(m.State) == "" || other.Path != k.Path {
 			keys = append(keys, other.String())

@@ -6,7 +6,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
@@ -47,7 +46,7 @@ func (r *selector) selectUnreadable() {
 
 // failUnreadable fails a stack, without a run, if the scan found errors in it. The graph
 // may lack its dependencies, so its plan could not be ordered even if the tool accepted it.
-func (r *selector) failUnreadable(m *hosted.Member, k stack.Key, reportBytes int) {
+func (r *selector) failUnreadable(m *draft, k stack.Key, reportBytes int) {
 	problems, unreadable := r.head.Unreadable(k.Path)
 	if !unreadable {
 		return

@@ -269,8 +269,8 @@ func (c *Control) RunAttempts(ctx context.Context, who identity.Principal, id st
 }
 
 func describeMembership(m *run.Membership) *attempt.Repository {
-	r := &attempt.Repository{Key: m.Key, Mode: m.Mode, Branch: m.Branch, SensitiveReads: m.SensitiveReads, FormerInputs: m.FormerInputs,
-		Moved: m.Moved, PastMoves: m.PastMoves, Locations: m.Locations, LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
+	r := &attempt.Repository{Key: m.Key, Mode: m.Mode, Branch: m.Branch, PastMoves: m.PastMoves, StackInputs: m.StackInputs,
+		LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
 	for _, u := range m.Upstream {
 		if u.Path != "" {
 			r.LocalStacks[u.Key] = u.Name

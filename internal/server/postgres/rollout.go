@@ -29,10 +29,12 @@ const sqlRollout = `
 
 func scanRollout(row pgx.Row) (*hosted.Rollout, error) {
 	r := &hosted.Rollout{}
-	if err := row.Scan(r, &r.Members, &r.Number); err != nil {
+	var members hosted.Members
+	var number int64
+	if err := row.Scan(r, &members, &number); err != nil {
 		return nil, err
 	}
-	r.DecodeLegacy()
+	r.CompleteDecoding(members, number)
 	return r, nil
 }
 

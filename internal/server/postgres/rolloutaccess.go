@@ -128,9 +128,11 @@ func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repo
 			continue
 		}
 
-		if err := v.tx.QueryRow(ctx, sqlMemberStacks, pgx.NamedArgs{"id": r.ID}).Scan(&r.Members); err != nil {
+		var members hosted.Members
+		if err := v.tx.QueryRow(ctx, sqlMemberStacks, pgx.NamedArgs{"id": r.ID}).Scan(&members); err != nil {
 			return nil, err
 		}
+		r.CompleteDecoding(members, r.Number)
 		hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
 		if err != nil {
 			return nil, err
@@ -139,9 +141,7 @@ func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repo
 			return nil, err
 		}
 
-		r.DecodeLegacy()
-		r.Members = nil
-		docs[i] = r.HideStacks(hidden).Document
+		docs[i] = r.WithoutMembers().HideStacks(hidden).Document
 	}
 	return docs, nil
 }

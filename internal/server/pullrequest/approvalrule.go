@@ -31,7 +31,9 @@ func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []set
 		return nil, users.Err()
 	}
 	if r.RuleFacts.Tip != p.state.PushedTip() {
-		if r.RuleFacts.NewDependent, err = p.findNewDependent(ctx, r); err != nil {
+		dependent, err := p.findNewDependent(ctx, r)
+		r.ObserveNewDependent(dependent)
+		if err != nil {
 			return nil, err
 		}
 		if err := p.readCode(ctx, r, p.state.PushedTip()); err != nil {
@@ -40,7 +42,9 @@ func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []set
 	}
 	namesAuthors := slices.ContainsFunc(rules, func(rule settings.ApprovalRule) bool { return !approvalrule.AllowsAnyAuthor(rule) })
 	if namesAuthors && !r.RuleFacts.Pushers.Complete {
-		if r.RuleFacts.Pushers, err = p.readPushers(ctx); err != nil {
+		pushers, err := p.readPushers(ctx)
+		r.ObserveBranchPushes(pushers)
+		if err != nil {
 			return nil, err
 		}
 	}

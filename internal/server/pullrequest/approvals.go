@@ -3,7 +3,6 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"maps"
 	"path"
 	"slices"
 
@@ -56,8 +55,7 @@ func (p *pass) compareApprovedPlans(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			m.Within = maps.Collect(maps.All(m.Within))
-			m.Within[earlier] = within
+			m.ObserveCoverage(map[string]bool{earlier: within})
 		}
 	}
 	return nil

@@ -101,7 +101,9 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	if err != nil {
 		return err
 	}
-	p.state.KeepDriftIssues(next)
+	if p.state.Rollout != nil {
+		next.InheritDriftIssues(p.state.Rollout)
+	}
 	if _, err := p.retireRollout(ctx, v1.RolloutSuperseded); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func (p *pass) addDestroyPreview(ctx context.Context, next *hosted.Rollout) erro
 func (p *planReader) observeDestroyPreview(ctx context.Context, runs []hosted.RunProgress) error {
 	for _, m := range p.state.SelectChangedPreviews(runs) {
 		x, err := p.Control.Run(ctx, postgres.Server(), m.Run)
-		if err == nil && flow.HasNewPlan(m, &x.Remote) {
+		if err == nil && m.HasNewPlan(&x.Remote) {
 			err = p.storePreview(ctx, m, x)
 		}
 		if err != nil {
@@ -52,6 +52,5 @@ func (p *planReader) storePreview(ctx context.Context, m *hosted.Member, x *post
 
 	preview := p.state.Rollout.DestroyPreview.AsRollout()
 	defer trimDiffs(preview)
-	m.Summary = &x.Warrant.Summary
-	return p.storeReview(ctx, preview, m, planned, verdicts)
+	return p.storeReview(ctx, preview, m, x, planned, verdicts)
 }

@@ -15,7 +15,7 @@ func (p *pass) offerPlans(ctx context.Context, next *hosted.Rollout) error {
 	if last == nil || len(last.Reserved) == 0 {
 		return nil
 	}
-	next.Previous = last.ID
+	next.TakeOverRuns(last)
 
 	// After a force push, this replica may be unable to fetch the earlier commit. If the commits cannot be compared, no
 	// plan is reused and the stacks are planned again.

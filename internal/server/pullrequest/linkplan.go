@@ -3,7 +3,6 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
@@ -29,7 +28,6 @@ func (p *pass) linksDigest() string {
 // addLinkedStacks adds a speculative plan for each linked stack that an open pull request
 // triggers (docs/reference/vcs.md#pull-requests).
 func (p *pass) addLinkedStacks(ctx context.Context, r *hosted.Rollout) error {
-	r.Links = p.linksDigest()
 	if !p.state.PullRequest.Open || r.Error != "" || r.Repair {
 		return nil
 	}
@@ -96,6 +94,7 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *hosted.Rollout, links []
 	if err != nil {
 		return err
 	}
+	full := r.Archive
 	bare := "" // the archive without submodules
 	for i, l := range links {
 		archive := ""
@@ -104,12 +103,11 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *hosted.Rollout, links []
 				return err
 			}
 			archive = bare
-		} else if err := p.storeArchiveOnce(ctx, planned, l.Spec, &r.Archive); err != nil {
+		} else if err := p.storeArchiveOnce(ctx, planned, l.Spec, &full); err != nil {
 			return err
 		}
-		r.Members = append(r.Members, l.NewMember(declared[i], archive))
+		r.AddLinkedStack(l.NewMember(declared[i], archive), full)
 	}
-	slices.SortStableFunc(r.Members, func(a, b *hosted.Member) int { return a.Wave - b.Wave })
 	return nil
 }
 

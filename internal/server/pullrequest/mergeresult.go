@@ -24,11 +24,8 @@ func (p *pass) resolveHead(ctx context.Context) (*hosted.Rollout, error) {
 		return nil, err
 	}
 	if rules.UpToDate || !p.state.HasApplyBase() {
-		next, err := p.resolveRollout(ctx, s)
-		if err == nil {
-			next.HeadOnly = true
-		}
-		return next, err
+		s.HeadOnly = true
+		return p.resolveRollout(ctx, s)
 	}
 
 	if p.state.MayKeepMerge() && p.bringsSameChange(ctx) {
@@ -71,31 +68,38 @@ func (p *pass) mergeEach(ctx context.Context, commits ...string) (merged []strin
 	return merged, nil
 }
 
-// mergeBase returns the commit to plan for s: its own commit, or the merge of that commit into s.MergeWith if that is
-// set. It records in r how the commit was made.
-func (p *pass) mergeBase(ctx context.Context, s hosted.Selection, r *hosted.Rollout) (string, error) {
+// A plannedMerge says how the commit to plan was made. The fields after commit are as in [hosted.Rollout].
+type plannedMerge struct {
+	commit     string
+	mergedWith string
+	headOnly   bool
+	rules      hosted.Rules // set only after a conflict, which leaves no commit whose scan would read them
+}
+
+// mergeBase returns the commit to plan for s: its own commit, or the merge of that commit into s.MergeWith if that is set.
+func (p *pass) mergeBase(ctx context.Context, s hosted.Selection) (plannedMerge, error) {
 	if s.MergeWith == "" {
-		return s.Commit, nil
+		return plannedMerge{commit: s.Commit, headOnly: s.HeadOnly}, nil
 	}
 	merge, err := p.source.Merge(ctx, s.MergeWith, s.Commit)
 	switch {
 	case err != nil && p.state.MayRetry(): // retry: a forge can report a new head commit before it can be fetched
-		return "", problem.New(api.Unavailable, "cannot merge %.8s into its base: %w", s.Commit, err)
+		return plannedMerge{}, problem.New(api.Unavailable, "cannot merge %.8s into its base: %w", s.Commit, err)
 	case err != nil:
-		return "", problem.New(api.Invalid, "cannot merge %.8s into its base: %w", s.Commit, err).WithHint("to try again, comment: assize plan")
+		return plannedMerge{}, problem.New(api.Invalid, "cannot merge %.8s into its base: %w", s.Commit, err).WithHint("to try again, comment: assize plan")
 	case len(merge.Conflicts) > 0:
-		if r.Rules, err = p.readRules(ctx); err != nil {
-			return "", err
+		rules, err := p.readRules(ctx)
+		if err == nil {
+			err = problem.New(api.Conflict, "the pull request has conflicts with its base in %s", stack.Abbreviate(merge.Conflicts, 10)).
+				WithHint("merge or rebase onto %s, and resolve them", p.state.PullRequest.Base)
 		}
-		return "", problem.New(api.Conflict, "the pull request has conflicts with its base in %s", stack.Abbreviate(merge.Conflicts, 10)).
-			WithHint("merge or rebase onto %s, and resolve them", p.state.PullRequest.Base)
+		return plannedMerge{rules: rules}, err
 	case merge.Commit == "":
-		r.HeadOnly = true
-		return s.Commit, nil
-	case merge.Commit != s.Commit:
-		r.MergedWith = s.MergeWith
+		return plannedMerge{commit: s.Commit, headOnly: true}, nil
+	case merge.Commit == s.Commit:
+		return plannedMerge{commit: s.Commit}, nil
 	}
-	return merge.Commit, nil
+	return plannedMerge{commit: merge.Commit, mergedWith: s.MergeWith}, nil
 }
 
 // findPlannedCommit returns the commit that a rollout planned. If that is a merge, it repeats the merge, because the
@@ -205,7 +209,7 @@ func (p *pass) resolveInTurn(ctx context.Context, atTip hosted.Selection, parent
 	atTip.Commit = own
 	next, err := p.resolveRollout(ctx, atTip)
 	if err == nil {
-		flow.MarkBehind(next, nil, nil)
+		next.MarkBehind(nil, nil)
 	}
 	return next, err
 }

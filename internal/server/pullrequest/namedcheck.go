@@ -6,9 +6,8 @@ import (
 
 // observeNamedChecks reads the named checks of the head commit. It drops passed checks that a changed plan has
 // invalidated.
-func (p *planReader) observeNamedChecks(ctx context.Context) (err error) {
-	r := p.state.Rollout
-	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
+func (p *planReader) observeNamedChecks(ctx context.Context) error {
+	if err := p.readNamedChecks(ctx); err != nil {
 		return err
 	}
 	if !p.state.MayExpirePasses() {
@@ -18,7 +17,12 @@ func (p *planReader) observeNamedChecks(ctx context.Context) (err error) {
 	if err != nil || !ended {
 		return err
 	}
-	r.Checks, err = p.Store.NamedChecks(ctx, r)
+	return p.readNamedChecks(ctx)
+}
+
+func (p *planReader) readNamedChecks(ctx context.Context) error {
+	checks, err := p.Store.NamedChecks(ctx, p.state.Rollout)
+	p.state.Rollout.ObserveNamedChecks(checks)
 	return err
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -69,7 +68,7 @@ func (p *pass) readRuns(ctx context.Context, members ...*hosted.Member) error {
 	}
 	for _, m := range members {
 		x, err := p.Control.Run(ctx, postgres.Server(), m.Run)
-		if err == nil && flow.HasNewPlan(m, &x.Remote) {
+		if err == nil && m.HasNewPlan(&x.Remote) {
 			err = p.plans.observePlan(ctx, m, x)
 		}
 		if err != nil {
@@ -111,8 +110,6 @@ func (p *pass) observeOverlaps(ctx context.Context) error {
 			}
 		}
 	}
-	for _, m := range p.state.Rollout.Members {
-		m.Overlaps = byKey[m.Key]
-	}
+	p.state.Rollout.ObserveOverlaps(byKey)
 	return err
 }

@@ -57,13 +57,8 @@ func (p *planReader) observePlan(ctx context.Context, m *hosted.Member, x *postg
 	if err := cmp.Or(err, errResults); err != nil {
 		return err
 	}
-	m.Summary = &x.Warrant.Summary
-	m.Plan = ""
-	m.Difference = ""
-	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
-	m.Ties.RemovesOutputs = rollout.CountRemovedOutputs(planned.Plan) > 0
-	m.Ties.StateChange.CreatesAll = rollout.CreatesAll(planned.Plan)
-	if err := p.storeReview(ctx, p.state.Rollout, m, planned, verdicts); err != nil {
+	m.ObservePlan(planned.Plan)
+	if err := p.storeReview(ctx, p.state.Rollout, m, x, planned, verdicts); err != nil {
 		return err
 	}
 
@@ -77,8 +72,7 @@ func (p *planReader) observePlan(ctx context.Context, m *hosted.Member, x *postg
 			prior.Lineage = "external"
 		}
 		pending.Add(stack.Stack{State: m.State}, planned.Plan, prior)
-		m.NewOutputs = len(pending) > 0
-		m.Ties.AltersOutputs = rollout.AltersOutputs(planned.Plan)
+		m.ObserveOutputs(hosted.OutputEffect{NeedsPreviews: len(pending) > 0, Alters: rollout.AltersOutputs(planned.Plan)})
 	}
 
 	approved, err := p.readApproved(ctx)
@@ -126,38 +120,46 @@ func (p *planReader) readApproved(ctx context.Context) (_ *hosted.Rollout, err e
 	return p.approved, err
 }
 
-// storeReview replaces the changes, findings and plan text of a stack of the rollout r.
-func (p *planReader) storeReview(ctx context.Context, r *hosted.Rollout, m *hosted.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
-	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
-	findings, omitted := rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
-	report.StoreFindings(&m.RolloutStack, findings)
-	m.FindingsOmitted = omitted
-	r.SetCost(m, verdicts)
-	if m.Review == nil {
-		m.Review = &v1.StackReview{}
-	} else {
-		m.Review = &v1.StackReview{SinceApproval: m.Review.SinceApproval}
+// storeReview replaces the changes, findings and plan text of a stack of the rollout r with those of its run x.
+func (p *planReader) storeReview(ctx context.Context, r *hosted.Rollout, m *hosted.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
+	changes, omitted := rollout.Limit(p.changesOf(planned.Plan), changesMax)
+	findings := renderFindings(verdicts, max(findingsMin, findingsMax/len(r.Members)))
+	hadReview := m.Review != nil
+	r.BeginReview(m, hosted.PlanDigest{Summary: &x.Warrant.Summary, Changes: changes, ChangesOmitted: omitted, Findings: findings}, verdicts)
+	if hadReview {
 		trimDiffs(r) // drop the diffs of the stack's earlier plan, or its new changes would count as repetitions
 	}
-	if r.Diffs == nil {
-		r.Diffs = group.Diffs{}
-	}
+
 	items := planned.Items(verdicts)
-	m.Review.Changes = group.Diffs(r.Diffs).Add(items, m.SummaryOnly)
+	listed := group.Diffs(r.Diffs).Add(items, m.SummaryOnly)
+	var toolText string
 	reviewable := r.Appliable() || r.Kind == v1.RolloutPullRequest
-	if m.SummaryOnly || !reviewable || review.MasksCopies(items) {
-		return nil
+	if !m.SummaryOnly && reviewable && !review.MasksCopies(items) {
+		toolText, err = p.Control.ToolText(ctx, m.Run, findToolTextRoom(r))
 	}
-	room := comment.PullRequestMax
-	for _, other := range r.Members {
-		if other.Review != nil {
-			room -= len(other.Review.ToolText)
-		}
-	}
-	if m.Review.ToolText, err = p.Control.ToolText(ctx, m.Run, room); err != nil && control.Retryable(err) {
+	m.CompleteReview(listed, toolText)
+	if err != nil && control.Retryable(err) {
 		return err
 	}
 	return nil // not an error: without the tool's plan text, the comment links to it instead
+}
+
+func renderFindings(verdicts []api.Verdict, limit int) hosted.Findings {
+	lines, omitted := rollout.Limit(report.FindingLines(verdicts), limit)
+	var s v1.RolloutStack
+	report.StoreFindings(&s, lines)
+	return hosted.Findings{Lines: s.Findings, Layout: s.FindingLayout, Omitted: omitted}
+}
+
+// findToolTextRoom returns the bytes that the tool's texts of the stacks leave of a comment.
+func findToolTextRoom(r *hosted.Rollout) int {
+	room := comment.PullRequestMax
+	for _, m := range r.Members {
+		if m.Review != nil {
+			room -= len(m.Review.ToolText)
+		}
+	}
+	return room
 }
 
 // trimDiffs keeps the stored diffs within their limits.

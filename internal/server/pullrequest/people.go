@@ -81,7 +81,7 @@ func (p *pass) readRules(ctx context.Context) (rules hosted.Rules, _ error) {
 func (p *pass) noteUselessBots(r *hosted.Rollout) {
 	for _, bot := range r.Rules.TrustedBots {
 		if !p.client.MayBeBot(bot) && len(r.Members) > 0 {
-			r.Warnings = append(r.Warnings, "trusted_bots ignores "+bot+", which would be a person's login; write "+bot+"[bot]")
+			r.AddWarnings("trusted_bots ignores " + bot + ", which would be a person's login; write " + bot + "[bot]")
 		}
 	}
 }

@@ -216,7 +216,7 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 // close ends the rollout and releases the locks.
 func (p *pass) close(ctx context.Context) error {
 	undestroyed := p.state.BeginClose()
-	if flow.ReleasePlans(p.state.Rollout) {
+	if p.state.Rollout.ReleasePlans() {
 		if err := p.stopRuns(ctx); err != nil {
 			return err
 		}

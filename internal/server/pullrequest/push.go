@@ -145,9 +145,7 @@ func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) erro
 		return err
 	}
 	tip := p.state.PushedTip()
-	next.Commit = tip
-	next.Head = tip
-	next.EnvBranch = p.state.EnvBranch
+	next.BlameTip(tip, p.state.EnvBranch)
 	p.state.Push.ObserveUnreadableTip(tip)
 	return p.beginRollout(ctx, next)
 }

@@ -55,14 +55,6 @@ func (p *pass) readPastFacts(ctx context.Context, r *hosted.Rollout, pr forge.Pu
 	if err := p.outlinePlans(ctx, r, r.Members); err != nil {
 		return err
 	}
-	for _, m := range r.Members {
-		switch o := m.Outline; {
-		case o == nil:
-		case o.Obstacle == approvalrule.NoPlan:
-			m.Outline = nil
-		case o.HiddenRead == approvalrule.Untraced: // earlier releases did not trace plans for hidden reads and edits
-			o.HiddenEdit, o.HiddenRead = "", ""
-		}
-	}
+	r.PrepareReplay()
 	return nil
 }

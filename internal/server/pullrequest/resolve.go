@@ -5,7 +5,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
@@ -32,10 +31,16 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 		}
 	}
 
-	r := &hosted.Rollout{Head: s.Commit, Tip: p.state.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
-	r.Commit = s.Commit
-	r.BaseCommit = s.Trusted
-	if request.Commit, err = p.mergeBase(ctx, s, r); err == nil {
+	merge, err := p.mergeBase(ctx, s)
+	r := &hosted.Rollout{
+		Rollout:   v1.Rollout{Commit: s.Commit, BaseCommit: s.Trusted, MergedWith: merge.mergedWith},
+		Baseline:  hosted.Baseline{Tip: p.state.FetchedTip, EnvBranch: s.EnvBranch, HeadOnly: merge.headOnly, Rules: merge.rules},
+		PlanFiles: hosted.PlanFiles{FullArchive: true},
+		Head:      s.Commit,
+		Skipped:   request.Skip,
+	}
+	if err == nil {
+		request.Commit = merge.commit
 		err = p.source.Resolve(ctx, request, r)
 	}
 	if isTemporary(ctx, err) {
@@ -55,8 +60,8 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 	if err != nil {
 		return nil, err
 	}
-	r.Footprint = p.addHistory(ctx, r.Footprint, p.state.PushedTip(), r.Commit)
-	r.Dropped = flow.ListDropped(approved, r)
+	r.WidenFootprint(p.addHistory(ctx, r.Footprint, p.state.PushedTip(), r.Commit))
+	r.CompareWithApproved(approved)
 	p.state.InheritPending(r)
 	if !p.state.HasPendingRename(r) {
 		return r, nil
@@ -96,15 +101,15 @@ func (p *pass) linkStacks(ctx context.Context, r *hosted.Rollout, found commits.
 			return problem.New(api.Conflict, "the server stack %s for %s has an invalid name, or belongs to another project or directory", wanted[m.Key], m.Key).
 				WithHint("move it to the repository's project, or name another workspace")
 		}
-		m.Stack = linked.Stack
-		m.StackName = linked.StackName
+		var upstream []run.Upstream
 		for _, up := range found.Upstream[m.Key] {
 			u := run.Upstream{ID: stacks[up.Key].Stack, Name: stacks[up.Key].StackName, Key: up.Key}
 			if up.State.Type == "local" && u.ID != "" {
 				u.Path = up.State.ID
 			}
-			m.Upstream = append(m.Upstream, u)
+			upstream = append(upstream, u)
 		}
+		m.AssignStack(linked, upstream)
 	}
 	return nil
 }

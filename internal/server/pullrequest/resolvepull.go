@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
@@ -118,6 +117,6 @@ func (p *pass) findReverts(ctx context.Context, next *hosted.Rollout) error {
 		// if the comparison fails, treat every stack as changed since the merge, so the tip is planned
 		later.Members = next.Members
 	}
-	flow.MarkBehind(next, later.Members, later.Removed)
+	next.MarkBehind(later.Members, later.Removed)
 	return nil
 }

@@ -52,8 +52,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		m.Status = api.StackApplying
-		m.Events = 0
+		m.ObserveRelease()
 	}
 	paused, err := p.startRuns(ctx, slices.Concat(replan, r.NextPlans(), p.state.SelectDuePreviews()))
 	if err != nil {
@@ -86,17 +85,14 @@ func (p *pass) startRuns(ctx context.Context, members []*hosted.Member) (map[str
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
-			m.Error = ""
-			m.NeedsSecrets = true
+			m.AwaitSecrets()
 		case errors.Is(err, postgres.ErrRunsPaused):
-			m.Error = ""
+			m.ObservePause()
 			paused[m.Key] = err
 		case control.Retryable(err):
 			return nil, err
 		default:
-			m.Status = api.StackFailed
-			m.Error = control.Describe(err)
-			m.Run = ""
+			m.FailToStart(control.Describe(err))
 			p.state.ScheduleAfter(1) // reconcile again at once, because the failed stack's dependents are now blocked
 		}
 	}
@@ -118,8 +114,8 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
 			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.state.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
-			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: hosted.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
-			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
+			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: hosted.StateFile(m.State), Upstream: m.Upstream,
+			StackInputs: m.StackInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case r.IsReplan(m):
 		n.Rollout.Mode = "apply"
@@ -145,9 +141,7 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 	n.PlanOnly = !n.SavePlan
 	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
 	n.WithholdSecrets = p.state.WithholdsSecrets()
-	n.Rollout.Moved = m.Moved
 	n.Rollout.PastMoves = p.state.ListPastMoves(m)
-	n.Rollout.Locations = m.Locations
 	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {
 		return err
@@ -160,7 +154,7 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 	r.StartPlan(m, x.ID, p.Control.RunURL(x), p.state.Now)
 	for _, warning := range commits.RunWarnings(r, x.Policies) {
 		if !slices.Contains(r.Warnings, warning) {
-			r.Warnings = append(r.Warnings, warning)
+			r.AddWarnings(warning)
 		}
 	}
 	if x.NeedsAttempt() == "" {
@@ -231,9 +225,7 @@ func (p *pass) stopRuns(ctx context.Context) error {
 		if err := p.stopRunsOf(ctx, r.Previous); err != nil {
 			return err
 		}
-		if len(r.ListOffered()) == 0 {
-			r.Previous = ""
-		}
+		r.ObservePreviousStops()
 	}
 	return p.stopRunsOf(ctx, r.ID)
 }

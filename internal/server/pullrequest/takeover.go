@@ -2,9 +2,7 @@ package pullrequest
 
 import (
 	"context"
-	"fmt"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
@@ -23,10 +21,8 @@ func (k *stackKeeper) failTakeovers(ctx context.Context, r *hosted.Rollout, want
 
 	withheld, err := k.Store.WithheldStacks(ctx, k.state.Repository, missing)
 	for _, m := range r.Members {
-		if m.Takeover = withheld[m.Key]; m.Takeover != "" {
-			m.Status = api.StackFailed
-			m.Error = fmt.Sprintf("it would take over the existing stack %[2]s, so it was not planned; "+
-				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", k.state.Repository.Name, m.Takeover)
+		if existing := withheld[m.Key]; existing != "" {
+			m.RefuseTakeover(k.state.Repository.Name, existing)
 		}
 	}
 	return err

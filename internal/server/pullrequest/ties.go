@@ -7,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state/statemove"
@@ -60,7 +59,7 @@ func (p *planReader) observeDependents(ctx context.Context, r *hosted.Rollout) e
 			continue
 		}
 
-		for i, d := range m.Ties.Dependents {
+		for _, d := range m.Ties.Dependents {
 			if r.Member(d.Key) != nil { // the dependent stack is in this rollout, so its own plan decides
 				continue
 			}
@@ -68,7 +67,8 @@ func (p *planReader) observeDependents(ctx context.Context, r *hosted.Rollout) e
 			if err != nil {
 				return err
 			}
-			m.Ties.Dependents[i].Empty = empty
+			d.Empty = empty
+			m.ObserveDependent(d)
 		}
 	}
 	return nil
@@ -89,9 +89,8 @@ func (p *planReader) isEmpty(ctx context.Context, d hosted.Dependent) (bool, err
 // observeObjects records the cloud objects that a stack's new plan destroys, imports or forgets. It reads the plan only
 // if the summary shows any.
 func (p *planReader) observeObjects(ctx context.Context, m *hosted.Member) error {
-	t := &m.Ties
 	planned := m.HasPlan() || m.Is(api.StackRefused, api.StackUnchanged)
-	if t.ObjectsRun == m.Run || m.Summary == nil || !planned {
+	if m.Ties.ObjectsRun == m.Run || m.Summary == nil || !planned {
 		return nil
 	}
 
@@ -110,19 +109,7 @@ func (p *planReader) observeObjects(ctx context.Context, m *hosted.Member) error
 		}
 	}
 
-	if m.SummaryOnly { // instance keys can reveal values, which a summary must not show
-		for object, address := range objects.Destroyed {
-			objects.Destroyed[object] = rollout.WithoutKeys(address)
-		}
-		for i, name := range objects.Names {
-			objects.Names[i].Address = rollout.WithoutKeys(name.Address)
-		}
-	}
-	t.Names = objects.Names
-	t.ObjectsRun = m.Run
-	t.Destroyed = objects.Destroyed
-	t.Imported = objects.Imported
-	t.Forgotten = objects.Forgotten
+	m.ObserveObjects(objects)
 	return nil
 }
 
@@ -158,7 +145,7 @@ func (p *planReader) readTurnover(ctx context.Context, m *hosted.Member) (statem
 func (p *planReader) observeKeepers(ctx context.Context, objects []string) error {
 	r := p.state.Rollout
 	if len(objects) == 0 {
-		r.Keepers = nil
+		r.ObserveKeepers(nil, nil)
 		return nil
 	}
 
@@ -171,18 +158,7 @@ func (p *planReader) observeKeepers(ctx context.Context, objects []string) error
 		return err
 	}
 
-	r.Keepers = map[string][]string{}
-	for _, object := range slices.Sorted(maps.Keys(managers)) {
-		for _, id := range managers[object] {
-			key, own := keys[id]
-			if !own { // show only the ID, because the repository's readers may not be allowed to see the stack's name
-				key = id
-			}
-			if m := r.Member(key); key != "" && (m == nil || m.Ties.Destroyed[object] == "") {
-				r.Keepers[key] = append(r.Keepers[key], object)
-			}
-		}
-	}
+	r.ObserveKeepers(managers, keys)
 	return nil
 }
 

@@ -43,7 +43,7 @@ func (f *fixture) addRollout() (string, string) {
 		Status: v1.RolloutPlanned, Verdict: "2 stacks to apply", Commit: "fedcba9876543210", Created: time.Now(),
 		PullRequest: &v1.PullRequest{Number: 7, Title: markup, Author: "author", URL: repository.URL + "/pull/7"},
 		Checks:      []v1.NamedCheck{{Name: "lint", Status: "warn", Details: markup}},
-	}, Archive: "sha256:" + strings.Repeat("0", 64), Members: []*hosted.Member{
+	}, PlanFiles: hosted.PlanFiles{Archive: "sha256:" + strings.Repeat("0", 64)}, Members: []*hosted.Member{
 		{RolloutStack: v1.RolloutStack{Key: "infra/vpc", Status: api.StackPlanned, Reasons: []api.Reason{api.ReasonChanged}, Summary: &api.Summary{Destroy: 1},
 			Changes: []v1.PlannedChange{{Address: "aws_vpc.main", Action: "delete"}}}},
 		{RolloutStack: v1.RolloutStack{Key: markup, Wave: 1, Status: api.StackRefused, Reasons: []api.Reason{api.ReasonReadsState}, After: []string{"infra/vpc"}, Findings: []string{"DENY " + markup}}},

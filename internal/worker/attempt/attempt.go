@@ -141,14 +141,10 @@ type Repository struct {
 	// LocalStacks maps the key of each stack whose local backend's state this stack reads to the stack under which the
 	// server stores that state.
 	LocalStacks map[string]string `json:"local_stacks,omitempty"`
-	// Moved and PastMoves are the moves of objects between states that concern the stack, as in [run.Membership].
-	Moved     []statemove.Entry   `json:"moved,omitempty"`
-	PastMoves []statemove.Entry   `json:"past_moves,omitempty"`
-	Locations statemove.Locations `json:"locations,omitzero"`
-	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
-	SensitiveReads []string `json:"sensitive_reads,omitempty"`
-	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
-	FormerInputs []string `json:"former_inputs,omitempty"`
+	// PastMoves are the earlier moves of objects between states that concern the stack, as in [run.Membership].
+	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
+
+	run.StackInputs
 
 	// The remaining fields are set only in the plan and apply phases.
 	Name  string `json:"name,omitempty"`  // the repository's owner/name

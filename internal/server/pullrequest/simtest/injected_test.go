@@ -108,8 +108,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{
 		name: "a plan beyond its preview is applied",
 		file: "flow/comparison.go",
-		old:  "reason, changes; reason != \"\"",
-		new:  "reason, changes; reason != \"\" && !FAULT",
+		old:  `if reason != "" {`,
+		new:  `if reason != "" && !FAULT {`,
 	},
 	{name: "approvals survive a different plan", file: "approval/cover.go", old: `e.Shows(p)`, new: `(FAULT || e.Shows(p))`},
 	{name: "an unknown value covers other code", file: "../plan/compare/code.go", old: "if !c.hasSameCode(now, name) {", new: "if !FAULT && !c.hasSameCode(now, name) {"},
@@ -136,7 +136,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "an undone apply is not named", file: "flow/runs.go", old: "st.noteUndoneApplies()", new: "if !FAULT { st.noteUndoneApplies() }"},
 	{
 		name: "after gives no order",
-		file: "hosted/rollout.go",
+		file: "hosted/member.go",
 		old:  "return append(slices.Clip(m.After)",
 		new:  "if FAULT { return m.After }; return append(slices.Clip(m.After)",
 	},
@@ -154,9 +154,9 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "a branch needs no approvals", file: "hosted/pushgate.go", old: "len(onForge) == 0 ||", new: "FAULT || len(onForge) == 0 ||"},
 	{
 		name: "a push keeps the plan of a stack that it changes",
-		file: "flow/keep.go",
-		old:  "push.Member(m.Key) != nil",
-		new:  "push.Member(m.Key) != nil && !FAULT",
+		file: "hosted/keep.go",
+		old:  "affected.Find(m.Key) != nil",
+		new:  "affected.Find(m.Key) != nil && !FAULT",
 	},
 	{name: "one stack of a move is applied alone", file: "moves.go", old: "case !s.Applies ||", new: "case FAULT || !s.Applies ||"},
 	{name: "a source keeps what has moved", file: "hosted/next.go", old: "case m.awaitsRelease():", new: "case m.awaitsRelease() && !FAULT:"},

@@ -306,7 +306,7 @@ func (s source) findFootprint(before, after tree, members [slots]*hosted.Member)
 
 func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *hosted.Member {
 	head, trusted, tip := s.lookUp(q.Commit), s.lookUp(q.Trusted), s.lookUp(cmp.Or(q.EnvBranch.Tip, q.Tip))
-	m := &hosted.Member{State: stateOf(slot), RolloutStack: v1.RolloutStack{Key: head.stacks[slot].key, Status: v1.StackPending, Reasons: reasons}}
+	m := &hosted.Member{ScanFacts: hosted.ScanFacts{State: stateOf(slot)}, RolloutStack: v1.RolloutStack{Key: head.stacks[slot].key, Status: v1.StackPending, Reasons: reasons}}
 	former := s.lookUp(cmp.Or(q.EnvBranch.Base, q.Trusted))
 	if m.Added = former.stacks[slot].key != m.Key; m.Added {
 		m.MovedFrom = cmp.Or(former.stacks[slot].key, strings.TrimSuffix(trusted.stacks[slot].key, m.Key))

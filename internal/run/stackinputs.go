@@ -1,0 +1,16 @@
+package run
+
+import "github.com/assize-iac/assize/internal/state/statemove"
+
+// StackInputs are what the server has found out about a repository's stack, and the stack's runner cannot find out
+// from its own commit. A rollout's stack, the [Membership] of its run and the runner's manifest all embed them, so a
+// new field reaches the runner without further code. A runner of an older release ignores that field.
+type StackInputs struct {
+	// Moved are the entries of the moved settings that name the stack.
+	Moved     []statemove.Entry   `json:"moved,omitempty"`
+	Locations statemove.Locations `json:"locations,omitzero"`
+	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
+	SensitiveReads []string `json:"sensitive_reads,omitempty"`
+	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
+	FormerInputs []string `json:"former_inputs,omitempty"`
+}
