@@ -112,11 +112,7 @@ func (s *services) startClusters(urls ...string) {
 	s.start("e2e/kubernetes/etcd", "--data-dir", "etcd")
 	tokens := s.writeFile(clusterToken + ",admin,1,system:masters\n")
 	for _, url := range urls {
-		port := url[strings.LastIndex(url, ":")+1:]
-		s.start("e2e/kubernetes/kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--etcd-prefix=/"+port, "--secure-port="+port,
-			"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=198.51.100.0/24",
-			"--cert-dir=certs", "--tls-cert-file="+s.Certificate, "--tls-private-key-file="+s.Key, "--token-auth-file="+tokens,
-			"--service-account-issuer="+url, "--service-account-key-file="+s.Key, "--service-account-signing-key-file="+s.Key)
+		s.start("e2e/kubernetes/kube-apiserver", s.APIServerFlags(url, tokens)...)
 		s.request("-H", "Authorization: Bearer "+clusterToken, url+"/api/v1/namespaces/default")
 	}
 }

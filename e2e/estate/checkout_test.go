@@ -37,7 +37,7 @@ type effect struct {
 }
 
 func newCheckout(t *testing.T, c *cloud) *checkout {
-	dir := estatetest.Checkout(t, addStarterPack)
+	dir := estatetest.Checkout(t, addStarterPack, estatetest.Remove(estatetest.Platform))
 	w := &checkout{shell: newShell(t, c, dir, ""), tool: newToolShell(t, c, dir), cloud: c}
 	w.run(t, "git", "init", "--initial-branch", "main")
 	return w

@@ -1,7 +1,7 @@
 //go:build e2e
 
 // Package estate takes the estate in testdata/estate through a month of changes, with the real AWS provider on moto.
-// Run it with make e2e-estate.
+// Run it with make e2e-estate. make e2e-platform does the same for the platform, on a real API server and PostgreSQL.
 package estate
 
 import (

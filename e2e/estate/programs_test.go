@@ -32,7 +32,7 @@ func installedPath(t *testing.T, name string) string {
 		path, err = filepath.EvalSymlinks(path)
 	}
 	if err != nil {
-		t.Fatalf("%v; run make e2e-estate", err)
+		t.Fatalf("%v; run make e2e-estate or e2e-platform", err)
 	}
 	return path
 }

@@ -22,7 +22,8 @@ var record = flag.Bool("record", false, "record the plans and the schema in test
 // A recorder makes plans with the bare tool.
 type recorder struct {
 	shell
-	cloud *cloud
+	cloud     *cloud            // nil for the platform
+	addresses *strings.Replacer // replaces the addresses of the test's servers in a plan
 }
 
 func TestRecord(t *testing.T) {
@@ -30,7 +31,8 @@ func TestRecord(t *testing.T) {
 		return
 	}
 	c := startCloud(t)
-	newRecorder := func() recorder { return recorder{newToolShell(t, c, estatetest.Checkout(t)), c} }
+	addresses := strings.NewReplacer(c.endpoint, "https://queue.amazonaws.com") // moto builds the URLs of queues from its own
+	newRecorder := func() recorder { return recorder{newToolShell(t, c, estatetest.Checkout(t)), c, addresses} }
 	network, data, app, prod := newRecorder(), newRecorder(), newRecorder(), newRecorder()
 
 	// An apply mostly waits, so a stack's other plans are made while the next stack is created.
@@ -46,7 +48,8 @@ func TestRecord(t *testing.T) {
 	app.recordPlans(t, "app-untouched", "app-image", "app-own-arn", "app-take-queue", "app-release", "app-tag-1", "app-tag-2")
 
 	lanes.Wait()
-	recordSchema(t, data.in(estatetest.Data), app.in(estatetest.App)) // between them, they use every provider
+	sources := data.run(t, "sh", "-c", "cat modules/*/*.tf live/*/*/*.tf").stdout
+	recordSchema(t, estatetest.SchemaFile(t), sources, data.in(estatetest.Data), app.in(estatetest.App)) // between them, they use every provider
 }
 
 func (r recorder) create(t *testing.T, name string) {
@@ -63,7 +66,7 @@ func (r recorder) recordNetwork(t *testing.T) {
 func (r recorder) recordData(t *testing.T) {
 	r.recordPlans(t, "data-untouched", "data-tag-1", "data-tag-2", "data-destroy-database-1", "data-destroy-database-2", "data-drop-queue")
 
-	rotated := recorder{r.with("TF_VAR_database_password=" + estatetest.RotatedPassword), r.cloud}
+	rotated := recorder{r.with("TF_VAR_database_password=" + estatetest.RotatedPassword), r.cloud, r.addresses}
 	rotated.recordPlans(t, "data-rotate-password")
 
 	r.cloud.scaleTable(t)
@@ -100,10 +103,7 @@ func (r recorder) recordPlans(t *testing.T, names ...string) {
 		stack.run(t, "tofu", "get")
 		stack.run(t, "tofu", "plan", "-no-color", "-out=saved.tfplan")
 		plan := stack.run(t, "tofu", "show", "-json", "saved.tfplan").stdout
-
-		// moto builds the URLs of queues from the address that it is called at.
-		plan = strings.ReplaceAll(plan, r.cloud.endpoint, "https://queue.amazonaws.com")
-		writeCompressed(t, estatetest.PlanFile(t, name), []byte(plan))
+		writeCompressed(t, estatetest.PlanFile(t, name), []byte(r.addresses.Replace(plan)))
 	}
 }
 
@@ -116,14 +116,13 @@ func (r recorder) restoreSources(t *testing.T) {
 	estatetest.Restore(t, r.dir)
 }
 
-// recordSchema keeps the schemas of the types that the estate declares.
-func recordSchema(t *testing.T, stacks ...shell) {
+// recordSchema keeps the schemas of the types that sources declares.
+func recordSchema(t *testing.T, file, sources string, stacks ...shell) {
 	type providers map[string]map[string]map[string]any // by address, kind of schema and type
 	type schemas struct {
 		Version   string    `json:"format_version"`
 		Providers providers `json:"provider_schemas"`
 	}
-	sources := stacks[0].in("../../..").run(t, "sh", "-c", "cat modules/*/*.tf live/*/*/*.tf").stdout
 	keywords := map[string]string{"resource_schemas": "resource", "data_source_schemas": "data"}
 
 	kept := schemas{Providers: providers{}}
@@ -142,7 +141,7 @@ func recordSchema(t *testing.T, stacks ...shell) {
 	}
 	text, err := json.Marshal(kept)
 	check(t, err)
-	writeCompressed(t, estatetest.SchemaFile(t), text)
+	writeCompressed(t, file, text)
 }
 
 // dropDescriptions removes the documentation from a schema, but not an attribute that is called description.

@@ -44,7 +44,11 @@ func (c *cloud) forbidCredentials(t *testing.T, source, text string) {
 		}
 		credentials = append(credentials, signingKey[1])
 	}
+	forbidTexts(t, source, text, credentials)
+}
 
+func forbidTexts(t *testing.T, source, text string, credentials []string) {
+	t.Helper()
 	for line := range strings.Lines(text) {
 		for _, credential := range credentials {
 			if strings.Contains(line, credential) {
@@ -78,6 +82,11 @@ func forbidNeedlessMasks(t *testing.T, source, text string) {
 func expectShown(t *testing.T, source, text string, values ...string) {
 	t.Helper()
 	forbidNeedlessMasks(t, source, text)
+	expectTexts(t, source, text, values...)
+}
+
+func expectTexts(t *testing.T, source, text string, values ...string) {
+	t.Helper()
 	var missing []string
 	for _, value := range values {
 		if !strings.Contains(text, value) {

@@ -19,6 +19,7 @@ func describeDrift(all []api.Drift) string {
 func TestDriftInEstate(t *testing.T) {
 	t.Parallel()
 	const capacity = "module.carts.aws_dynamodb_table.this[0] read_capacity"
+	const replicas = "kubernetes_deployment_v1.worker spec[0].replicas"
 	for name, want := range map[string]struct{ drift, ignored string }{
 		"network-untouched":    {},
 		"data-untouched":       {},
@@ -29,6 +30,10 @@ func TestDriftInEstate(t *testing.T) {
 			drift:   "module.database.aws_db_instance.this[0] instance_class; module.orders.aws_sqs_queue.this[0] visibility_timeout_seconds",
 			ignored: capacity,
 		},
+		"roles-rotated":       {},
+		"releases-untouched":  {},
+		"releases-autoscaled": {ignored: replicas},
+		"releases-hand-edit":  {drift: "kubernetes_deployment_v1.worker spec", ignored: replicas},
 	} {
 		p := estatetest.Supplemented(t, name)
 		if got := describeDrift(p.Drift()); got != want.drift {

@@ -90,6 +90,7 @@ func (e *estate) checkOutSources(endpoint string) error {
 
 	err = errors.Join(
 		os.CopyFS(e.root(), os.DirFS("testdata/estate")),
+		os.RemoveAll(filepath.Join(e.root(), estatetest.Platform)),
 		os.CopyFS(filepath.Join(e.root(), "policy"), os.DirFS("internal/convert/setup/starter/rules")),
 		os.WriteFile(filepath.Join(e.dir, estateHome, "tofurc"), []byte(config), 0o644),
 		// The function's package is built with the Python that moto brings.

@@ -31,6 +31,10 @@ func TestUnreviewedInEstate(t *testing.T) {
 		{shown: "app-tag-1", now: "app-tag-2", want: "[] []"},
 		{shown: "data-destroy-database-1", now: "data-destroy-database-2", want: "[] []"},
 		{shown: "data-destroy-database-1", now: "data-destroy-database-resized", want: "[destroy module.database.aws_db_instance.this[0]] [update module.orders.aws_sqs_queue.this[0]]"},
+		{shown: "releases-image", now: "releases-image", want: "[] []"},
+		{shown: "roles-rotate", now: "roles-rotate", want: "[] []"},
+		{shown: "releases-retire", now: "releases-retire", want: "[] []"},
+		{shown: "releases-image", now: "releases-retire", want: "[destroy module.billing.helm_release.this] []"},
 		{
 			shown: "app-own-arn", now: "app-own-arn", edits: []estatetest.Edit{estatetest.Replace(estatetest.App+"/main.tf", `"debug"`, `"trace"`)},
 			want: "[] [replace module.api.aws_ecs_task_definition.this[0]]",

@@ -37,6 +37,9 @@ func TestUncoveredInEstate(t *testing.T) {
 			shown: "app-own-arn", now: "app-own-arn", edit: estatetest.Replace(main, "sns:Publish", "sns:*"),
 			uncovered: "module.api.module.task_role.aws_iam_policy.this[0]",
 		},
+		"a release whose neighbour has scaled": {shown: "releases-untouched", now: "releases-autoscaled"},
+		"the revert of a hand edit":            {shown: "releases-autoscaled", now: "releases-hand-edit", uncovered: "kubernetes_deployment_v1.worker"},
+		"a new password in place of a new tag": {shown: "releases-image", now: "releases-rotate", uncovered: "module.orders.helm_release.this"},
 		"another packaging command": {
 			shown: "app-tag-1", now: "app-tag-2", edit: estatetest.Replace("modules/function/main.tf", "package.py build", "other.py build"),
 			uncovered: "module.thumbnails.null_resource.archive[0]",
@@ -62,7 +65,10 @@ func TestUncoveredInEstate(t *testing.T) {
 
 func TestEstatePlansCoverThemselves(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"network-create", "data-create", "app-create", "app-release", "data-rotate-password"} {
+	for _, name := range []string{
+		"network-create", "data-create", "app-create", "app-release", "data-rotate-password",
+		"cluster-script", "roles-rotate", "releases-create", "releases-image", "releases-manifest", "releases-retire",
+	} {
 		p := estatetest.Supplemented(t, name)
 		if found := compare.Uncovered(p, p, compare.Inputs{SameFiles: true}); !found.Equal {
 			t.Errorf("%s:\n%s", name, renderDiff(t, found))

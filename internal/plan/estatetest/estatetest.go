@@ -1,4 +1,4 @@
-// Package estatetest gives tests the estate in testdata/estate: its sources, and plans that the real AWS provider made of them.
+// Package estatetest gives tests the estate in testdata/estate: its sources, and plans that real providers made of them.
 package estatetest
 
 import (
@@ -37,7 +37,7 @@ func PlanFile(t testing.TB, name string) string {
 	return filepath.Join(Dir(t), "plans", name+".json.gz")
 }
 
-// Schema returns the output of "tofu providers schema -json" for the estate's types, without descriptions.
+// Schema returns the output of "tofu providers schema -json" for the types of the AWS stacks, without descriptions.
 func Schema(t testing.TB) []byte {
 	t.Helper()
 	return readCompressed(t, SchemaFile(t))
@@ -47,6 +47,21 @@ func Schema(t testing.TB) []byte {
 func SchemaFile(t testing.TB) string {
 	t.Helper()
 	return filepath.Join(Dir(t), "schema.json.gz")
+}
+
+// PlatformSchemaFile returns the path of the compressed schema of the platform's types.
+func PlatformSchemaFile(t testing.TB) string {
+	t.Helper()
+	return filepath.Join(Dir(t), Platform, "schema.json.gz")
+}
+
+// Schema returns the schema that has the types of the recorded plan.
+func (r Recording) Schema(t testing.TB) []byte {
+	t.Helper()
+	if r.IsPlatform() {
+		return readCompressed(t, PlatformSchemaFile(t))
+	}
+	return Schema(t)
 }
 
 // Checkout copies the estate's sources to a temporary directory, edits them, and returns that directory.

@@ -38,7 +38,9 @@ func Find(t testing.TB, name string) Recording {
 }
 
 // Recordings returns every recorded plan. testdata/estate/README.md describes them.
-func Recordings() []Recording {
+func Recordings() []Recording { return append(listShopRecordings(), listPlatformRecordings()...) }
+
+func listShopRecordings() []Recording {
 	addGroup := CallModule(Network, "security-group", "bastion", "vpc_id = module.vpc.id")
 	openSSH := InsertAfter("modules/security-group/main.tf", "vpc_id = var.vpc_id", `  ingress {
     protocol    = "tcp"

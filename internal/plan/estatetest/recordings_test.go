@@ -16,18 +16,18 @@ func TestRecordings(t *testing.T) {
 		t.Errorf("%d files for %d recordings (%v)", len(files), len(Recordings()), err)
 	}
 
-	var schema struct {
-		Providers map[string]struct {
-			Resources map[string]json.RawMessage `json:"resource_schemas"`
-		} `json:"provider_schemas"`
-	}
-	if err := json.Unmarshal(Schema(t), &schema); err != nil {
-		t.Fatal(err)
-	}
-
 	for _, r := range Recordings() {
 		t.Run(r.Name, func(t *testing.T) {
 			Checkout(t, r.Edits...)
+
+			var schema struct {
+				Providers map[string]struct {
+					Resources map[string]json.RawMessage `json:"resource_schemas"`
+				} `json:"provider_schemas"`
+			}
+			if err := json.Unmarshal(r.Schema(t), &schema); err != nil {
+				t.Fatal(err)
+			}
 
 			text := Plan(t, r.Name)
 			if found := machineDetail.Find(text); found != nil {

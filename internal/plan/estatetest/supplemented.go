@@ -15,15 +15,15 @@ import (
 // Supplemented returns a recorded plan with the facts of its schema and its code, after further edits of that code.
 func Supplemented(t testing.TB, name string, edits ...Edit) *plan.Plan {
 	t.Helper()
+	recording := Find(t, name)
 	p, err := plan.Decode(Plan(t, name))
 	if err == nil {
-		p.Supplement.ReadOnly, err = supplement.ReadOnly(p, Schema(t))
+		p.Supplement.ReadOnly, err = supplement.ReadOnly(p, recording.Schema(t))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	recording := Find(t, name)
 	root := Checkout(t, slices.Concat(recording.Edits, edits)...)
 	dirs := map[string]string{"": filepath.Join(root, recording.Stack)}
 	for _, call := range p.Modules { // a parent comes before its children

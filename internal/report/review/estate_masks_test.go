@@ -12,7 +12,7 @@ import (
 
 // TestEstateMasks checks on real plans that no credential is shown, and that nothing else is hidden unless the tool hides it.
 func TestEstateMasks(t *testing.T) {
-	for _, r := range estatetest.Recordings() {
+	for _, r := range slices.DeleteFunc(estatetest.Recordings(), estatetest.Recording.IsPlatform) {
 		t.Run(r.Name, func(t *testing.T) {
 			t.Parallel()
 			raw := estatetest.Plan(t, r.Name)

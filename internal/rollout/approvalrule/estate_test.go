@@ -86,6 +86,8 @@ func TestGuideRulesOnTheEstate(t *testing.T) {
 		{"data-drop-queue", "ann", nil, "module.emails.aws_sqs_queue.this[0] is destroyed"},
 		{"data-destroy-database-1", "ann", nil, "needs_review"},
 		{"data-rotate-password", "ann", nil, "needs_review"},
+		{"releases-image", "ann", nil, "needs_review"},
+		{"releases-retire", "ann", nil, "needs_review"},
 		{"app-untouched", bot, add(main, "# a comment"), "not_covered"},
 
 		{"app-image", bot, add(main, "# a comment"), "approved images"},
