@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"mvdan.cc/sh/v3/syntax"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
@@ -48,9 +50,7 @@ type scannerCall struct {
 const planJSON = `"$ASSIZE_PLAN_JSON"`
 
 var (
-	listSeparator = lazy.Regexp(`\s*[;\n]\s*`)
-	andOperator   = lazy.Regexp(`\s*&&\s*`)
-	exitOnError   = lazy.Regexp(`^set -[ux]*e[ux]*(o pipefail| -o pipefail)?$`)
+	exitOnError = lazy.Regexp(`^set -[ux]*e[ux]*(o pipefail| -o pipefail)?$`)
 	// showCommand matches a call that saves the plan's JSON to a file, or pipes it to the rest.
 	showCommand = lazy.Regexp(`^(?:terraform|tofu)\S* show (?:-no-color )?-json (?:-no-color )?"?\$\{?PLANFILE\}?"? *(?:> *"?([-\w./${}]+)"?$|\| *(.+))`)
 	// scannerCommand matches a call that needs no shell beyond variables and double quotes around single words.
@@ -62,7 +62,8 @@ var (
 
 // parseScannerList parses commands joined by && as scanner calls. ok is false if the list has other commands too.
 func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bool) {
-	for _, command := range andOperator().Split(list, -1) {
+	commands, ok := splitScript(list, syntax.AndStmt)
+	for _, command := range commands {
 		piped := false
 		if m := showCommand().FindStringSubmatch(command); m != nil {
 			piped = m[2] != ""
@@ -71,7 +72,7 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 			}
 			command = m[2]
 		}
-		if command == "" || strings.HasPrefix(command, "#") {
+		if command == "" {
 			continue
 		}
 		m := scannerCommand().FindStringSubmatch(command)
@@ -85,7 +86,7 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 			}
 		}
 	}
-	return calls, true
+	return calls, ok
 }
 
 // convertScanners converts a run step that consists only of scanner calls, and reports whether it does.
@@ -93,8 +94,11 @@ func (c stepConverter) convertScanners(script string) bool {
 	var calls []scannerCall
 	// stopping has the indexes of the calls whose failure ends the script.
 	exitsOnError, stopping := false, map[int]bool{}
-	script = joinLines(script)
-	for _, list := range listSeparator().Split(andOperator().ReplaceAllString(script, " && "), -1) {
+	lists, ok := splitScript(script)
+	if !ok {
+		return false
+	}
+	for _, list := range lists {
 		if exitOnError().MatchString(list) {
 			exitsOnError = true
 			continue

@@ -45,17 +45,17 @@ func (c stepConverter) recordStep(s step) {
 // savesUnknownPlanFile reports whether a script saves the plan's JSON to a file that no converted command is known to
 // write.
 func (c stepConverter) savesUnknownPlanFile(script string) bool {
-	return slices.ContainsFunc(commandSeparator().Split(joinLines(script), -1), func(command string) bool {
+	commands, _ := splitPipelines(script) // an invalid script counts as writing files anyway
+	return slices.ContainsFunc(commands, func(command string) bool {
 		m := showCommand().FindStringSubmatch(command)
 		return m != nil && !slices.Contains(c.project.planFiles, m[1])
 	})
 }
 
 var (
-	commandSeparator = lazy.Regexp(`\s*(?:[;\n]|&&|\|\|?)\s*`)
-	logRedirection   = lazy.Regexp(`\d?>&\d|\d?>>? *(?:/dev/null|[-\w./]+\.(?:txt|log)\b)`)
+	logRedirection = lazy.Regexp(`\d?>&\d|\d?>>? *(?:/dev/null|[-\w./]+\.(?:txt|log)\b)`)
 	// readingCommand matches the commands that leave a scanner's input alone, unless writingPart matches too.
-	readingCommand = lazy.Regexp(`^(?:\w+=\S* +)*(?:$|#|tee(?: +-a)? +[-\w./]+\.(?:txt|log) *$|` +
+	readingCommand = lazy.Regexp(`^(?:\w+=\S* +)*(?:$|tee(?: +-a)? +[-\w./]+\.(?:txt|log) *$|` +
 		`(?:echo|printf|ls|cat|grep|pwd|cd|set|export|test|true|false|exit|tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|gitleaks|` +
 		`(?:terraform|tofu)\S* +(?:init|plan|show|validate|version|workspace|fmt .*-check))(?:\s|$))`)
 	writingPart = lazy.Regexp("[>`]|\\$\\(|--fix|--create-|^conftest .*(?:pull|--update|-u )")
@@ -63,15 +63,12 @@ var (
 
 // mayWriteFiles reports whether a script may create or change the code, rules or configuration that a scanner reads.
 func mayWriteFiles(script string) bool {
-	script = logRedirection().ReplaceAllString(joinLines(script), "")
-	return slices.ContainsFunc(commandSeparator().Split(script, -1), func(command string) bool {
-		isTracked := showCommand().MatchString(command) || builtInCommand().MatchString(command) || strings.HasPrefix(command, "#")
+	commands, ok := splitPipelines(script)
+	return !ok || slices.ContainsFunc(commands, func(command string) bool {
+		command = strings.TrimSpace(logRedirection().ReplaceAllString(command, ""))
+		isTracked := showCommand().MatchString(command) || builtInCommand().MatchString(command)
 		return !isTracked && (!readingCommand().MatchString(command) || writingPart().MatchString(command))
 	})
-}
-
-func joinLines(script string) string {
-	return strings.NewReplacer("\\\r\n", " ", "\\\n", " ", "\t", " ").Replace(script)
 }
 
 // findContextObstacle describes the effect of an earlier step that a check would lack.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"mvdan.cc/sh/v3/syntax"
+
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
@@ -13,8 +15,7 @@ var (
 	// housekeeping matches a command that fetches LFS files, clears a cache or lists Atlantis's projects.
 	housekeeping = lazy.Regexp(`^(?:git[ -]lfs +(?:install|fetch|pull|checkout)|terragrunt-atlantis-config +generate)(?: +[-\w=./:,*"'${}]+)*$|` +
 		`^rm -rf(?: +\.terra(?:form|grunt-cache)/?)+$|^terragrunt +--version$|^set +-[euxo]+(?: +pipefail)?$`)
-	sequenceSeparator = lazy.Regexp(`[;\n]|&&`)
-	discardedOutput   = lazy.Regexp(` +(?:\d?>&\d|[\d&]?> */dev/null)`)
+	discardedOutput = lazy.Regexp(` +(?:\d?>&\d|[\d&]?> */dev/null)`)
 
 	// unitBranch matches a script that runs Terragrunt in units, and something else in other directories.
 	unitBranch = lazy.Regexp(`(?s)^if +\[\[? +-[ef] +"?(?:\./)?terragrunt\.hcl"? +\]\]?[;\s]+then\s(.*?)[;\s]else\s.*[;\s]fi$`)
@@ -27,13 +28,14 @@ var (
 	runOption = lazy.Regexp(` --(?:terragrunt-)?(?:log-level|log-format|(?:queue-)?exclude-dir)[= ]+\S+`)
 )
 
-// listCommands returns the commands that a script runs one after another.
-func listCommands(script string) (commands []string) {
-	script = shellComment().ReplaceAllString(joinLines(script), "")
-	for _, command := range sequenceSeparator().Split(discardedOutput().ReplaceAllString(script, ""), -1) {
-		if command = strings.TrimSpace(command); command != "" {
-			commands = append(commands, command)
-		}
+// listCommands returns the commands that a script runs one after another. An invalid script counts as one command.
+func listCommands(script string) []string {
+	commands, ok := splitScript(script, syntax.AndStmt)
+	if !ok {
+		return []string{script}
+	}
+	for i, command := range commands {
+		commands[i] = discardedOutput().ReplaceAllString(command, "")
 	}
 	return commands
 }
