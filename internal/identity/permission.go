@@ -173,17 +173,6 @@ func (p Permission) LeastRole() Role {
 	return ""
 }
 
-// Permissions returns the permissions of r. An unknown role has none.
-func (r Role) Permissions() []Permission {
-	var set []Permission
-	for _, m := range permissions {
-		if r.hasPermission(m) {
-			set = append(set, m.Permission)
-		}
-	}
-	return set
-}
-
 func (r Role) hasPermission(m Meaning) bool {
 	return r.atLeast(m.Least) || slices.Contains(internalRoles[r], m.Permission)
 }

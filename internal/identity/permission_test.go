@@ -41,10 +41,19 @@ func TestPermissionTableIsComplete(t *testing.T) {
 	}
 }
 
+func permissionsOf(r Role) (set []Permission) {
+	for _, m := range permissions {
+		if r.hasPermission(m) {
+			set = append(set, m.Permission)
+		}
+	}
+	return set
+}
+
 func TestEachRoleIncludesThePrevious(t *testing.T) {
 	var before []Permission
 	for _, r := range Roles() {
-		set := r.Permissions()
+		set := permissionsOf(r)
 		for _, p := range before {
 			if !slices.Contains(set, p) {
 				t.Errorf("%s lacks %s, which the previous role has", r, p)
@@ -59,7 +68,7 @@ func TestEachRoleIncludesThePrevious(t *testing.T) {
 		t.Errorf("an owner has %d of %d permissions", len(before), len(Permissions()))
 	}
 	for _, none := range []Role{"", "admin", "Owner"} {
-		if set := none.Permissions(); len(set) > 0 {
+		if set := permissionsOf(none); len(set) > 0 {
 			t.Errorf("the unknown role %q has permissions %v", none, set)
 		}
 	}
@@ -70,7 +79,7 @@ func TestEachRoleIncludesThePrevious(t *testing.T) {
 func TestGreatestRoleWithinPermissions(t *testing.T) {
 	for _, at := range []Level{Organisation, Project, Stack} {
 		for _, r := range Roles() {
-			if got := Within(r.Permissions(), at); got != r {
+			if got := Within(permissionsOf(r), at); got != r {
 				t.Errorf("the permissions of %s map to role %q", r, got)
 			}
 		}
@@ -78,15 +87,15 @@ func TestGreatestRoleWithinPermissions(t *testing.T) {
 	if got := Within(nil, Stack); got != "" {
 		t.Errorf("no permissions map to role %s", got)
 	}
-	if got := Within(Owner.Permissions(), Nowhere); got != "" {
+	if got := Within(permissionsOf(Owner), Nowhere); got != "" {
 		t.Errorf("all permissions at an invalid level map to role %s", got)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		set := rapid.SliceOfDistinct(rapid.SampledFrom(Owner.Permissions()), func(p Permission) Permission { return p }).Draw(t, "set")
+		set := rapid.SliceOfDistinct(rapid.SampledFrom(permissionsOf(Owner)), func(p Permission) Permission { return p }).Draw(t, "set")
 		at := rapid.SampledFrom([]Level{Organisation, Project, Stack}).Draw(t, "at")
 		role := Within(set, at)
 		for _, m := range Permissions() {
-			if m.Deepest >= at && slices.Contains(role.Permissions(), m.Permission) && !slices.Contains(set, m.Permission) {
+			if m.Deepest >= at && slices.Contains(permissionsOf(role), m.Permission) && !slices.Contains(set, m.Permission) {
 				t.Fatalf("%s may also %s", role, m.Permission)
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/subtle"
 	"hash/crc32"
-	"slices"
 	"strings"
 	"time"
 
@@ -135,35 +134,6 @@ func (t Token) Digest() string {
 // Is reports, in constant time, whether digest matches the token. The zero Token matches no digest.
 func (t Token) Is(digest string) bool {
 	return t.text != nil && subtle.ConstantTimeCompare([]byte(t.Digest()), []byte(digest)) == 1
-}
-
-// Need returns an error unless the token has one of these kinds.
-func (t Token) Need(kinds ...TokenKind) error {
-	if slices.Contains(kinds, t.kind) {
-		return nil
-	}
-	var words []string
-	for _, k := range kinds {
-		words = append(words, string(k))
-	}
-	return problem.New(api.Forbidden, "this operation does not accept %s token", describeOwner(t.kind)).
-		WithHint("use a token of this kind: %s", strings.Join(words, " or "))
-}
-
-func describeOwner(kind TokenKind) string {
-	switch kind {
-	case UserToken:
-		return "a user"
-	case TeamToken:
-		return "a team"
-	case OrganisationToken:
-		return "an organisation"
-	case AgentToken:
-		return "an agent"
-	case RunToken:
-		return "a run"
-	}
-	return "nobody"
 }
 
 // A Credential is a token's metadata, without the secret.

@@ -93,7 +93,7 @@ func TestATokenIsNotPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	output := []string{string(body), fmt.Sprintln(token, held, []Token{token}), token.Need(UserToken).Error()}
+	output := []string{string(body), fmt.Sprintln(token, held, []Token{token})}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
 		output = append(output, fmt.Sprintf(verb, token), fmt.Sprintf(verb, held), fmt.Sprintf(verb, &held), fmt.Sprintf(verb, map[string]any{"t": token}))
 	}
@@ -111,20 +111,6 @@ func TestZeroTokenIsInvalid(t *testing.T) {
 	none := NewToken("root", [32]byte{1})
 	if none != (Token{}) || none.Reveal() != "" || none.Digest() != "" || none.Is("") || none.Is(none.Digest()) {
 		t.Error("a token of an unknown kind is usable")
-	}
-	if none.Need(tokenKinds...) == nil {
-		t.Error("Need accepted an invalid token")
-	}
-}
-
-func TestNeed(t *testing.T) {
-	token := NewToken(OrganisationToken, [32]byte{1})
-	if err := token.Need(UserToken, OrganisationToken); err != nil {
-		t.Error(err)
-	}
-	err := token.Need(UserToken, TeamToken)
-	if problem.Code(err) != api.Forbidden || err.Error() != "this operation does not accept an organisation token" || problem.Hint(err) != "use a token of this kind: user or team" {
-		t.Errorf("%v (%s)", err, problem.Hint(err))
 	}
 }
 

@@ -1,7 +1,6 @@
 package pool_test
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 	"github.com/assize-iac/assize/internal/policy/pool"
 	"github.com/assize-iac/assize/internal/policy/regoengine"
-	"github.com/assize-iac/assize/internal/support/confine"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -172,17 +170,6 @@ func describeError(err error) []string {
 		return nil
 	}
 	return []string{err.Error(), string(problem.Code(err)), problem.Hint(err)}
-}
-
-// TestServe sends a child's loop malformed requests.
-func TestServe(t *testing.T) {
-	t.Parallel()
-	for _, in := range []string{"", "\x00", "\x00\x00\x00\x00\x00\x00\x00\x02{}", "\xff\xff\xff\xff\xff\xff\xff\xff", "\x00\x00\x00\x00\x00\x00\x00\x05{\"x\":"} {
-		var out bytes.Buffer
-		if err := confine.Serve(pool.Serve(engines), strings.NewReader(in), &out); err == nil || out.Len() > 0 {
-			t.Errorf("%q: %v, answered %q", in, err, out.String())
-		}
-	}
 }
 
 // TestStart bounds the processor time of a child, which does not depend on the machine's load.

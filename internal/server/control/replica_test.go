@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -128,13 +130,8 @@ func (w world) compareAcknowledged(t *testing.T, kept []acknowledged) {
 		if all, _, err = v.States(t.Context(), w.other, w.stack, 0, 1000); err != nil {
 			return err
 		}
-		for e, err := range v.Audit(t.Context(), w.owner, w.org) {
-			if err != nil {
-				return err
-			}
-			log = append(log, e)
-		}
-		return nil
+		log, err = v.AuditAfter(t.Context(), w.owner, w.org, 0, math.MaxInt32)
+		return err
 	})
 	if err != nil {
 		t.Fatal(err)

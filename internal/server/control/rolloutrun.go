@@ -20,16 +20,6 @@ func (c *Control) StoreRolloutInput(ctx context.Context, organisation, kind stri
 	return c.putArtifact(ctx, kind, organisation, data)
 }
 
-// RolloutPlan returns a run's unmasked plan for the server's own use. The plan carries the values of the run's
-// sensitive variables as secrets, so that they are masked when it is rendered.
-func (c *Control) RolloutPlan(ctx context.Context, r *postgres.Run) (*plan.Plan, error) {
-	p, secrets, err := c.runPlan(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return p.WithSecrets(secrets), nil
-}
-
 // A ForgePlan is a run's plan for readers who may have no account on the server. They see
 // changed values, but no other state.
 type ForgePlan struct {

@@ -4,6 +4,7 @@ package control_test
 
 import (
 	"io"
+	"math"
 	"strings"
 	"testing"
 
@@ -203,14 +204,9 @@ func TestLocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log []identity.Entry
-	err := w.View(t.Context(), func(v *postgres.View) error {
-		for e, err := range v.Audit(t.Context(), w.owner, w.org) {
-			if err != nil {
-				return err
-			}
-			log = append(log, e)
-		}
-		return nil
+	err := w.View(t.Context(), func(v *postgres.View) (err error) {
+		log, err = v.AuditAfter(t.Context(), w.owner, w.org, 0, math.MaxInt32)
+		return err
 	})
 	if last := log[len(log)-1]; err != nil || last.Action != "state:force_unlock" || last.Detail["holder"] != second.ID || last.Principal != w.owner {
 		t.Errorf("%v: the last entry is %+v", err, last)

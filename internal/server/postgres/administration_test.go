@@ -38,12 +38,7 @@ func TestSiteAdministration(t *testing.T) {
 			"appoints an administrator": func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), who, other.ID, true) },
 			"lists the administrators":  func(u *postgres.Update) error { _, err := u.Administrators(t.Context(), who); return err },
 			"dismisses one":             func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), who, admin.ID, false) },
-			"reads the server's chain": func(u *postgres.Update) (err error) {
-				for _, err = range u.Audit(t.Context(), who, "") {
-					break
-				}
-				return err
-			},
+			"reads the server's chain":  func(u *postgres.Update) error { _, err := u.AuditAfter(t.Context(), who, "", 0, 1); return err },
 		} {
 			if err := store.Update(t.Context(), do); problem.Code(err) != api.Forbidden {
 				t.Errorf("%s %s: %v", name, what, err)
@@ -73,10 +68,8 @@ func TestSiteAdministration(t *testing.T) {
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), admin, other.ID, true) })
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), other, admin.ID, false) })
 	if err := store.View(t.Context(), func(v *postgres.View) error {
-		for _, err := range v.Audit(t.Context(), admin, "") {
-			return err
-		}
-		return nil
+		_, err := v.AuditAfter(t.Context(), admin, "", 0, 1)
+		return err
 	}); problem.Code(err) != api.Forbidden {
 		t.Errorf("a dismissed administrator can still read: %v", err)
 	}

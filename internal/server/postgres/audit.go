@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"iter"
 
 	"github.com/jackc/pgx/v5"
 
@@ -61,38 +60,6 @@ func entryArgs(chain string, e identity.Template) pgx.NamedArgs {
 		"organisation": e.Scope.Organisation, "project": e.Scope.Project, "stack": e.Scope.Stack,
 		"action": e.Action, "object": e.Object, "outcome": e.Outcome, "detail": e.Detail,
 		"before": e.Before, "between": e.Between,
-	}
-}
-
-const sqlEntries = `
-	SELECT sequence, at, principal_kind, principal_id, principal_name, principal_organisation,
-		scope_organisation, scope_project, scope_stack, action, object, outcome, detail, previous, digest
-	FROM audit_entries WHERE chain = @chain ORDER BY sequence`
-
-// Audit iterates over an organisation's audit log from the first entry, as of the view's snapshot.
-// "" selects the server's log, for site administrators. Iteration stops at the first error, and the
-// view can run no other query until it ends.
-func (v *View) Audit(ctx context.Context, who identity.Principal, organisation string) iter.Seq2[identity.Entry, error] {
-	return func(yield func(identity.Entry, error) bool) {
-		if err := v.permitAudit(ctx, who, organisation); err != nil {
-			yield(identity.Entry{}, err)
-			return
-		}
-		rows, err := v.tx.Query(ctx, sqlEntries, pgx.NamedArgs{"chain": organisation})
-		if err != nil {
-			yield(identity.Entry{}, err)
-			return
-		}
-		defer rows.Close()
-		for rows.Next() {
-			e, err := scanEntry(rows)
-			if !yield(e, err) || err != nil {
-				return
-			}
-		}
-		if err := rows.Err(); err != nil {
-			yield(identity.Entry{}, err)
-		}
 	}
 }
 

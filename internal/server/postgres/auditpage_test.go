@@ -17,7 +17,6 @@ import (
 func (w world) auditPageCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	org := w.org.Organisation
 	return map[string]func(*postgres.Update) error{
-		"AuditAfter":  func(u *postgres.Update) error { _, err := u.AuditAfter(ctx, who, org, 0, 1); return err },
 		"AuditBefore": func(u *postgres.Update) error { _, err := u.AuditBefore(ctx, who, org, 1, 1); return err },
 	}
 }

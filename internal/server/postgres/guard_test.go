@@ -97,7 +97,7 @@ func TestOwnerMayManageIdentities(t *testing.T) {
 	store, _ := openStore(t)
 	w := newWorld(t, store)
 	calls := w.identityCalls(t.Context(), w.owner)
-	reads := []string{"Organisation", "Home", "HomeOf", "StackNames", "Project", "Teams", "Grants", "Tokens", "Audit"}
+	reads := []string{"Organisation", "Home", "HomeOf", "StackNames", "Project", "Teams", "Grants", "Tokens", "AuditAfter"}
 	changes := []string{"ChangeOrganisation", "CreateProject", "ChangeProject", "DeleteProject", "CreateTeam", "AddMember", "RemoveMember",
 		"Grant", "Revoke", "CreateToken", "RevokeToken", "DeleteTeam"}
 	if len(reads)+len(changes) != len(calls) {

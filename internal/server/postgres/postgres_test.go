@@ -4,6 +4,7 @@ package postgres_test
 
 import (
 	"context"
+	"math"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -103,14 +104,9 @@ func createProject(t *testing.T, store *postgres.Store, who identity.Principal, 
 func auditEntries(t *testing.T, store *postgres.Store, who identity.Principal, organisation string) []identity.Entry {
 	t.Helper()
 	var all []identity.Entry
-	mustView(t, store, func(v *postgres.View) error {
-		for e, err := range v.Audit(t.Context(), who, organisation) {
-			if err != nil {
-				return err
-			}
-			all = append(all, e)
-		}
-		return nil
+	mustView(t, store, func(v *postgres.View) (err error) {
+		all, err = v.AuditAfter(t.Context(), who, organisation, 0, math.MaxInt32)
+		return err
 	})
 	return all
 }

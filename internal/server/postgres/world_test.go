@@ -144,16 +144,11 @@ func (w world) identityCalls(ctx context.Context, who identity.Principal) map[st
 		"ChangeOrganisation": func(u *postgres.Update) error {
 			return u.ChangeOrganisation(ctx, who, postgres.Organisation{ID: org, Name: "acme", Settings: []byte("{}"), UserTokens: true})
 		},
-		"Project": func(u *postgres.Update) error { _, err := u.Project(ctx, who, w.project.Project); return err },
-		"Teams":   func(u *postgres.Update) error { _, err := u.Teams(ctx, who, org); return err },
-		"Grants":  func(u *postgres.Update) error { _, err := u.Grants(ctx, who, w.org); return err },
-		"Tokens":  func(u *postgres.Update) error { _, err := u.Tokens(ctx, who, w.team); return err },
-		"Audit": func(u *postgres.Update) (err error) {
-			for _, err = range u.Audit(ctx, who, org) {
-				break
-			}
-			return err
-		},
+		"Project":       func(u *postgres.Update) error { _, err := u.Project(ctx, who, w.project.Project); return err },
+		"Teams":         func(u *postgres.Update) error { _, err := u.Teams(ctx, who, org); return err },
+		"Grants":        func(u *postgres.Update) error { _, err := u.Grants(ctx, who, w.org); return err },
+		"Tokens":        func(u *postgres.Update) error { _, err := u.Tokens(ctx, who, w.team); return err },
+		"AuditAfter":    func(u *postgres.Update) error { _, err := u.AuditAfter(ctx, who, org, 0, 1); return err },
 		"CreateProject": func(u *postgres.Update) error { _, err := u.CreateProject(ctx, who, org, "two"); return err },
 		"ChangeProject": func(u *postgres.Update) error {
 			return u.ChangeProject(ctx, who, postgres.Project{ID: w.project.Project, Name: "three", Settings: []byte("{}")})

@@ -52,11 +52,6 @@ func Child(works map[string]Work) int {
 	return 0
 }
 
-// Serve handles requests in the calling process, without a child's limits, until r ends.
-func Serve(work Work, r io.Reader, w io.Writer) error {
-	return serveRequests(work(), r, w, func() {})
-}
-
 // serveRequests reads requests from r and writes their responses to w. It calls orphaned when r ends, which on every system
 // means that the parent has exited or needs no more responses.
 func serveRequests(handle Handler, r io.Reader, w io.Writer, orphaned func()) error {

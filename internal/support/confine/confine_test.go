@@ -2,6 +2,7 @@ package confine
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 )
 
@@ -36,4 +37,15 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("read %d bytes, declared size %d", len(body), size)
 		}
 	})
+}
+
+func TestMalformedRequestGetsNoResponse(t *testing.T) {
+	t.Parallel()
+	handle := func(_, _ []byte) ([]byte, bool) { return []byte("response"), true }
+	for _, in := range []string{"", "\x00", "\x00\x00\x00\x00\x00\x00\x00\x02{}", "\xff\xff\xff\xff\xff\xff\xff\xff", "\x00\x00\x00\x00\x00\x00\x00\x05{\"x\":"} {
+		var out bytes.Buffer
+		if err := serveRequests(handle, strings.NewReader(in), &out, func() {}); err == nil || out.Len() > 0 {
+			t.Errorf("%q: %v, answered %q", in, err, out.String())
+		}
+	}
 }
