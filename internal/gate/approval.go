@@ -10,16 +10,16 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An ApprovalRule says whose approval a stack's runs need. Under the zero rule, one
+// An ApprovalRequirement says whose approval a stack's runs need. Under the zero rule, one
 // confirmation by anyone who may apply is enough (docs/reference/runs.md#approvals).
-type ApprovalRule struct {
+type ApprovalRequirement struct {
 	Required       int      `json:"required"`
 	Teams          []string `json:"teams,omitempty"` // IDs; empty allows any team
 	NoSelfApproval bool     `json:"no_self_approval"`
 }
 
 // Validate rejects a rule that is out of range or whose restrictions would have no effect.
-func (r ApprovalRule) Validate() error {
+func (r ApprovalRequirement) Validate() error {
 	switch {
 	case r.Required < 0 || r.Required > 10 || len(r.Teams) > 50:
 		return problem.New(api.Invalid, "invalid approval rule: it can require 0 to 10 approvals from at most 50 teams")
@@ -30,7 +30,7 @@ func (r ApprovalRule) Validate() error {
 }
 
 // Equal reports whether two rules admit the same approvers.
-func (r ApprovalRule) Equal(other ApprovalRule) bool {
+func (r ApprovalRequirement) Equal(other ApprovalRequirement) bool {
 	return r.Required == other.Required && r.NoSelfApproval == other.NoSelfApproval &&
 		slices.Equal(slices.Sorted(slices.Values(r.Teams)), slices.Sorted(slices.Values(other.Teams)))
 }
@@ -46,9 +46,9 @@ type Approval struct {
 
 // A Review holds the facts that only a server can vouch for.
 type Review struct {
-	Rule      ApprovalRule `json:"rule"`
-	Authors   []string     `json:"authors"` // IDs of the run's creator and the configuration's uploader
-	Approvals []Approval   `json:"approvals"`
+	Rule      ApprovalRequirement `json:"rule"`
+	Authors   []string            `json:"authors"` // IDs of the run's creator and the configuration's uploader
+	Approvals []Approval          `json:"approvals"`
 	// Approvers maps the ID of each approver who may still apply to their current teams.
 	Approvers map[string][]string `json:"approvers"`
 	// Held is set for a pull request's run until the pull request meets its own requirements for an apply.

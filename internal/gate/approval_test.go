@@ -14,16 +14,16 @@ import (
 func TestApprovalRuleValidate(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
-		rule  gate.ApprovalRule
+		rule  gate.ApprovalRequirement
 		valid bool
 	}{
 		{name: "the zero rule", valid: true},
-		{name: "at the limits", rule: gate.ApprovalRule{Required: 10, Teams: make([]string, 50), NoSelfApproval: true}, valid: true},
-		{name: "a negative count", rule: gate.ApprovalRule{Required: -1}},
-		{name: "too many approvals", rule: gate.ApprovalRule{Required: 11}},
-		{name: "too many teams", rule: gate.ApprovalRule{Required: 1, Teams: make([]string, 51)}},
-		{name: "teams need a count", rule: gate.ApprovalRule{Teams: []string{"ops"}}},
-		{name: "forbidding self-approval needs a count", rule: gate.ApprovalRule{NoSelfApproval: true}},
+		{name: "at the limits", rule: gate.ApprovalRequirement{Required: 10, Teams: make([]string, 50), NoSelfApproval: true}, valid: true},
+		{name: "a negative count", rule: gate.ApprovalRequirement{Required: -1}},
+		{name: "too many approvals", rule: gate.ApprovalRequirement{Required: 11}},
+		{name: "too many teams", rule: gate.ApprovalRequirement{Required: 1, Teams: make([]string, 51)}},
+		{name: "teams need a count", rule: gate.ApprovalRequirement{Teams: []string{"ops"}}},
+		{name: "forbidding self-approval needs a count", rule: gate.ApprovalRequirement{NoSelfApproval: true}},
 	} {
 		if err := tc.rule.Validate(); (err == nil) != tc.valid {
 			t.Errorf("%s: got %v", tc.name, err)
@@ -32,8 +32,8 @@ func TestApprovalRuleValidate(t *testing.T) {
 }
 
 func TestApprovalRuleEqual(t *testing.T) {
-	rule := gate.ApprovalRule{Teams: []string{"a", "b"}}
-	if !rule.Equal(gate.ApprovalRule{Teams: []string{"b", "a"}}) {
+	rule := gate.ApprovalRequirement{Teams: []string{"a", "b"}}
+	if !rule.Equal(gate.ApprovalRequirement{Teams: []string{"b", "a"}}) {
 		t.Error("the order of the teams matters")
 	}
 	for i := range reflect.TypeOf(rule).NumField() {
@@ -55,7 +55,7 @@ func TestDecideOnApprovals(t *testing.T) {
 		{name: "the approval is of another plan", change: func(r *gate.Review) { r.Approvals[0].Plan = fakeDigest("f") }},
 		{name: "the approval is of other results", change: func(r *gate.Review) { r.Approvals[0].Composition = "" }},
 		{name: "auto-apply is no approval", change: func(r *gate.Review) { r.Approvals[0].Automatic = true }},
-		{name: "auto-apply confirms", change: func(r *gate.Review) { r.Approvals[0].Automatic, r.Rule = true, gate.ApprovalRule{} }, allowed: true},
+		{name: "auto-apply confirms", change: func(r *gate.Review) { r.Approvals[0].Automatic, r.Rule = true, gate.ApprovalRequirement{} }, allowed: true},
 		{name: "a token cannot approve", change: func(r *gate.Review) { r.Approvals[0].By.Kind = identity.Bearer }},
 		{name: "self-approval is forbidden", change: func(r *gate.Review) { r.Authors[0] = "bob" }},
 		{name: "self-approval is allowed", change: func(r *gate.Review) { r.Authors[0], r.Rule.NoSelfApproval = "bob", false }, allowed: true},
@@ -69,7 +69,7 @@ func TestDecideOnApprovals(t *testing.T) {
 		f.Verdicts[1].Findings = nil // as a server stores them
 		bob := identity.Principal{Kind: identity.Person, ID: "bob"}
 		f.Review = &gate.Review{
-			Rule:      gate.ApprovalRule{Required: 1, Teams: []string{"ops"}, NoSelfApproval: true},
+			Rule:      gate.ApprovalRequirement{Required: 1, Teams: []string{"ops"}, NoSelfApproval: true},
 			Authors:   []string{"ann"},
 			Approvals: []gate.Approval{{By: bob, Plan: f.Now.Plan, Composition: f.Warrant.Composition.Digest}},
 			Approvers: map[string][]string{"bob": {"ops"}},

@@ -10,7 +10,7 @@ import (
 
 func TestKeptRunNamesTheParentsOfItsNewArchive(t *testing.T) {
 	for _, base := range []string{"new-base", ""} {
-		r := checkedRun(t, run.Request{SavePlan: true}, gate.ApprovalRule{}, run.Policy{Enforcement: api.Advisory})
+		r := checkedRun(t, run.Request{SavePlan: true}, gate.ApprovalRequirement{}, run.Policy{Enforcement: api.Advisory})
 		r.Rollout = &run.Membership{ID: "first", MergedWith: "old-base"}
 		kept := r.KeepFor(r.actor(""), r.now, run.Request{Commit: "head"}, run.Membership{ID: "second", MergedWith: base}, "archive")
 		if !kept || r.Request.Commit != "head" || r.Rollout.MergedWith != base {

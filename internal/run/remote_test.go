@@ -33,7 +33,7 @@ func (r *review) actor(id string) run.Actor {
 
 // checkedRun returns ann's run after one policy failed with the given enforcement. It has
 // been through JSON, as a stored run has.
-func checkedRun(t rapid.TB, q run.Request, rule gate.ApprovalRule, failed run.Policy) *review {
+func checkedRun(t rapid.TB, q run.Request, rule gate.ApprovalRequirement, failed run.Policy) *review {
 	p, err := plan.Decode([]byte(`{"format_version":"1.2","planned_values":{},"resource_changes":[
 		{"address":"a.b","mode":"managed","type":"a","name":"b","change":{"actions":["create"],"after":{}}}]}`))
 	if err != nil {
@@ -95,7 +95,7 @@ func TestRemoteStages(t *testing.T) {
 	strict := run.Policy{Enforcement: api.SoftMandatory, ForbidAutoOverride: true}
 	for name, c := range map[string]struct {
 		q      run.Request
-		rule   gate.ApprovalRule
+		rule   gate.ApprovalRequirement
 		policy run.Policy
 		steps  string // ! marks a step that must fail
 		want   run.Stage
@@ -109,10 +109,10 @@ func TestRemoteStages(t *testing.T) {
 		"automatic override forbidden":  {q: auto, policy: strict, steps: "!override:ann", want: run.StageNeedsOverride},
 		"client may not have prompted":  {policy: strict, steps: "!override:ann", want: run.StageNeedsOverride},
 		"prompted override":             {q: run.Request{AutoApply: new(false)}, policy: strict, steps: "override:ann", want: run.StageNeedsApproval},
-		"auto-apply is no approval":     {q: auto, rule: gate.ApprovalRule{Required: 1}, want: run.StageNeedsApproval},
-		"one user counts once":          {rule: gate.ApprovalRule{Required: 2}, steps: "confirm:bob confirm:bob confirm:ci", want: run.StageNeedsApproval},
-		"two users":                     {rule: gate.ApprovalRule{Required: 2}, steps: "confirm:bob confirm:ann", want: run.StageApplyQueued},
-		"author and other team":         {rule: gate.ApprovalRule{Required: 1, Teams: []string{"ops"}, NoSelfApproval: true}, steps: "confirm:ann confirm:cy", want: run.StageNeedsApproval},
+		"auto-apply is no approval":     {q: auto, rule: gate.ApprovalRequirement{Required: 1}, want: run.StageNeedsApproval},
+		"one user counts once":          {rule: gate.ApprovalRequirement{Required: 2}, steps: "confirm:bob confirm:bob confirm:ci", want: run.StageNeedsApproval},
+		"two users":                     {rule: gate.ApprovalRequirement{Required: 2}, steps: "confirm:bob confirm:ann", want: run.StageApplyQueued},
+		"author and other team":         {rule: gate.ApprovalRequirement{Required: 1, Teams: []string{"ops"}, NoSelfApproval: true}, steps: "confirm:ann confirm:cy", want: run.StageNeedsApproval},
 		"approver loses the role":       {steps: "confirm:bob revoke:bob grant", want: run.StageNeedsApproval},
 		"state changes":                 {steps: "confirm:ann write grant", want: run.StageDiscarded},
 		"lost before the grant":         {q: auto, steps: "uncertain uncertain uncertain", want: run.StageApplyQueued},
@@ -141,7 +141,7 @@ func TestRemoteStages(t *testing.T) {
 
 func TestApprovalsBindDigests(t *testing.T) {
 	for _, edit := range []func(*gate.Approval){func(a *gate.Approval) { a.Plan = "other" }, func(a *gate.Approval) { a.Composition = "" }} {
-		r := checkedRun(t, run.Request{AutoApply: new(true)}, gate.ApprovalRule{}, run.Policy{Enforcement: api.Advisory})
+		r := checkedRun(t, run.Request{AutoApply: new(true)}, gate.ApprovalRequirement{}, run.Policy{Enforcement: api.Advisory})
 		edit(&r.Approvals[0])
 		if err := r.doStep("grant"); err != nil || r.Stage != run.StageNeedsApproval {
 			t.Errorf("%s, %v", r.Stage, err)
@@ -152,7 +152,7 @@ func TestApprovalsBindDigests(t *testing.T) {
 func TestRemoteAppliesAtMostOnce(t *testing.T) {
 	steps := strings.Fields("confirm:ann grant override:ann succeeded uncertain failed write wait cancel force discard recover")
 	rapid.Check(t, func(t *rapid.T) {
-		r := checkedRun(t, run.Request{AutoApply: new(true)}, gate.ApprovalRule{}, run.Policy{Enforcement: api.Advisory})
+		r := checkedRun(t, run.Request{AutoApply: new(true)}, gate.ApprovalRequirement{}, run.Policy{Enforcement: api.Advisory})
 		for _, step := range rapid.SliceOf(rapid.SampledFrom(steps)).Draw(t, "steps") {
 			was, granted := r.Stage, r.Granted != nil
 			err := r.doStep(step)
@@ -174,7 +174,7 @@ func TestBlockersExplainAHeldTrigger(t *testing.T) {
 		{run.Request{Source: run.FromTrigger}, true, ""},
 		{run.Request{AutoApply: new(false)}, true, ""},
 	} {
-		r := checkedRun(t, c.q, gate.ApprovalRule{}, run.Policy{Enforcement: api.Advisory})
+		r := checkedRun(t, c.q, gate.ApprovalRequirement{}, run.Policy{Enforcement: api.Advisory})
 		r.CreatorMayApply = c.vouched
 		got := r.Blockers(r.now, r.at)[0].Message
 		if reason, ok := strings.CutPrefix(got, "the run is not confirmed"); !ok || !strings.Contains(reason, c.want) || c.want == "" && reason != "" {

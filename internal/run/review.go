@@ -15,7 +15,7 @@ import (
 // Conditions are the gate's facts that can change while a run waits.
 type Conditions struct {
 	State     Snapshot
-	Rule      gate.ApprovalRule
+	Rule      gate.ApprovalRequirement
 	Approvers map[string][]string // the current teams of each approver who may still apply, by the approver's ID
 
 	DestroyForbidden bool // the stack's settings forbid a destroy

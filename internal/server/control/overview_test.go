@@ -23,7 +23,7 @@ func TestWaitingForMe(t *testing.T) {
 			}
 		}
 	}
-	w.must(w.ChangeRunSettings(ctx, w.owner, w.stack, &gate.ApprovalRule{Required: 2, NoSelfApproval: true}, func(*run.Settings) {}))
+	w.must(w.ChangeRunSettings(ctx, w.owner, w.stack, &gate.ApprovalRequirement{Required: 2, NoSelfApproval: true}, func(*run.Settings) {}))
 	id := w.startRun(run.Request{SavePlan: true, Source: run.FromCLI})
 	w.runPlanPhases()
 	expect("only planned", map[identity.Principal]int{w.owner: 1, applier: 0})

@@ -196,7 +196,7 @@ func TestRunPermissions(t *testing.T) {
 	w.must(w.ChangeRunSettings(ctx, w.owner, w.stack, nil, func(s *run.Settings) { s.AutoApply = true }))
 	forbidden(w.CreateRun(ctx, w.newMember(t, "ray", identity.Reader), w.stack, control.NewRun{}))
 	forbidden(w.CreateRun(ctx, planner, w.stack, control.NewRun{Request: run.Request{AutoApply: new(true)}}))
-	forbidden(w.ChangeRunSettings(ctx, w.other, w.stack, &gate.ApprovalRule{Required: 1}, func(*run.Settings) {}))
+	forbidden(w.ChangeRunSettings(ctx, w.other, w.stack, &gate.ApprovalRequirement{Required: 1}, func(*run.Settings) {}))
 	r, err := w.CreateRun(ctx, planner, w.stack, control.NewRun{})
 	w.must(err)
 	w.runPlanPhases()
@@ -204,7 +204,7 @@ func TestRunPermissions(t *testing.T) {
 	forbidden(w.ConfirmRun(ctx, planner, r.ID, ""))
 	forbidden(w.CancelRun(ctx, planner, w.startRun(run.Request{}), ""))
 
-	w.must(w.ChangeRunSettings(ctx, w.owner, w.stack, &gate.ApprovalRule{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
+	w.must(w.ChangeRunSettings(ctx, w.owner, w.stack, &gate.ApprovalRequirement{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
 	w.expectCode(api.Refused)(w.ApproveRun(ctx, w.owner, r.ID, "", "")) // uploaded the configuration
 	w.expectCode(api.Stale)(w.ApproveRun(ctx, w.other, r.ID, "sha256:other", ""))
 	w.must(w.ApproveRun(ctx, w.other, r.ID, "", ""))

@@ -13,7 +13,7 @@ import (
 )
 
 // RunSettings returns a stack's settings, with its effective execution mode, and its approval rule.
-func (c *Control) RunSettings(ctx context.Context, who identity.Principal, stack string) (x run.Settings, rule gate.ApprovalRule, err error) {
+func (c *Control) RunSettings(ctx context.Context, who identity.Principal, stack string) (x run.Settings, rule gate.ApprovalRequirement, err error) {
 	err = c.View(ctx, func(v *postgres.View) (err error) {
 		x, rule, err = ReadRunSettings(ctx, v, who, stack)
 		return err
@@ -22,7 +22,7 @@ func (c *Control) RunSettings(ctx context.Context, who identity.Principal, stack
 }
 
 // ReadRunSettings is [Control.RunSettings] within a transaction.
-func ReadRunSettings(ctx context.Context, v *postgres.View, who identity.Principal, stack string) (x run.Settings, rule gate.ApprovalRule, err error) {
+func ReadRunSettings(ctx context.Context, v *postgres.View, who identity.Principal, stack string) (x run.Settings, rule gate.ApprovalRequirement, err error) {
 	s, err := v.Stack(ctx, who, stack)
 	if err != nil {
 		return x, rule, err
@@ -41,7 +41,7 @@ func ReadRunSettings(ctx context.Context, v *postgres.View, who identity.Princip
 }
 
 // ChangeRunSettings edits a stack's settings and, unless rule is nil, replaces its approval rule.
-func (c *Control) ChangeRunSettings(ctx context.Context, who identity.Principal, stack string, rule *gate.ApprovalRule, edit func(*run.Settings)) error {
+func (c *Control) ChangeRunSettings(ctx context.Context, who identity.Principal, stack string, rule *gate.ApprovalRequirement, edit func(*run.Settings)) error {
 	return c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
 		s, err := u.Stack(ctx, who, stack)
 		if err != nil {

@@ -36,7 +36,7 @@ func (s *server) showRunSettings(ctx context.Context, who identity.Principal, in
 }
 
 func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, in v1.ChangeRunSettings) (v1.RunSettings, error) {
-	err := s.control.ChangeRunSettings(ctx, who, in.Stack, (*gate.ApprovalRule)(in.Approvals), func(x *run.Settings) {
+	err := s.control.ChangeRunSettings(ctx, who, in.Stack, (*gate.ApprovalRequirement)(in.Approvals), func(x *run.Settings) {
 		assignIfSet(&x.ExecutionMode, in.ExecutionMode)
 		assignIfSet(&x.AgentPool, in.AgentPool)
 		assignIfSet(&x.Tool, in.Tool)

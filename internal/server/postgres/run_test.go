@@ -41,7 +41,7 @@ func (w world) runCalls(ctx context.Context, who identity.Principal) map[string]
 		"RunAttempts":          func(u *postgres.Update) error { _, err := u.RunAttempts(ctx, who, w.run); return err },
 		"DefaultExecutionMode": func(u *postgres.Update) error { return u.DefaultExecutionMode(ctx, who, w.stack, run.ModeLocal) },
 		"ApprovalRule":         func(u *postgres.Update) error { _, err := u.ApprovalRule(ctx, who, stack); return err },
-		"SetApprovalRule":      func(u *postgres.Update) error { return u.SetApprovalRule(ctx, who, stack, gate.ApprovalRule{}) },
+		"SetApprovalRule":      func(u *postgres.Update) error { return u.SetApprovalRule(ctx, who, stack, gate.ApprovalRequirement{}) },
 	}
 }
 

@@ -62,7 +62,7 @@ const sqlApprovalRule = `
 	SELECT coalesce((SELECT rule FROM approval_rules WHERE stack = @stack), '{}')`
 
 // ApprovalRule returns the rule of a stack.
-func (v *View) ApprovalRule(ctx context.Context, who identity.Principal, stack string) (rule gate.ApprovalRule, err error) {
+func (v *View) ApprovalRule(ctx context.Context, who identity.Principal, stack string) (rule gate.ApprovalRequirement, err error) {
 	if _, err := v.Stack(ctx, who, stack); err != nil {
 		return rule, err
 	}
@@ -93,7 +93,7 @@ const sqlSetApprovalRule = `
 	ON CONFLICT (stack) DO UPDATE SET rule = excluded.rule`
 
 // SetApprovalRule replaces the rule of a stack, also for runs that are waiting.
-func (u *Update) SetApprovalRule(ctx context.Context, who identity.Principal, stack string, rule gate.ApprovalRule) error {
+func (u *Update) SetApprovalRule(ctx context.Context, who identity.Principal, stack string, rule gate.ApprovalRequirement) error {
 	s, err := u.readStack(ctx, stack)
 	if err != nil {
 		return err

@@ -40,7 +40,7 @@ func (w *world) checkAuthorCannotApprove(author, other, tip string) {
 	w.must(err)
 	w.must(w.requestPlan(author, "dns", api.Operation{Destroy: true}))
 	r := w.awaitPushRollout(tip, forge.Pending, "Unapplied changes in 1 stack")
-	w.must(w.control.ChangeRunSettings(ctx, who, r.Stacks[0].Stack, &gate.ApprovalRule{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
+	w.must(w.control.ChangeRunSettings(ctx, who, r.Stacks[0].Stack, &gate.ApprovalRequirement{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
 	if err := w.control.ApproveRollout(ctx, who, r.ID); err == nil || !strings.Contains(err.Error(), "your own run") {
 		w.t.Errorf("the author's approval: %v", err)
 	}

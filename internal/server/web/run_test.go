@@ -41,7 +41,7 @@ func TestRunReview(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.attachNoDeletes("soft_mandatory")
-	f.must(f.ChangeRunSettings(t.Context(), f.owner.who, f.stack.ID, &gate.ApprovalRule{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
+	f.must(f.ChangeRunSettings(t.Context(), f.owner.who, f.stack.ID, &gate.ApprovalRequirement{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
 	r := f.planForReview()
 	path, plan, result := pathOfRun(r), r.Warrant.Binding.Plan, r.Composition.Results[0].Digest
 	reviewer := f.newMember(f.org, "reviewer", identity.Maintainer)
@@ -114,7 +114,7 @@ func TestPoliciesTabGroupsFindings(t *testing.T) {
 func TestChangesSinceApproval(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.must(f.ChangeRunSettings(t.Context(), f.owner.who, f.stack.ID, &gate.ApprovalRule{Required: 2}, func(*run.Settings) {}))
+	f.must(f.ChangeRunSettings(t.Context(), f.owner.who, f.stack.ID, &gate.ApprovalRequirement{Required: 2}, func(*run.Settings) {}))
 	first := f.planForReview()
 	f.owner.get(pathOfRun(first)+"?tab=since").expectHas(200, "no approved plan", ">Approve<")
 	f.owner.submitForm(pathOfRun(first)+"/approve", "plan", first.Warrant.Binding.Plan).expectHas(200, "You have approved", "needs 2 approvals and has 1")

@@ -164,7 +164,7 @@ func policyBlocker(x *postgres.Run, p policyResult) runBlocker {
 	return b
 }
 
-func describeApprovers(rule gate.ApprovalRule, teams []string) string {
+func describeApprovers(rule gate.ApprovalRequirement, teams []string) string {
 	text := "An applier, maintainer or owner"
 	if len(teams) > 0 {
 		text += " in the " + strings.Join(teams, " or ") + " team"

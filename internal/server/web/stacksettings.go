@@ -157,7 +157,7 @@ func (s *server) saveStackSettings(r *request, k stackPage) error {
 	if err != nil {
 		return problem.New(api.Invalid, "invalid number of approvals: must be a whole number")
 	}
-	rule := &gate.ApprovalRule{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.isChecked("no_self_approval")}
+	rule := &gate.ApprovalRequirement{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.isChecked("no_self_approval")}
 	if !k.Can(identity.PolicyAdmin) {
 		rule = nil // the form disables the approval rule's fields for this user
 	}
