@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An ApprovalRequirement says whose approval a stack's runs need. Under the zero rule, one
+// An ApprovalRequirement says whose approval a stack's runs need. Under the zero value, one
 // confirmation by anyone who may apply is enough (docs/reference/runs.md#approvals).
 type ApprovalRequirement struct {
 	Required       int      `json:"required"`

@@ -3,10 +3,10 @@ package report
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -223,7 +223,7 @@ func (p writer) writeVerdict(v api.Verdict) {
 	if isConclusive(v.Outcome) {
 		p.Line(0, head+p.Paint(outcomeColor(v.Outcome), describeResult(v)))
 	} else {
-		p.Prose(0, 2, page.Red, head+describeResult(v)+reasonOrDefault(trimEnginePrefix(v.Error)))
+		p.Prose(0, 2, page.Red, head+describeResult(v)+reasonOrDefault(decision.ErrorCause(v.Error)))
 		p.writeHint(v.Hint)
 	}
 	p.writeCost(v.Cost)
@@ -235,9 +235,6 @@ func (p writer) writeNotes(v api.Verdict) {
 		p.Prose(2, 4, page.Dim, "note: "+note)
 	}
 }
-
-// trimEnginePrefix strips the engines' error prefix, which the line already shows.
-func trimEnginePrefix(why string) string { return strings.TrimPrefix(why, "could not evaluate: ") }
 
 // writeUnexplained writes the failures that no plan and no policy has a line for, such as a plan that no
 // policy evaluated (docs/reference/report.md#every-format).

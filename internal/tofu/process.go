@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os/exec"
 	"runtime"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
@@ -173,7 +173,7 @@ func (s Session) interpretExit(c call, stopRequested bool, err error) (int, erro
 	case stopRequested:
 		return exit.ExitCode(), s.interruptedError(c, "was interrupted", exit)
 	}
-	return exit.ExitCode(), &problem.Error{Code: api.Unavailable, Message: fmt.Sprintf("%s ended with exit code %d", name, exit.ExitCode()), Cause: exit}
+	return exit.ExitCode(), &problem.Error{Code: api.Unavailable, Message: diagnostic.DescribeExit(name, exit.ExitCode()), Cause: exit}
 }
 
 func (s Session) interruptedError(c call, what string, cause error) error {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
@@ -214,11 +215,18 @@ func jsonSize(v any) int {
 
 const hint = "docs/reference/decision.md lists the fields and bounds of a decision; `assize policy schema decision` prints its JSON Schema"
 
+// ErrorPrefix begins the error of a policy that yields no decision.
+const ErrorPrefix = "could not evaluate: "
+
+// ErrorCause returns a policy's error without [ErrorPrefix], for a line that already says as much. The error cannot
+// be stored in parts, because the digest of a verdict covers all its fields.
+func ErrorCause(text string) string { return strings.TrimPrefix(text, ErrorPrefix) }
+
 func malformedError(format string, args ...any) error {
-	return problem.New(api.Invalid, "could not evaluate: the decision is malformed: "+format, args...).WithHint(hint)
+	return problem.New(api.Invalid, ErrorPrefix+"the decision is malformed: "+format, args...).WithHint(hint)
 }
 
 func tooLarge(format string, args ...any) error {
-	return problem.New(api.TooLarge, "could not evaluate: the decision is too large: "+format, args...).
+	return problem.New(api.TooLarge, ErrorPrefix+"the decision is too large: "+format, args...).
 		WithHint("report each violation once, with a short message; " + hint)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/open-policy-agent/opa/v1/ast"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -65,7 +66,7 @@ func conventionCapabilities() (*ast.Capabilities, error) {
 	}
 	deprecated, err := loadManifest(manifestV0)
 	if err != nil {
-		return nil, problem.New(api.Internal, "could not evaluate: reading the manifest of deprecated built-ins: %w", err)
+		return nil, problem.New(api.Internal, decision.ErrorPrefix+"reading the manifest of deprecated built-ins: %w", err)
 	}
 	caps.Builtins = append(caps.Builtins, deprecated.Builtins...)
 	for _, name := range conventionBuiltins {
@@ -82,14 +83,14 @@ func conventionCapabilities() (*ast.Capabilities, error) {
 // the digest identifies.
 func decisionCapabilities() (*ast.Capabilities, error) {
 	if digestOf(manifest) != capabilitiesDigest {
-		return nil, problem.New(api.Internal, "could not evaluate: the manifest of built-ins is not %s", capabilitiesName)
+		return nil, problem.New(api.Internal, decision.ErrorPrefix+"the manifest of built-ins is not %s", capabilitiesName)
 	}
 	caps, err := loadManifest(manifest)
 	if err != nil {
-		return nil, problem.New(api.Internal, "could not evaluate: reading the manifest of built-ins: %w", err)
+		return nil, problem.New(api.Internal, decision.ErrorPrefix+"reading the manifest of built-ins: %w", err)
 	}
 	if caps.AllowNet == nil || len(caps.AllowNet) != 0 || len(caps.FutureKeywords) != 0 || !slices.Equal(caps.Features, []string{ast.FeatureRegoV1}) {
-		return nil, problem.New(api.Internal, "could not evaluate: the manifest of built-ins allows more than it should")
+		return nil, problem.New(api.Internal, decision.ErrorPrefix+"the manifest of built-ins allows more than it should")
 	}
 	caps.AllowNet = []string{} // allow no hosts, however a later OPA version reads the manifest
 	return caps, nil

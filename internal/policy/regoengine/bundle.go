@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -49,7 +50,7 @@ func (p bundleContents) describeForOPA() (*policy.OPA, error) {
 	enc := json.NewEncoder(&text)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(p.Data); err != nil {
-		return nil, problem.New(api.Invalid, "could not evaluate: data cannot be encoded as JSON: %w", err)
+		return nil, problem.New(api.Invalid, decision.ErrorPrefix+"data cannot be encoded as JSON: %w", err)
 	}
 	out.Data = text.Bytes()
 	return out, nil
@@ -102,7 +103,7 @@ func (p bundleContents) verifyManifest(b *policy.Bundle) error {
 		return p.checkRoots(b.OPA)
 	}
 	if b.OPA.Capabilities != p.Capabilities {
-		return problem.New(api.Invalid, "could not evaluate: the bundle was checked with the built-ins %s, and this build allows others (%s)",
+		return problem.New(api.Invalid, decision.ErrorPrefix+"the bundle was checked with the built-ins %s, and this build allows others (%s)",
 			policy.Short(b.OPA.Capabilities), policy.Short(p.Capabilities)).
 			WithHint("rebuild the bundle with this version of assize")
 	}
@@ -169,6 +170,6 @@ func checkDataRoots(owned []string, path string, node map[string]any) error {
 }
 
 func inconsistentError(format string, args ...any) error {
-	return problem.New(api.Invalid, "could not evaluate: inconsistent bundle: "+format, args...).
+	return problem.New(api.Invalid, decision.ErrorPrefix+"inconsistent bundle: "+format, args...).
 		WithHint("rebuild the bundle from its sources")
 }

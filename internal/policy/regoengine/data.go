@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/textfile"
 )
@@ -76,7 +77,7 @@ func mergeDocuments(files []policy.File, kind, rootName string) (map[string]any,
 	for _, f := range files {
 		doc, err := readData(f)
 		if err != nil {
-			return nil, problem.New(api.Invalid, "could not evaluate: %s file %s: %v", kind, f.Name, err)
+			return nil, problem.New(api.Invalid, decision.ErrorPrefix+"%s file %s: %v", kind, f.Name, err)
 		}
 		if dir := path.Dir(f.Name); dir != "." {
 			for _, name := range slices.Backward(strings.Split(dir, "/")) {
@@ -85,11 +86,11 @@ func mergeDocuments(files []policy.File, kind, rootName string) (map[string]any,
 		}
 		top, ok := doc.(map[string]any)
 		if !ok {
-			return nil, problem.New(api.Invalid, "could not evaluate: %s file %s must contain an object", kind, f.Name).
+			return nil, problem.New(api.Invalid, decision.ErrorPrefix+"%s file %s must contain an object", kind, f.Name).
 				WithHint("put its value under a key, or the file in a directory of that name")
 		}
 		if key := mergeObjects(root, top); key != "" {
-			return nil, problem.New(api.Invalid, "could not evaluate: %s file %s sets %s.%s, which another file sets too", kind, f.Name, rootName, key)
+			return nil, problem.New(api.Invalid, decision.ErrorPrefix+"%s file %s sets %s.%s, which another file sets too", kind, f.Name, rootName, key)
 		}
 	}
 	return root, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -144,5 +145,5 @@ func locateFindings(findings []api.Finding, p *plan.Plan) {
 
 // evaluationError returns the error for a policy or plan that yields no result.
 func evaluationError(format string, args ...any) *problem.Error {
-	return problem.New(api.Invalid, "could not evaluate: "+format, args...)
+	return problem.New(api.Invalid, decision.ErrorPrefix+format, args...)
 }

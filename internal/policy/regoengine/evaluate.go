@@ -23,7 +23,7 @@ import (
 func (c *compiledPolicy) Eval(doc policy.Document) (v api.Verdict, err error) {
 	defer func() {
 		if recover() != nil {
-			v, err = api.Verdict{}, problem.New(api.Internal, "could not evaluate: the evaluator panicked")
+			v, err = api.Verdict{}, problem.New(api.Internal, decision.ErrorPrefix+"the evaluator panicked")
 		}
 	}()
 	b, err := c.bindingFor(doc)

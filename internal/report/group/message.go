@@ -123,7 +123,7 @@ func ownError(s *v1.RolloutStack) string {
 		return s.Error
 	}
 	reason := strings.Replace(s.Error, ": "+quote, "", 1)
-	if strings.HasSuffix(reason, "ended with exit code 1") && (s.Apply == nil || !s.Apply.Complete) {
+	if diagnostic.IsPlainFailure(reason) && (s.Apply == nil || !s.Apply.Complete) {
 		return ""
 	}
 	return reason

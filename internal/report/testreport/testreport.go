@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -41,7 +42,7 @@ func (p writer) writePolicy(t api.TestedPolicy) {
 	name := page.Visible(t.Path)
 	if t.Error != "" {
 		p.writeUpdatedFiles(t.Plans)
-		p.writeFailure("Policy "+name+" could not be tested", strings.TrimPrefix(t.Error, "could not evaluate: "), t.Hint)
+		p.writeFailure("Policy "+name+" could not be tested", decision.ErrorCause(t.Error), t.Hint)
 		return
 	}
 	for _, plan := range t.Plans {

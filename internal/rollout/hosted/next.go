@@ -245,7 +245,7 @@ func (r *Rollout) Settle() {
 	if denied := r.Members.listDeniedPreviews(); len(denied) > 0 && r.Appliable() && r.Status == v1.RolloutPlanned {
 		r.Verdict += "; " + countStacks(denied) + " will need an override"
 	}
-	if removal := r.DescribeRemoval(); removal != "" && !r.Busy() && !r.Retired() && r.Verdict != r.removalVerdict() {
+	if removal := r.DescribeRemoval(); removal != "" && !r.Busy() && !r.Retired() && !r.showsOnlyRemoval() {
 		r.Verdict += "; " + removal
 	}
 	if len(r.ChangesRequestedBy) > 0 && !r.Retired() {

@@ -99,3 +99,8 @@ func (r *Rollout) SettleRemovals(leavesNothing func(api.RemovedStack) bool) {
 		return true
 	})
 }
+
+// showsOnlyRemoval reports whether the deleted stacks are all that the verdict has to say, so that it is [Rollout.removalVerdict].
+func (r *Rollout) showsOnlyRemoval() bool {
+	return r.OnlyRemoves() && r.Status == v1.RolloutPlanned && len(r.Blockers) == 0
+}

@@ -272,7 +272,7 @@ func (r *Rollout) finishedVerdict() (verdict, next string) {
 		return "Nothing to apply", ""
 	case r.Repair && r.mergeAdvice() != "":
 		return "Repairs the default branch", r.mergeAdvice()
-	case r.OnlyRemoves():
+	case r.showsOnlyRemoval():
 		return r.removalVerdict(), ""
 	case len(r.Members) == 0:
 		return "No stacks to plan", ""
