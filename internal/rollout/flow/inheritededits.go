@@ -35,6 +35,7 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	// Update what the rollout inherits from the base branch's unapplied changes, because the rollout may have begun
 	// before the server had processed that branch's newest commit.
 	if st.Rollout != nil {
+		st.forgetFinishedRenames()
 		st.InheritPending(st.Rollout)
 	}
 

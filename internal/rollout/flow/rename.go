@@ -142,6 +142,16 @@ func (st *State) RefuseMissedRename(r *hosted.Rollout) *hosted.Rollout {
 	return &hosted.Rollout{Baseline: hosted.Baseline{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules}, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
 }
 
+// forgetFinishedRenames lets an open pull request's stacks forget the former keys that they have inherited from the
+// base branch, once that branch has no unapplied changes to them. A new rollout would not have those keys either.
+func (st *State) forgetFinishedRenames() {
+	for _, m := range st.Rollout.Members {
+		if st.PullRequest.Open && !st.base.mayBeUnapplied(m.Key) {
+			m.ObserveFinishedRename()
+		}
+	}
+}
+
 // HasPendingRename reports whether any stack of a rollout has been renamed on its branch, and has not been applied since.
 func (st *State) HasPendingRename(r *hosted.Rollout) bool {
 	return slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })

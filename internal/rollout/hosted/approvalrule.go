@@ -152,7 +152,7 @@ func (m *Member) findRuleObstacle() approvalrule.Obstacle {
 		return approvalrule.Linked
 	case m.Operation != nil, m.IsSkipped():
 		return approvalrule.Operation
-	case m.Added, m.MovedFrom != "", m.RenamedFrom != "", m.LeavesState:
+	case m.Added, m.MovedFrom != "", m.LeavesState:
 		return approvalrule.Relocated
 	case m.Is(api.StackRefused), m.NeedsOverride(), m.OnlySoft, len(m.Overridden) > 0:
 		return approvalrule.Denied
@@ -162,6 +162,8 @@ func (m *Member) findRuleObstacle() approvalrule.Obstacle {
 		return approvalrule.Deferred
 	case len(m.Undoes) > 0:
 		return approvalrule.Undoes
+	case m.RenamedFrom != "":
+		return approvalrule.Pending
 	}
 	return ""
 }

@@ -31,6 +31,9 @@ func (m *Member) InheritPending(pending PendingChange) {
 	}
 }
 
+// ObserveFinishedRename notes that the base branch has nothing left to apply of the change that renamed the stack.
+func (m *Member) ObserveFinishedRename() { m.RenamedFrom = "" }
+
 // InheritCutovers records the dependencies that the branch's unapplied changes remove, by the stack that used to read them.
 func (r *Rollout) InheritCutovers(cutovers map[string][]string) {
 	r.PendingCutovers = nil
