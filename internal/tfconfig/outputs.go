@@ -103,16 +103,17 @@ func (d *Declaration) aliasesOf(r Reference) []alias {
 
 // UsedOutputsOfBlocks is [Graph.UsedOutputs] for every instance of the data sources with this type and label, in any module.
 func (g *Graph) UsedOutputsOfBlocks(kind, label string) (names []string, all bool) {
-	for module := range g.modules {
-		for _, key := range []any{nil, wildcard} {
-			used, usesAll := g.UsedOutputs(StateRead{Module: module, Type: kind, Name: label, Key: key})
-			names = append(names, used...)
-			all = all || usesAll
+	isRepetition := func(d *Declaration) bool { return d.Argument == "count" || d.Argument == "for_each" }
+	for key, m := range g.modules {
+		read := StateRead{Module: key, Type: kind, Name: label}
+		if slices.ContainsFunc(m.blocks["data."+kind+"."+label], isRepetition) {
+			read.Key = wildcard
 		}
+		used, usesAll := g.UsedOutputs(read)
+		names = append(names, used...)
+		all = all || usesAll
 	}
-	// The call of UsedOutputs without an instance key misreads data.a.b[0].outputs. It takes the index for the attribute,
-	// and "outputs" for the name of an output. Remove that false name.
-	return slices.DeleteFunc(names, func(name string) bool { return name == "outputs" }), all
+	return names, all
 }
 
 // pathsOverlap reports whether one path can be a prefix of the other.

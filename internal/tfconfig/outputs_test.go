@@ -61,3 +61,24 @@ func TestUsedOutputs(t *testing.T) {
 		}
 	}
 }
+
+func TestUsedOutputsOfBlocks(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ repetition, read, want string }{
+		{read: "NET.outputs.id", want: "id"},
+		{read: "NET.outputs.outputs.range", want: "outputs"},
+		{repetition: "count = 1", read: "NET[0].outputs.id", want: "id"},
+		{repetition: "count = 1", read: "NET[0].outputs.outputs.range", want: "outputs"},
+		{repetition: "count = 1", read: "one(NET[*].outputs.id)", want: "id"},
+		{repetition: "for_each = var.m", read: `NET["a"].outputs.outputs`, want: "outputs"},
+		{repetition: "for_each = var.m", read: "[for s in NET : s.outputs.id]", want: "id"},
+	} {
+		read := strings.ReplaceAll(tc.read, "NET", "data.terraform_remote_state.net")
+		text := `data "terraform_remote_state" "net" { ` + tc.repetition + " }\n" + `resource "a" "b" { x = ` + read + " }\n"
+		g := New(Sources{"": {}, "m": {"main.tf": []byte(text)}})
+		names, all := g.UsedOutputsOfBlocks("terraform_remote_state", "net")
+		if got := strings.Join(names, " "); got != tc.want || all {
+			t.Errorf("%s: got %q (all: %t), want %q", tc.read, got, all, tc.want)
+		}
+	}
+}
