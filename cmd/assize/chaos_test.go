@@ -320,7 +320,7 @@ func (r *round) resumeByHints() {
 		if r.task.destroys && (!ok || rec.Kind != api.RolloutDestroy || len(rec.Stacks) == 0) {
 			r.runAssize("destroy", "--all", "--yes") // the destroy had not started, or its plans are gone
 		}
-		code := r.runAssize("apply")
+		code := r.runAssize("apply", "--all") // a plan of one stack has made the others earlier plans
 		r.awaitProcesses()
 		r.checkStatus()
 		if code == 0 {

@@ -111,6 +111,10 @@ type reply struct {
 	Saved    bool
 	Digest   string
 	Policies []string
+	Owner    string
+	Drifted  bool
+
+	ForPerson string `json:"for_person"`
 }
 
 func (a *assistant) callTool(tool string, args map[string]any) reply {
@@ -138,7 +142,7 @@ func (a *assistant) callTool(tool string, args map[string]any) reply {
 	if err := json.Unmarshal(data, &r); err != nil {
 		a.t.Fatalf("%s: %v", data, err)
 	}
-	if res.IsError != (r.ExitCode != 0) {
+	if res.IsError != (r.ExitCode != 0 && !r.Drifted) {
 		a.t.Errorf("%s: isError is %v with exit code %d", tool, res.IsError, r.ExitCode)
 	}
 	return r

@@ -108,39 +108,57 @@ resource "terraform_data" "r" { input = var.input }
 `, input))
 }
 
-func TestAssistantAppliesOnlyItsOwnRollout(t *testing.T) {
+func TestAssistantHasItsOwnPlans(t *testing.T) {
 	t.Parallel()
 	a := startAssistantWith(t, "rules.yaml", forbidInput("bad"))
-	all := map[string]any{"stacks": []string{"**"}}
+	app := map[string]any{"stack": "app"}
 	a.write("assize.yaml", "")
-	a.write("app/.assize.yaml", "depends_on: [net]\n")
 	a.writeStack("net", "good")
-	a.writeStack("app", "bad")
-
-	// The rollout does not start if it would stop after net.
-	a.callTool("plan_rollout", all)
-	a.expectTool("apply_rollout", 3, "after net, because app was denied by a policy")
-	a.writeStack("app", "soft")
-	a.write("soft.yaml", forbidInput("soft"))
-	a.write("assize.yaml", "policies: [{path: soft.yaml, enforcement: soft_mandatory}]\n")
-	a.callTool("plan", map[string]any{"stack": "app"})
-	a.expectTool("apply_rollout", 3, "app needs a person to run assize override")
-
 	a.writeStack("app", "good")
-	a.runAsPerson("plan", "--all")
+
+	a.runAsPerson("plan", "app", "--var", "input=persons")
 	if got := a.callTool("apply_rollout", nil); !strings.Contains(got.Text, "did not make the current rollout") {
-		t.Fatalf("applying a person's rollout: %s", got.Text)
+		t.Fatalf("applying without a rollout: %s", got.Text)
+	}
+	planned := a.callTool("plan_rollout", map[string]any{"stacks": []string{"**"}})
+	if got := a.callTool("show_plan", app); got.Owner != "assistant" {
+		t.Errorf("the newer plan: %s", got.Text)
+	}
+	if got := a.callTool("show_plan", map[string]any{"stack": "app", "owner": "person"}); !strings.Contains(got.Output, "persons") {
+		t.Errorf("the person's plan: %s", got.Text)
 	}
 
-	// A person's plan takes the place of one of the rollout's plans.
-	a.callTool("plan_rollout", all)
-	a.runAsPerson("plan", "app", "--var", "input=unseen")
-	a.expectTool("apply_rollout", 3, "the saved plan of app is not the plan that this client was shown")
-	if _, err := os.Stat(filepath.Join(a.dir, "net", "terraform.tfstate")); err == nil {
-		t.Fatal("a refused rollout has applied net")
+	// The command for a person shows the plans, and applies nothing without a confirmation.
+	review := exec.Command(a.program, strings.Fields(planned.ForPerson)[1:]...)
+	review.Dir = a.dir
+	review.Env = a.environ
+	if out, _ := review.CombinedOutput(); review.ProcessState.ExitCode() != 3 || strings.Count(string(out), `"good"`) != 2 {
+		t.Fatalf("%s:\n%s", planned.ForPerson, out)
 	}
-	a.callTool("show_plan", map[string]any{"stack": "app"})
-	a.expectTool("apply_rollout", 0, "2 applied")
+
+	a.runAsPerson("apply")
+	a.expectState("app", "persons")
+	a.expectState("net", "")
+	a.expectTool("apply_rollout", 3, "a state has been created since the plan")
+	a.runAsPerson("apply", "--assistant", "net", "--yes")
+	a.expectState("net", "good")
+
+	// A drift check finds the difference between app's code and its state, and saves no plan.
+	if got := a.callTool("drift", map[string]any{"stacks": []string{"app"}}); !got.Drifted || strings.Contains(got.Output, "Refreshing") {
+		t.Errorf("drift: %s", got.Text)
+	}
+	if got := a.callTool("plan_status", map[string]any{"log": true}); !strings.Contains(got.Output, "terraform_data.r: Refreshing state") {
+		t.Errorf("the log: %s", got.Text)
+	}
+}
+
+// expectState checks that a stack's state has a value or, for "", that it has no state.
+func (a *assistant) expectState(dir, value string) {
+	a.t.Helper()
+	data, _ := os.ReadFile(filepath.Join(a.dir, dir, "terraform.tfstate"))
+	if !strings.Contains(string(data), value) || value == "" && len(data) > 0 {
+		a.t.Fatalf("want %q in the state of %s:\n%s", value, dir, data)
+	}
 }
 
 func TestAssistantUsesEveryKey(t *testing.T) {

@@ -37,9 +37,6 @@ type ApplyOptions struct {
 	Confirm func([]SavedDestroy) error
 	// CheckShown refuses a plan or preview, by the digest of its file, that the requester has not seen. It may be nil.
 	CheckShown func(k stack.Key, planDigest string) error
-	// RefuseHalfway makes the apply refuse a rollout that would stop halfway, by applying the dependencies of a stack
-	// that cannot itself be applied.
-	RefuseHalfway bool
 
 	warrantChecksum string        // if set, the apply refuses a warrant with any other checksum
 	reported        []api.Verdict // the verdicts that were already emitted, which the apply does not repeat

@@ -80,7 +80,7 @@ func (c *checkout) savePlan(path string, summary api.Summary, flags ...string) s
 	warrant, err := gate.Encode(w)
 	c.check(err)
 	j := c.open(path)
-	c.check(os.MkdirAll(filepath.Dir(defaultPlanFile(j.Config.Root, j.Key)), 0o700))
+	c.check(os.MkdirAll(filepath.Dir(defaultPlanFile(j.Config, j.Key)), 0o700))
 	c.check(j.Stack.Plans.Save(file, "", warrant))
 	return run
 }

@@ -49,7 +49,7 @@ func (j *Job) findAppliedCommit() string {
 // DiffSavedCode is [Job.diffHiddenCode] for a plan from [Job.SavedPlan]. If the stack has work left in the
 // last rollout, the code is compared with that rollout's base branch.
 func (j *Job) DiffSavedCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
-	if last, _ := LastRollout(j.Config.Root); rollout.Unfinished(rollout.Find(&last, j.Key)) {
+	if last, _ := LastRollout(j.Config); rollout.Unfinished(rollout.Find(&last, j.Key)) {
 		j.freshness.Ref = last.BaseRef
 	}
 	return j.diffHiddenCode(ctx, p)

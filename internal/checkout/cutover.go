@@ -17,7 +17,7 @@ import (
 // keyed by the stack that used to read them. If that stack's apply has failed, only the stored rollout may still know
 // these dependencies, because the stack's state already shows what it reads now.
 func (r *Rollout) carryFormerDependencies(keys []stack.Key) map[string][]string {
-	last, _ := LastRollout(r.Repository.Config.Root) // if the last rollout cannot be read, treat it as empty
+	last, _ := LastRollout(r.Repository.Config) // if the last rollout cannot be read, treat it as empty
 	former := map[string][]string{}
 	for reader, dependencies := range last.FormerDependencies {
 		k, _ := stack.ParseKey(reader) // an invalid key is not in the graph, so it is skipped below

@@ -102,16 +102,40 @@ func (p *planner) noteUnpreviewed(record *record, results []api.StackResult) {
 	}
 }
 
-// holdUpstreams records that a stack's preview failed, which holds back the applies of its upstream stacks. It
-// records no failure if the stack uses none of the outputs that change.
-func (p *planner) holdUpstreams(j *Job, pending preview.Pending, use runner.OutputUse) {
-	if use != runner.UsesUnchanged {
-		j.record.noteFailedPreview(j.Key, pending.Keys())
-		return
+// listBlamedUpstreams returns the pending stacks whose new outputs a denied or failed preview may read.
+func listBlamedUpstreams(j *Job, planned PlanResult, reading scan.Reading, pending preview.Pending, use runner.OutputUse) []string {
+	switch {
+	case use == runner.UsesUnchanged:
+		return nil
+	case planned.Plan != nil:
+		return j.Stack.ListChangedUpstreams(reading, pending)
 	}
+	return pending.Keys()
+}
+
+// holdUpstreams records that a stack's preview did not pass, which holds back the applies of the given upstream stacks.
+func (p *planner) holdUpstreams(j *Job, upstream []string) {
+	j.record.noteFailedPreview(j.Key, upstream)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.unaffected[j.Key] = true
+	p.unaffected[j.Key] = len(upstream) == 0
+}
+
+// holdUpstreamsAlone holds back the upstream stacks of a preview that a denied plan of a single stack has replaced.
+func (j *Job) holdUpstreamsAlone() {
+	record, _ := j.openOwnRecord() // if another process holds the record, its apply has already begun
+	if record == nil {
+		return
+	}
+	defer record.close()
+	before := record.findResult(j.Key)
+	if !rollout.Unfinished(before) || len(before.Upstream) == 0 {
+		return
+	}
+	record.noteFailedPreview(j.Key, before.Upstream)
+	if err := record.write(); err != nil {
+		j.warn("the last rollout will not hold back " + strings.Join(before.Upstream, " and ") + ": " + err.Error())
+	}
 }
 
 // noteFailedPreview records that reader has no preview against the planned outputs of upstream. The record's

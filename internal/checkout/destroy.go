@@ -33,13 +33,13 @@ func (d *Driver) savedWarrant(cfg repo.Config, k stack.Key) (api.Warrant, error)
 // pendingDestroys returns the stacks that still have a saved plan from the last rollout, if that rollout is a destroy.
 // A stack whose plan cannot be read now is included, because the plan may be applicable later.
 func (r *Rollout) pendingDestroys() []stack.Key {
-	last, _ := LastRollout(r.Repository.Config.Root) // if the last rollout cannot be read, no destroy is pending
+	last, _ := LastRollout(r.Repository.Config) // if the last rollout cannot be read, no destroy is pending
 	if last.Kind != api.RolloutDestroy {
 		return nil
 	}
 	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
 		result := rollout.Find(&last, k)
-		if result.Run == "" || !hasPlanFile(r.Repository.Config.Root, k) {
+		if result.Run == "" || !hasPlanFile(r.Repository.Config, k) {
 			return true
 		}
 		w, err := r.savedWarrant(k)
@@ -128,7 +128,7 @@ func (j *Job) refuseUnrecordedApply(lockErr error) error {
 	if lockErr == nil {
 		return nil
 	}
-	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, no destroy is pending
+	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, no destroy is pending
 	if last.Kind == api.RolloutDestroy && rollout.Find(&last, j.Key).Status != "" {
 		return lockErr
 	}

@@ -8,9 +8,11 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -26,7 +28,7 @@ type Discarded struct {
 
 // DiscardPending removes the last rollout and its plans. Plans that were made separately stay.
 func (r *Rollout) DiscardPending() (Discarded, error) {
-	last, err := LastRollout(r.Repository.Config.Root)
+	last, err := LastRollout(r.Repository.Config)
 	if problem.Code(err) == api.NotFound {
 		return Discarded{}, nil
 	}
@@ -53,7 +55,7 @@ func (r *Rollout) DiscardAll() (Discarded, error) {
 			continue
 		}
 		// Also discard the plans that were saved for the directory's workspaces, under keys of the form PATH:WORKSPACE.
-		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) {
+		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path), r.Repository.Config.PlanOwner) {
 			keys = append(keys, stack.Key{Path: dir.Path, Instance: workspace})
 		}
 	}
@@ -78,8 +80,8 @@ func (r *Rollout) discardRecord(keys []stack.Key) (Discarded, error) {
 // DiscardStacks removes the stacks' saved plans. In the last rollout, those stacks and their dependents then
 // wait for new plans.
 func (r *Rollout) DiscardStacks(keys []stack.Key) (d Discarded, err error) {
-	root := r.Repository.Config.Root
-	r.record.state, _ = LastRollout(root) // without a last rollout, there are only saved plans to remove
+	cfg := r.Repository.Config
+	r.record.state, _ = LastRollout(cfg) // without a last rollout, there are only saved plans to remove
 	var members []api.StackResult
 	for _, k := range keys {
 		result := r.record.findResult(k)
@@ -87,7 +89,7 @@ func (r *Rollout) DiscardStacks(keys []stack.Key) (d Discarded, err error) {
 		if isPending {
 			members = append(members, api.StackResult{Stack: result.Stack, At: r.Driver.timestamp()})
 		}
-		if isPending || hasPlanFile(root, k) || cloudrun.HasWaiting(filepath.Dir(defaultPlanFile(root, k))) {
+		if isPending || hasPlanFile(cfg, k) || disk.Exists(fileBesidePlan(cfg, k, cloudrun.WaitingName)) {
 			d.Stacks = append(d.Stacks, k)
 		}
 	}
@@ -124,7 +126,7 @@ func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error)
 // removePlans removes as many saved plans as it can, and returns the first failure. The warnings
 // are about plans that remain on a server.
 func (r *Rollout) removePlans(keys []stack.Key, remove func(s *runner.Stack, file string) (bool, error)) (warnings []string, failure error) {
-	root := r.Repository.Config.Root
+	cfg := r.Repository.Config
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
 		if err == nil {
@@ -134,16 +136,16 @@ func (r *Rollout) removePlans(keys []stack.Key, remove func(s *runner.Stack, fil
 				warnings = append(warnings, k.String()+": "+warning)
 			}
 		}
-		if err != nil && failure == nil && hasPlanFile(root, k) {
+		if err != nil && failure == nil && hasPlanFile(cfg, k) {
 			failure = problem.New(problem.Code(err), "cannot remove the saved plan of %s: %w", k, err).
-				WithHint("remove %s, or correct the cause", defaultPlanFile(root, k))
+				WithHint("remove %s, or correct the cause", defaultPlanFile(cfg, k))
 		}
 	}
 	return warnings, failure
 }
 
 // hasPlanFile reports whether a stack may have a saved plan.
-func hasPlanFile(root string, k stack.Key) bool {
-	_, err := os.Lstat(defaultPlanFile(root, k))
+func hasPlanFile(cfg repo.Config, k stack.Key) bool {
+	_, err := os.Lstat(defaultPlanFile(cfg, k))
 	return !errors.Is(err, fs.ErrNotExist)
 }

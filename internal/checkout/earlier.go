@@ -50,7 +50,7 @@ func (j *Job) holdPlan(file string) *earlierPlan {
 func (r *Rollout) holdPlans(keys []stack.Key) (held map[stack.Key]*earlierPlan, release func()) {
 	held = map[stack.Key]*earlierPlan{}
 	for _, k := range keys {
-		if !hasPlanFile(r.Repository.Config.Root, k) {
+		if !hasPlanFile(r.Repository.Config, k) {
 			continue
 		}
 		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil {

@@ -1,60 +1,56 @@
 package checkout
 
 import (
+	"context"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// checkCompletable implements [ApplyOptions.RefuseHalfway]. A stack that cannot be applied causes a refusal only if one
-// of its dependencies has a plan left to apply (docs/reference/mcp.md#rollouts).
-func (r *Rollout) checkCompletable(keys []stack.Key, o ApplyOptions, start applyStart) error {
-	if !o.RefuseHalfway {
-		return nil
-	}
-	wouldApply := func(k stack.Key) bool {
-		_, saved := start.warrants[k]
-		return saved && r.Unfinished(k) && r.findObstacle(k, start) == ""
-	}
-	for _, k := range keys {
-		obstacle := r.findObstacle(k, start)
-		if obstacle == "" {
-			continue
+// holdForReaders lets an apply go on without the stacks whose new outputs a reader cannot take, by adding them to
+// the task's held stacks. It reports false if the whole apply must be refused: the violations have another cause,
+// no stack is left, or the rest does not pass the rollout check alone.
+func (r *Rollout) holdForReaders(ctx context.Context, t *task, s *survey, violations []rollout.Violation, pending []stack.Key) (holds bool, _ error) {
+	var broken []stack.Key
+	for _, v := range violations {
+		if v.Code != rollout.BrokenReader {
+			return false, nil
 		}
-		dependencies := r.Repository.Graph.Dependencies(k)
-		if i := slices.IndexFunc(dependencies, wouldApply); i >= 0 {
-			return problem.New(api.Refused, "the rollout would stop halfway, after %s, because %s %s; nothing was applied", dependencies[i], k, obstacle).
-				WithRefusal("halfway").
-				WithHint("resolve that, and apply again; or plan the rollout again without %s", k)
+		broken = append(broken, s.stacks[v.Stack].key)
+	}
+	held, free := rollout.SplitAtHeld(r.Repository.Graph, &r.record.state, pending, broken, r.Driver.Named)
+	if len(free) == 0 {
+		return false, nil
+	}
+
+	rest := r.surveyPlans(ctx, r.record.state, free, settings.Apply)
+	remaining, err := rest.check(ctx)
+	if err != nil {
+		return true, err
+	}
+	if len(remaining) > 0 {
+		return false, nil
+	}
+
+	t.awaited = rest.listAwaitedReaders()
+	t.held = map[string]error{}
+	var names []string
+	for _, k := range held {
+		names = append(names, k.String())
+	}
+	for _, name := range names {
+		notice := problem.Notice{Code: rollout.Halfway, What: "rollout", Hint: s.previewHint(names)}
+		notice.Message = name + " changes its outputs, and a stack that reads them is held back"
+		if i := slices.IndexFunc(violations, func(v rollout.Violation) bool { return v.Stack == name }); i >= 0 {
+			notice.Code = violations[i].Code
+			notice.Message = violations[i].Message()
 		}
+		t.held[name] = run.RefuseAs(problem.New(api.Conflict, "%s", notice.Message).WithHint("%s", notice.Hint), []problem.Notice{notice})
 	}
-	return nil
-}
-
-// findObstacle says why a stack's apply is certain to be refused, or returns "".
-func (r *Rollout) findObstacle(k stack.Key, start applyStart) string {
-	last := r.record.findResult(k)
-	w, saved := start.warrants[k]
-	isPlannedLater := last.Deferred != nil || len(last.Upstream) > 0
-	switch {
-	case last.Status.Good() || isPlannedLater:
-		return ""
-	case !saved && rollout.WasDenied(last):
-		return "was denied by a policy, and has no plan"
-	case !saved:
-		return "has no plan"
-	case last.NeedsOverride && w.Run == last.Run && !r.hasOverrides(k):
-		return "needs a person to run assize override"
-	}
-	return ""
-}
-
-func (r *Rollout) hasOverrides(k stack.Key) bool {
-	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
-	return err == nil && disk.Exists(j.Stack.Plans.OverrideFile(""))
+	return true, nil
 }

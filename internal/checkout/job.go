@@ -102,7 +102,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 		return nil, err
 	}
 	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: options, Destroy: d.Destroy, Digests: &d.Tools,
-		CheckSecrets: cfg.CheckSecrets(), HostProviders: true})
+		PlanOwner: cfg.PlanOwner, CheckSecrets: cfg.CheckSecrets(), HostProviders: true})
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (j *Job) warn(text string) {
 // runAlone runs a single-stack command. To tell whether the branch is up to date, it is compared with the base
 // of the last rollout if the stack has work left in that rollout, and otherwise with the default branch.
 func (j *Job) runAlone(ctx context.Context, work func() error) error {
-	last, _ := LastRollout(j.Config.Root)
+	last, _ := LastRollout(j.Config)
 	if r := rollout.Find(&last, j.Key); r.Status == "" || !rollout.Unfinished(r) {
 		last.BaseRef = ""
 	}

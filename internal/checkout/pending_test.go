@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -40,7 +39,7 @@ func TestLaterPlanOfAFinishedStack(t *testing.T) {
 			if unfinished, since := c.Unfinished(net), c.PlannedSince(); unfinished == tc.leftOut || (len(since) == 1) != tc.leftOut {
 				t.Errorf("unfinished: %t; planned since: %v", unfinished, since)
 			}
-			if again := PlannedAgain(c.Repository.Config.Root, c.record.state); fmt.Sprint(again) != "[net]" {
+			if again := PlannedAgain(c.Repository.Config, c.record.state); fmt.Sprint(again) != "[net]" {
 				t.Errorf("the status would list a newer plan for %v", again)
 			}
 			_, err := c.Resume([]string{"net"})
@@ -53,54 +52,83 @@ func TestLaterPlanOfAFinishedStack(t *testing.T) {
 }
 
 // The rollout has plans for app and db. One stack is then planned alone.
-func TestApplyWithoutArgumentsIsAmbiguous(t *testing.T) {
+func TestDescribeScope(t *testing.T) {
 	t.Parallel()
-	destroys, creates := api.Summary{Destroy: 1}, api.Summary{Create: 1}
-	both := []string{"app", "db"}
 	for _, tc := range []struct {
-		name    string
-		kind    api.RolloutKind
-		pending api.Summary // of each plan of the rollout
-		newest  string
-		options PlanOptions
-		want    *Ambiguity
+		name      string
+		kind      api.RolloutKind
+		last      string
+		flags     []string
+		file      string
+		assistant bool // the assistant makes the later plan
+		want      string
 	}{
-		{name: "another stack beside a destroy", kind: api.RolloutDestroy, pending: destroys, newest: "net",
-			want: &Ambiguity{Newest: "net", Saved: true, Destroying: both, Objects: 2}},
-		{name: "another stack beside replacements", kind: api.RolloutPlan, pending: api.Summary{Destroy: 2, Create: 2, Replace: 2}, newest: "net",
-			want: &Ambiguity{Newest: "net", Saved: true, Destroying: both, Objects: 4}},
-		{name: "another stack beside additions", kind: api.RolloutPlan, pending: creates, newest: "net"},
-		{name: "a stack of the rollout", kind: api.RolloutPlan, pending: destroys, newest: "app"},
-		{name: "a stack of the rollout, targeted", kind: api.RolloutPlan, pending: destroys, newest: "app",
-			options: PlanOptions{Flags: plan.Flags{Targets: []string{"a.b"}}},
-			want:    &Ambiguity{Newest: "app", Saved: true, Destroying: []string{"db"}, Objects: 1}},
-		{name: "a stack of the rollout, saved elsewhere", kind: api.RolloutPlan, pending: destroys, newest: "app", options: PlanOptions{File: "review.tfplan"},
-			want: &Ambiguity{Newest: "app", Destroying: both, Objects: 2}},
-		{name: "a stack of a destroy, as a destroy", kind: api.RolloutDestroy, pending: destroys, newest: "app",
-			options: PlanOptions{Flags: plan.Flags{Destroy: true}}},
-		{name: "a stack of a destroy, as an ordinary plan", kind: api.RolloutDestroy, pending: destroys, newest: "app",
-			want: &Ambiguity{Newest: "app", Saved: true, Destroying: []string{"db"}, Objects: 1}},
+		{name: "another stack", kind: api.RolloutPlan, last: "net", want: "pending joins app db"},
+		{name: "another stack, as a destroy", kind: api.RolloutPlan, last: "net", flags: []string{"-destroy"}, want: "pending app db"},
+		{name: "another stack beside a destroy", kind: api.RolloutDestroy, last: "net", want: "pending app db"},
+		{name: "a stack of the rollout", kind: api.RolloutPlan, last: "app", want: "pending member db"},
+		{name: "a stack of the rollout, targeted", kind: api.RolloutPlan, last: "app", flags: []string{"-target=a.b"}, want: "pending db"},
+		{name: "a stack of the rollout, saved elsewhere", kind: api.RolloutPlan, last: "app", file: "review.tfplan", want: "app db"},
+		{name: "a stack of a destroy, as a destroy", kind: api.RolloutDestroy, last: "app", flags: []string{"-destroy"}, want: "pending member db"},
+		{name: "a stack of a destroy, as an ordinary plan", kind: api.RolloutDestroy, last: "app", want: "pending db"},
+		{name: "an assistant's plan", kind: api.RolloutPlan, last: "app", assistant: true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			c := newCheckout(t, nil)
-			c.planRollout(tc.kind, tc.pending, both...)
-			if tc.options.File == "" {
-				c.savePlan(tc.newest, creates)
+			c.planRollout(tc.kind, api.Summary{Destroy: 1}, "app", "db")
+			if tc.assistant {
+				c.Repository.Config.PlanOwner = stack.Assistant
 			}
-			c.check(c.open(tc.newest).noteNewest(tc.options, PlanResult{Saved: true}))
+			if tc.file == "" {
+				c.savePlan(tc.last, api.Summary{Create: 1}, tc.flags...)
+			}
+			c.check(c.open(tc.last).noteLaterPlan(PlanOptions{File: tc.file}, PlanResult{Saved: true}))
+			c.Repository.Config.PlanOwner = stack.Person
 
 			keys, err := c.Resume(nil)
 			c.check(err)
-			got, found := c.FindAmbiguity(keys)
-			if found != (tc.want != nil) || found && !reflect.DeepEqual(got, *tc.want) {
-				t.Errorf("got %+v and %t, want %+v", got, found, tc.want)
+			if scope, _ := c.DescribeScope(keys); describeScope(scope) != tc.want {
+				t.Errorf("got %q, want %q", describeScope(scope), tc.want)
 			}
-			c.check(c.NoteChosen())
-			if got, found := c.FindAmbiguity(keys); found {
-				t.Errorf("after the user chose the rollout: %+v", got)
+			c.check(c.NoteResumed(keys[:1]))
+			if scope, found := c.DescribeScope(keys); found && (len(scope.Older) != 1 || scope.Older[0].Key != "db") {
+				t.Errorf("after an apply of the rollout that skips db, the older plans are %+v", scope.Older)
 			}
 		})
+	}
+}
+
+func describeScope(s ApplyScope) string {
+	var words []string
+	if s.Pending {
+		words = append(words, "pending")
+	}
+	if s.Member {
+		words = append(words, "member")
+	}
+	if s.CanJoin {
+		words = append(words, "joins")
+	}
+	for _, p := range s.Older {
+		words = append(words, p.Key)
+	}
+	return strings.Join(words, " ")
+}
+
+// The rollout has a plan for net, and a preview of app. A policy then denies a separate plan of app.
+func TestSeparateDenialHoldsUpstream(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t, nil)
+	c.planRollout(api.RolloutPlan, api.Summary{Update: 1}, "net")
+	c.check(c.record.putResult(api.StackResult{Stack: "app", Status: api.StackConditional, Upstream: []string{"net"}}))
+	c.Close()
+
+	c.open("app").holdUpstreamsAlone()
+	last, err := LastRollout(c.Repository.Config)
+	c.check(err)
+	if want := map[string][]string{"app": {"net"}}; !reflect.DeepEqual(last.FailedPreviews, want) {
+		t.Errorf("failed previews: got %v, want %v", last.FailedPreviews, want)
 	}
 }
 

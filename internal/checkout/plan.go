@@ -82,8 +82,11 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 		r.Voided = r.Voided && !restored
 		return err
 	})
-	if failed := j.noteNewest(o, r); failed != nil {
-		j.warn("cannot record this as the newest plan: " + failed.Error())
+	if failed := j.noteLaterPlan(o, r); failed != nil {
+		j.warn("cannot record this as the last plan: " + failed.Error())
+	}
+	if _, denied := errors.AsType[*run.PolicyError](err); denied && o.File == "" {
+		j.holdUpstreamsAlone()
 	}
 	switch {
 	case o.File != "":

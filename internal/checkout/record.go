@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
@@ -26,7 +27,7 @@ const (
 
 // A record is the stored state of the last rollout. One process holds it at a time.
 type record struct {
-	root string
+	cfg  repo.Config
 	lock *os.File
 
 	mu      sync.Mutex
@@ -36,29 +37,31 @@ type record struct {
 
 // lockRecord locks the last rollout's record without reading it. The error is [api.Locked] while another
 // process holds the lock.
-func lockRecord(root string) (*record, error) {
-	lock, err := privatedir.Lock(root, lockName)
+func lockRecord(cfg repo.Config) (*record, error) {
+	lock, err := privatedir.Lock(cfg.Root, cfg.PlanOwner.FileName(lockName))
 	if problem.Code(err) == api.Locked {
-		err = problem.New(api.Locked, "another assize process is running a rollout in %s", root).WithHint("wait for it to finish")
+		err = problem.New(api.Locked, "another assize process is running a rollout in %s", cfg.Root).WithHint("wait for it to finish")
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &record{root: root, lock: lock}, nil
+	return &record{cfg: cfg, lock: lock}, nil
 }
 
 // filePath returns the path of the record's file. It is looked up for each use, because the private directory can be relocated.
-func (r *record) filePath() string { return filepath.Join(privatedir.Of(r.root), recordName) }
+func (r *record) filePath() string {
+	return filepath.Join(privatedir.Of(r.cfg.Root), r.cfg.PlanOwner.FileName(recordName))
+}
 
 func (r *record) close() { r.lock.Close() }
 
 // LastRollout reads the record of the checkout's last rollout without locking it. The error is [api.NotFound]
 // if there is no record.
-func LastRollout(root string) (api.Rollout, error) {
-	data, err := privatedir.ReadFile(root, recordName)
+func LastRollout(cfg repo.Config) (api.Rollout, error) {
+	data, err := privatedir.ReadFile(cfg.Root, cfg.PlanOwner.FileName(recordName))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = problem.New(api.NotFound, "no rollout has been planned in this repository").
-			WithAction(problem.Plan.Action().Between("", "; a stack that was planned alone must be named, as in assize apply KEY"))
+			WithAction(problem.Plan.Action().Between("", "; to apply a stack's earlier plan, name the stack, as in assize apply KEY"))
 	}
 	if err != nil {
 		return api.Rollout{}, err
@@ -67,21 +70,23 @@ func LastRollout(root string) (api.Rollout, error) {
 }
 
 // Busy reports whether a process holds the lock on the last rollout's record.
-func Busy(root string) bool { return privatedir.IsLocked(root, lockName) }
+func Busy(cfg repo.Config) bool {
+	return privatedir.IsLocked(cfg.Root, cfg.PlanOwner.FileName(lockName))
+}
 
 // openOwnRecord locks and reads the last rollout's record if the rollout includes the job's stack, and
 // otherwise returns nil. The only error is a failure of [lockRecord].
 func (j *Job) openOwnRecord() (*record, error) {
-	root := j.Config.Root
+	cfg := j.Config
 	// Check that a rollout exists first, because taking the lock would create the private directory.
-	if _, err := LastRollout(root); err != nil {
+	if _, err := LastRollout(cfg); err != nil {
 		return nil, nil
 	}
-	r, err := lockRecord(root)
+	r, err := lockRecord(cfg)
 	if err != nil {
 		return nil, err
 	}
-	if r.state, err = LastRollout(root); err != nil || r.findResult(j.Key).Status == "" {
+	if r.state, err = LastRollout(cfg); err != nil || r.findResult(j.Key).Status == "" {
 		r.close()
 		return nil, nil
 	}
@@ -92,7 +97,7 @@ func (j *Job) openOwnRecord() (*record, error) {
 func (j *Job) rolloutVersion() (string, int) {
 	if j.record == nil {
 		// If the last rollout cannot be read, the empty version makes an apply replan the stack.
-		last, _ := LastRollout(j.Config.Root)
+		last, _ := LastRollout(j.Config)
 		return last.ID, last.Version
 	}
 	j.record.mu.Lock()

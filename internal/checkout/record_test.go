@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -22,22 +23,23 @@ func TestRecordSweeps(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	record, err := lockRecord(root)
+	cfg := repo.Config{Root: root}
+	record, err := lockRecord(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := lockRecord(root); problem.Code(err) != api.Locked {
+	if _, err := lockRecord(cfg); problem.Code(err) != api.Locked {
 		t.Errorf("a second process has it: %v", err)
 	}
-	if last, err := LastRollout(root); err != nil || !Busy(root) || last.ID != "x" {
-		t.Errorf("while held: record %+v, busy %v, error %v", last, Busy(root), err)
+	if last, err := LastRollout(cfg); err != nil || !Busy(cfg) || last.ID != "x" {
+		t.Errorf("while held: record %+v, busy %v, error %v", last, Busy(cfg), err)
 	}
 	left, err := filepath.Glob(filepath.Join(home, "*"))
 	if err != nil || len(left) != 3 { // the record, its lock and .gitignore
 		t.Errorf("%v is left, %v", left, err)
 	}
 	record.close()
-	if Busy(root) {
+	if Busy(cfg) {
 		t.Error("still busy after close")
 	}
 }

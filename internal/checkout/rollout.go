@@ -58,7 +58,7 @@ type Observer interface {
 // Lock locks the repository's rollout record until [Rollout.Close] is called.
 func (r *Rollout) Lock() (err error) {
 	r.Driver.graph.set(r.Repository)
-	r.record, err = lockRecord(r.Repository.Config.Root)
+	r.record, err = lockRecord(r.Repository.Config)
 	return err
 }
 
@@ -89,6 +89,7 @@ type task struct {
 	forecast func(context.Context, *Job) error
 
 	awaited   map[string][]string // by stack, the former readers that go first; see [rollout.CutoverFacts.AwaitedReaders]
+	held      map[string]error    // the stacks that the rollout check holds back while the others are applied
 	freshness repo.Freshness
 	moves     *repo.Moves
 	moving    *sync.Mutex // makes the stacks of a move run one at a time; see [Rollout.takeMoveTurn]
@@ -127,6 +128,9 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 		if err := s.Cyclic[k]; err != nil {
 			return r.storeResult(t.kind, r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err))
 		}
+		if err := t.held[k.String()]; err != nil {
+			return r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err)
+		}
 		defer r.takeMoveTurn(t, k)()
 		// Stacks that share a state go one at a time. They would collide on its lock, and in an
 		// apply the later plan must be refused as stale.
@@ -147,7 +151,9 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	if r.record == nil {
 		return out, nil
 	}
-	return out, errors.Join(reviewErr, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) }))
+	// A held stack keeps its recorded result, because its plan can still be applied by name.
+	started := slices.DeleteFunc(slices.Clone(out.Stacks), func(s api.StackResult) bool { return t.held[s.Stack] != nil })
+	return out, errors.Join(reviewErr, r.record.update(func(all *api.Rollout) { rollout.Merge(all, started...) }))
 }
 
 // newScheduler returns a scheduler for a task. The scheduler sends its events to the observer, with the rollout's

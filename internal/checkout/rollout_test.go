@@ -85,7 +85,7 @@ output "id" { value = data.terraform_remote_state.net.outputs.id }`)
 	if applied, err := r.Apply(t.Context(), keys, ApplyOptions{}); err != nil || applied.Counts.Applied != 4 {
 		t.Fatalf("apply: %+v, %v", applied.Stacks, err)
 	}
-	if last, err := LastRollout(root); err != nil || last.Version != 4 {
+	if last, err := LastRollout(r.Repository.Config); err != nil || last.Version != 4 {
 		t.Errorf("record version %d, error %v", last.Version, err)
 	}
 	if got, want := log.events["app2"], "Planned Evaluated Planned Evaluated Compared NotEvaluated Applying Applied "; got != want {

@@ -20,7 +20,7 @@ import (
 // Resume loads the last rollout and returns its stacks, or those that match patterns.
 // With patterns, there need not be a last rollout.
 func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
-	r.record.state, err = LastRollout(r.Repository.Config.Root)
+	r.record.state, err = LastRollout(r.Repository.Config)
 	if problem.Code(err) == api.NotFound && len(patterns) > 0 {
 		r.record.state, err = r.newRecord(api.RolloutApply), nil
 	}
@@ -73,7 +73,7 @@ func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
 }
 
 func (r *Rollout) wasPlanned(k stack.Key) bool {
-	return r.record.findResult(k).Status != "" || hasPlanFile(r.Repository.Config.Root, k)
+	return r.record.findResult(k).Status != "" || hasPlanFile(r.Repository.Config, k)
 }
 
 // needsPlan reports whether a stack is applied only from a saved plan.
@@ -99,10 +99,10 @@ func (r *Rollout) PlannedSince() []stack.Key {
 		included[result.Stack] = true
 	}
 	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
-		info, err := os.Stat(defaultPlanFile(r.Repository.Config.Root, k))
+		info, err := os.Stat(defaultPlanFile(r.Repository.Config, k))
 		return included[k.String()] || err != nil || !info.ModTime().After(since)
 	})
-	for _, k := range PlannedAgain(r.Repository.Config.Root, r.record.state) {
+	for _, k := range PlannedAgain(r.Repository.Config, r.record.state) {
 		if w, err := r.savedWarrant(k); err == nil && r.leavesOut(r.record.findResult(k), w) {
 			keys = append(keys, k)
 		}
@@ -113,11 +113,11 @@ func (r *Rollout) PlannedSince() []stack.Key {
 // Unapplied returns the stacks with work left in the last rollout, and the other stacks
 // that have a saved plan.
 func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
-	last, _ := LastRollout(r.Config.Root) // without a last rollout, only saved plans count
+	last, _ := LastRollout(r.Config) // without a last rollout, only saved plans count
 	for _, k := range r.Keys() {
 		if result := rollout.Find(&last, k); result.Status != "" && rollout.Unfinished(result) || rollout.AwaitsRelease(result) {
 			inRollout = append(inRollout, k)
-		} else if hasSeparatePlan(r.Config.Root, k, result) {
+		} else if hasSeparatePlan(r.Config, k, result) {
 			alone = append(alone, k)
 		}
 	}
@@ -125,11 +125,11 @@ func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
 }
 
 // hasSeparatePlan reports whether a stack has a saved plan. The rollout's own plan does not count if it has no changes.
-func hasSeparatePlan(root string, k stack.Key, result api.StackResult) bool {
-	if !hasPlanFile(root, k) {
+func hasSeparatePlan(cfg repo.Config, k stack.Key, result api.StackResult) bool {
+	if !hasPlanFile(cfg, k) {
 		return false
 	}
-	return result.Status != api.StackUnchanged || planstore.SavedRunID(filepath.Join(root, k.Path), k.Instance) != result.Run
+	return result.Status != api.StackUnchanged || planstore.SavedRunID(filepath.Join(cfg.Root, k.Path), k.Instance, cfg.PlanOwner) != result.Run
 }
 
 // Unfinished reports whether a stack has work left. A plan that was made separately after the rollout counts
@@ -153,13 +153,13 @@ func (r *Rollout) leavesOut(last api.StackResult, saved api.Warrant) bool {
 }
 
 // PlannedAgain returns the finished stacks of a rollout that have a newer saved plan.
-func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
+func PlannedAgain(cfg repo.Config, r api.Rollout) (keys []stack.Key) {
 	for _, result := range r.Stacks {
 		k, err := stack.ParseKey(result.Stack)
 		if err != nil || rollout.Unfinished(result) {
 			continue
 		}
-		if hasSeparatePlan(root, k, result) {
+		if hasSeparatePlan(cfg, k, result) {
 			keys = append(keys, k)
 		}
 	}
@@ -173,7 +173,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		return api.Rollout{}, err
 	}
 	kind, start := api.RolloutApply, r.readSavedPlans(keys)
-	if err := cmp.Or(r.refuseFinishedDestroy(keys, start), r.checkAllShown(keys, o, start), r.checkCompletable(keys, o, start)); err != nil {
+	if err := cmp.Or(r.refuseFinishedDestroy(keys, start), r.checkAllShown(keys, o, start)); err != nil {
 		return api.Rollout{}, err
 	}
 	if err := o.confirmDestroys(start.warrants); err != nil {

@@ -155,7 +155,7 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 
 // checkApply runs the rollout check before an apply changes anything. If the check refuses the apply,
 // checkApply returns a result for every stack and leaves the record as it is. Otherwise it adds the waits for
-// former readers to the task's order, and returns nil.
+// former readers and the held stacks to the task, and returns nil.
 func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error) {
 	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
 	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
@@ -166,6 +166,10 @@ func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error)
 	violations, err := s.check(ctx)
 	if err != nil || len(violations) == 0 {
 		t.awaited = s.listAwaitedReaders()
+		return nil, err
+	}
+
+	if holds, err := r.holdForReaders(ctx, t, s, violations, pending); holds {
 		return nil, err
 	}
 
@@ -265,7 +269,7 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 // checkAlone runs the rollout check on the plan of a single-stack command. A plan that only adds objects can
 // harm no other stack, so it needs no scan of the repository.
 func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode settings.Mode) error {
-	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
+	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
 	if mode == settings.Plan {
 		last.FailedPreviews = nil     // do not refuse the plan: its apply may name the stack, which overrides a failed preview
 		last.FormerDependencies = nil // do not refuse the plan: stacks that used to read this one may still be applied before it
@@ -288,7 +292,7 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 	for _, other := range s.stacks { // a single-stack apply cannot finish a move between stacks; only the rollout's apply can
 		other.Joins = mode == settings.Plan && (other.Joins || other.isPending() || rollout.AwaitsRelease(other.result))
 	}
-	st, f := s.addJob(j), readFootprint(cfg.Root, j.Key)
+	st, f := s.addJob(j), readFootprint(cfg, j.Key)
 	if f.Run != w.Run {
 		f = newFootprint(j.Key, w, p)
 	}

@@ -56,6 +56,9 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	if err != nil { // keep the last rollout's record, which guards the destroy plans that could not be removed
 		return started, err
 	}
+	if err := forgetLaterPlan(r.Repository.Config); err != nil {
+		return started, err
+	}
 	started.Stacks = rollout.NewSchedule(r.Repository.Graph, kind, keys).Results(api.StackSkipped)
 	if err := r.record.update(func(all *api.Rollout) { *all = started }); err != nil || len(keys) == 0 {
 		return started, err
@@ -171,8 +174,10 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.turnover = append(p.turnover, turnover)
 		p.mu.Unlock()
 	}
+	if err != nil && len(pending) > 0 {
+		p.holdUpstreams(j, listBlamedUpstreams(j, planned, reading, pending, use))
+	}
 	if err != nil && !planned.Saved {
-		p.holdUpstreams(j, pending, use)
 		return planned.stackResult(), err
 	}
 	p.mu.Lock()

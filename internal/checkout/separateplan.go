@@ -32,8 +32,8 @@ func (j *Job) findAwaitedInputs() inputsDigest {
 	if !j.standalone {
 		return inputsDigest{}
 	}
-	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
-	result, f := rollout.Find(&last, j.Key), readFootprint(j.Config.Root, j.Key)
+	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
+	result, f := rollout.Find(&last, j.Key), readFootprint(j.Config, j.Key)
 	needsCorrection := result.Denied > 0 || result.Apply != nil && result.Status == api.StackFailed
 	if f.Rollout != last.ID || !rollout.Unfinished(result) || needsCorrection {
 		return inputsDigest{}
@@ -43,6 +43,6 @@ func (j *Job) findAwaitedInputs() inputsDigest {
 
 // hasOtherInputs reports whether a plan was made from other code, settings or variables than the rollout's plan of the stack.
 func (j *Job) hasOtherInputs(w api.Warrant) bool {
-	f := readFootprint(j.Config.Root, j.Key)
+	f := readFootprint(j.Config, j.Key)
 	return f.Rollout == j.record.state.ID && f.Awaited != (inputsDigest{}) && f.Awaited != digestInputs(w.Binding)
 }

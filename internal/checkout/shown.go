@@ -72,3 +72,15 @@ func (r *Rollout) checkAllShown(keys []stack.Key, o ApplyOptions, start applySta
 	}
 	return nil
 }
+
+// FindPlanDigest returns the digest of the plan that is saved in file or, if file is "", of the stack's saved plan
+// or preview. It returns "" if there is no usable plan.
+func (j *Job) FindPlanDigest(file string) string {
+	if saved, err := j.SavedRun(file); err == nil {
+		return saved.Warrant.Binding.Plan
+	}
+	if _, w, err := j.savedPreview(); err == nil && file == "" {
+		return w.Binding.Plan
+	}
+	return ""
+}

@@ -113,7 +113,13 @@ func (st *surveyedStack) setPlan(w api.Warrant, f footprint) {
 
 func (s *survey) footprintOf(st *surveyedStack) *footprint {
 	if st.footprint == nil {
-		st.footprint = new(readFootprint(s.repository.Config.Root, st.key))
+		own := readFootprint(s.repository.Config, st.key)
+		if own.Run == "" { // this user has never planned the stack
+			other := readOtherFootprint(s.repository.Config, st.key)
+			own.State = other.State
+			own.Lineage = other.Lineage
+		}
+		st.footprint = &own
 	}
 	return st.footprint
 }

@@ -103,7 +103,7 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 
 		st.Keeps = s.storedObjects(ctx, st, destroyed)
 		switch {
-		case st.isPending() && f.Rollout == s.last.ID, hasPlanFile(s.repository.Config.Root, st.key):
+		case st.isPending() && f.Rollout == s.last.ID, hasPlanFile(s.repository.Config, st.key):
 			st.Keeps = slices.DeleteFunc(st.Keeps, func(object string) bool { return slices.Contains(f.Forgotten, object) })
 			st.Keeps = append(st.Keeps, f.Imported...)
 			if st.Applies && !st.DestroysAll && st.isPending() && f.Run != st.result.Run {
@@ -171,9 +171,10 @@ func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed
 		}
 	}
 
-	f := st.footprint
-	known := slices.AppendSeq(slices.Concat(f.Kept, f.Imported, f.Forgotten), maps.Keys(f.Destroyed))
-	if !f.Edited && !slices.ContainsFunc(known, func(object string) bool { return destroyed[object] != "" && st.Destroys[object] == "" }) {
+	other := readOtherFootprint(s.repository.Config, st.key)
+	known := append(st.footprint.listObjects(), other.listObjects()...)
+	edited := st.footprint.Edited || other.Edited
+	if !edited && !slices.ContainsFunc(known, func(object string) bool { return destroyed[object] != "" && st.Destroys[object] == "" }) {
 		return nil
 	}
 

@@ -175,7 +175,7 @@ func HeldByReaders(r api.Rollout) string {
 // AdviseAfterSeparatePlan returns the next step if a single stack's plan hides a problem that the last rollout
 // found in that stack, or "". Applying the stack by name would bypass the rollout's guards.
 func (j *Job) AdviseAfterSeparatePlan(p PlanResult) string {
-	last, _ := LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
+	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
 	own := rollout.Find(&last, j.Key)
 	if !rollout.Unfinished(own) || rollout.Destroys(p.Warrant) {
 		return ""

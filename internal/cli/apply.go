@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
@@ -22,12 +21,15 @@ import (
 )
 
 const applyHelp = `Apply the plans saved by assize plan. Each plan is checked against policy again
-and can be applied once. Only a plan made with --destroy asks for confirmation,
-and only on a terminal outside CI.
+and can be applied once. A plan made with --destroy asks for confirmation, but only
+on a terminal outside CI.
 
-In a stack's directory, applies that stack's plan. Elsewhere, applies or resumes the
-last rollout. A failed stack blocks only its dependents. If another stack was planned
-since, and the rollout destroys or replaces anything, it asks which is meant.
+Applies the named stacks, or in a stack's directory, that stack. Elsewhere, applies
+the plans that your last assize plan showed, or their unapplied rest. If an earlier
+rollout has plans left, it lists them and asks. Without a terminal it applies them
+too, unless they destroy or replace anything. A failed stack blocks only its dependents.
+
+With --assistant, shows the plans of an AI assistant and asks before it applies them.
 
 After its dependencies are applied, a stack is planned again. If the new plan
 differs, or the stack was deferred, it stops for review; run assize apply again to
@@ -47,26 +49,25 @@ type applyOptions struct {
 	labels      plan.Labels
 	json        bool
 	quiet       bool
+	yes         bool
 	confirm     func([]checkout.SavedDestroy) error // may be nil
 	replanFlags string                              // flags for replanning, used in hints
 	command     string                              // this command, for hints
 
-	checkShown    func(stack.Key, string) error // may be nil
-	refuseHalfway bool
+	checkShown func(stack.Key, string) error // may be nil
 }
 
 func (o applyOptions) toLocal() checkout.ApplyOptions {
 	return checkout.ApplyOptions{
 		Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Labels: o.labels,
 		File: o.file, Overrides: o.override, Command: commandLine(), Confirm: o.confirm,
-		CheckShown: o.checkShown, RefuseHalfway: o.refuseHalfway,
+		CheckShown: o.checkShown,
 	}
 }
 
 func newApplyCmd(g *globals) *cobra.Command {
 	var o applyOptions
 	var c stackSelection
-	var yes bool
 	cmd := &cobra.Command{
 		Use:   "apply [FILE [STACK] | STACK...]",
 		Short: "Apply the saved plans in dependency order",
@@ -81,8 +82,9 @@ func newApplyCmd(g *globals) *cobra.Command {
 				c.args = args[1:]
 			}
 			g.selection = c
-			o.confirm = g.confirmDestroy(cmd.Context(), yes || g.tool.Enabled("-auto-approve", false))
-			o.checkShown, o.refuseHalfway = g.checkShown, g.servesRollout()
+			o.yes = o.yes || g.tool.Enabled("-auto-approve", false)
+			o.confirm = g.confirmDestroy(cmd.Context(), o.yes)
+			o.checkShown = g.checkShown
 			if !c.isSingleStack() {
 				return applyMany(cmd, g, c, o)
 			}
@@ -95,13 +97,13 @@ func newApplyCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&c.unnamed, "unnamed", false, "for assize mcp, whose every request has a key: do not take that for naming the stack")
 	cmd.Flag("unnamed").Hidden = true
 	g.addExchangeFlag(cmd)
-	cmd.Flags().BoolVar(&c.all, "all", false, "apply the whole last rollout, even from a stack's directory")
+	cmd.Flags().BoolVar(&c.all, "all", false, "apply the whole last rollout, even after a later plan or from a stack's directory")
 	o.policies.AddFlags(cmd)
 	o.from.addFlags(cmd)
 	registerLabels(cmd, &o.labels)
 	g.addToolFlags(cmd, append(runningFlags, "auto-approve")...)
 	cmd.Flags().StringArrayVar(&o.override, "override", nil, "read overrides from `FILE` (repeatable; default: the file beside the warrant)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before applying a destroy plan")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask before applying a destroy plan or an assistant's plans")
 	cmd.Flags().BoolVar(&o.json, "json", false, "print only JSON on standard output: the result, or events for several stacks")
 	return cmd
 }
@@ -109,34 +111,31 @@ func newApplyCmd(g *globals) *cobra.Command {
 // applyOne applies the stack o.at.
 func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) error {
 	j, _ := o.at.openQuietly(g, settings.Apply) // the apply itself reports warnings and errors
-	if j != nil && o.at.key == "" && o.file == "" {
-		if a, found := j.FindAmbiguity(); found {
-			newest, err := g.chooseApply(cmd.Context(), a, multiStackDir(c.dir, j.Config.Root), quoteAll(j.Key.String()))
-			if err != nil {
-				return err
-			}
-			if newest {
-				return applyNewest(cmd, g, c, o, a)
-			}
-		}
-	}
-
-	defer g.printWarnings(c.unappliedWarning(cmd.Context()))
+	defer g.printWarnings(c.unappliedWarning(cmd.Context(), g.owner))
 	o.quiet = c.quiet
 	if j != nil && o.file == "" && !j.Config.Settings.Apply.FromPlan.Value {
 		c.args = []string{globEscaper.Replace(j.Key.String())} // replan and compare, as in a rollout (docs/reference/rollouts.md#applying)
 		return applyMany(cmd, g, c, o)
 	}
 
+	if j != nil {
+		always := func(stack.Key) bool { return true }
+		if err := g.reviewAssistantPlans(cmd.Context(), &o, j.Config, []stack.Key{j.Key}, always); err != nil {
+			return err
+		}
+	}
 	o.replanFlags = hintFlags(cmd, o.at, o.file)
 	o.command = applyCommandLine(o.file, o.at.withoutDir(), o.override...) + repeatFlags(cmd, everyName())
 	return runApply(cmd.Context(), g, o)
 }
 
-// applyNewest continues as if the user had named the stack of the newest plan.
-func applyNewest(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, a checkout.Ambiguity) error {
-	c.args, c.skip = []string{a.Newest}, nil
-	g.selection, o.at = c, c.singleStack()
+// applyLastPlan applies one stack, which the last plan selects. That does not count as naming the stack.
+func applyLastPlan(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, key string) error {
+	c.args = []string{key}
+	c.literal = true
+	c.unnamed = true
+	g.selection = c
+	o.at = c.singleStack()
 	return applyOne(cmd, g, c, o)
 }
 
@@ -192,7 +191,7 @@ func explainNoPlan(j *checkout.Job, err error) error {
 		return err
 	}
 	explained := problem.New(api.NotFound, "%w", err)
-	last, _ := checkout.LastRollout(j.Config.Root) // without a last rollout, the cause is unknown
+	last, _ := checkout.LastRollout(j.Config) // without a last rollout, the cause is unknown
 	if rollout.WasDenied(rollout.Find(&last, j.Key)) {
 		return rollout.AdviseAfterDenial(explained)
 	}
@@ -205,62 +204,82 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		return err
 	}
 	c.destroys = lastRolloutDestroys
-	var instead *checkout.Ambiguity
-	err := g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
+	var alone string
+	err := g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) (err error) {
 		if err := r.lockForPolicies(o.policies); err != nil {
 			return err
 		}
 		if err := r.checkServedRollout(); err != nil {
 			return err
 		}
-		keys, err := r.Resume(c.args)
-		if err != nil {
-			return err
-		}
-
-		if len(c.skip) > 0 {
-			if keys, err = r.narrowApply(keys); err != nil {
-				return err
-			}
-			if !slices.ContainsFunc(keys, r.Unfinished) {
-				return r.finishEmpty("The selection leaves nothing to apply.")
-			}
-		}
-		if a, found := r.FindAmbiguity(keys); found && len(c.args) == 0 && !c.all {
-			newest, err := g.chooseApply(ctx, a, c.dir, " --all"+c.commandArgs())
-			if newest {
-				instead = &a
-			}
-			if newest || err != nil {
-				return err
-			}
-		}
-
-		if len(c.args) == 0 {
-			if err := r.NoteChosen(); err != nil {
-				return err
-			}
-			for _, k := range r.PlannedSince() {
-				report.Problem(g.Err, "warning", fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, stackRef{c.dir, k.String()}.commandArgs()))
-			}
-		}
-		finished := !slices.ContainsFunc(keys, r.Unfinished)
-		switch {
-		case finished && r.Incomplete():
-			return r.finishEmpty("The last rollout has nothing to apply, but " + incompleteRollout + ".")
-		case len(keys) == 0:
-			return r.finishEmpty("The last rollout has no stacks; there is nothing to apply.")
-		case finished:
-			return r.finishEmpty("The last rollout has been applied; there is nothing left to do.")
-		case r.Incomplete():
-			g.printWarnings(incompleteRollout)
-		}
-		return r.applyStacks(ctx, keys, o)
+		alone, err = r.resumeRollout(ctx, o)
+		return err
 	})
-	if instead != nil { // apply the newest plan only now that the rollout's record is released
-		return applyNewest(cmd, g, c, o, *instead)
+	if alone != "" { // apply it only now that the rollout's record is released
+		return applyLastPlan(cmd, g, c, o, alone)
 	}
 	return err
+}
+
+// resumeRollout applies the selected stacks of the last rollout. If only the last plan is to be applied, it
+// returns that plan's stack instead.
+func (r *rolloutCommand) resumeRollout(ctx context.Context, o applyOptions) (alone string, _ error) {
+	c := r.choice
+	meansLastPlan := len(c.args) == 0 && !c.all
+	keys, err := r.Resume(c.args)
+	if err != nil {
+		if later, _ := checkout.ReadLaterPlan(r.Repository.Config); later.Saved && meansLastPlan && len(c.skip) == 0 {
+			r.warnLeftPlans(later.Stack)
+			return later.Stack, nil
+		}
+		return "", err
+	}
+
+	if len(c.skip) > 0 {
+		if keys, err = r.narrowApply(keys); err != nil {
+			return "", err
+		}
+		if !slices.ContainsFunc(keys, r.Unfinished) {
+			return "", r.finishEmpty("The selection leaves nothing to apply.")
+		}
+	}
+	if meansLastPlan {
+		if keys, alone, err = r.chooseScope(ctx, keys, o.yes); err != nil {
+			return "", err
+		}
+	}
+	if alone != "" {
+		return alone, nil
+	}
+	return "", r.applyResumed(ctx, keys, o)
+}
+
+func (r *rolloutCommand) applyResumed(ctx context.Context, keys []stack.Key, o applyOptions) error {
+	if len(r.choice.args) == 0 {
+		if err := r.NoteResumed(keys); err != nil {
+			return err
+		}
+		for _, k := range r.PlannedSince() {
+			if !slices.Contains(keys, k) || !r.Unfinished(k) {
+				r.g.printWarnings(fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, stackRef{r.choice.dir, k.String()}.commandArgs()))
+			}
+		}
+	}
+	finished := !slices.ContainsFunc(keys, r.Unfinished)
+	switch {
+	case finished && r.Incomplete():
+		return r.finishEmpty("The last rollout has nothing to apply, but " + incompleteRollout + ".")
+	case len(keys) == 0:
+		return r.finishEmpty("The last rollout has no stacks; there is nothing to apply.")
+	case finished:
+		return r.finishEmpty("The last rollout has been applied; there is nothing left to do.")
+	case r.Incomplete():
+		r.g.printWarnings(incompleteRollout)
+	}
+	if err := r.g.reviewAssistantPlans(ctx, &o, r.Repository.Config, keys, r.Unfinished); err != nil {
+		return err
+	}
+	return r.applyStacks(ctx, keys, o)
 }
 
 func (r *rolloutCommand) applyStacks(ctx context.Context, keys []stack.Key, o applyOptions) error {

@@ -12,9 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// asksBeforeDestroy reports whether to ask for confirmation before a destroy: a person is at the terminal, and has not
-// passed --yes.
-func (g *globals) asksBeforeDestroy(yes bool) bool {
+// canAsk reports whether to ask for confirmation: a person is at the terminal, and has not passed --yes.
+func (g *globals) canAsk(yes bool) bool {
 	event, err := git.ReadEvent(os.Getenv)
 	inCI := event.InCI || err != nil // some CI services give their jobs a terminal
 	return !yes && !inCI && g.CanPrompt() && g.tool.Enabled("-input", true) && os.Getenv("TF_IN_AUTOMATION") == ""
@@ -23,7 +22,7 @@ func (g *globals) asksBeforeDestroy(yes bool) bool {
 // confirmDestroy returns the function that asks for confirmation before an apply uses saved destroy plans, which the
 // user may have made only to inspect. It returns nil unless a person is at the terminal.
 func (g *globals) confirmDestroy(ctx context.Context, yes bool) func([]checkout.SavedDestroy) error {
-	if !g.asksBeforeDestroy(yes) {
+	if !g.canAsk(yes) {
 		return nil
 	}
 	return func(plans []checkout.SavedDestroy) error {

@@ -30,7 +30,7 @@ type stackSelection struct {
 	changed  bool // the value of --affected
 	parallel int
 	deployed bool                   // also consider a directory that only its local state makes a stack
-	destroys func(root string) bool // reports whether the command destroys; may be nil
+	destroys func(repo.Config) bool // reports whether the command destroys; may be nil
 	quiet    bool                   // show tool and policy output only for failed or refused stacks
 
 	ignoreDependents bool

@@ -139,6 +139,6 @@ func (c *ciCommand) enterFormer(former ci.Former) (policies command.PolicyFlags,
 	}
 	policies.Trusted = &current
 	c.choice.dir = former.Repository.Config.Root
-	c.choice.destroys = func(string) bool { return true }
+	c.choice.destroys = func(repo.Config) bool { return true }
 	return policies, nil
 }

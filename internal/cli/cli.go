@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/mcp"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -31,6 +32,7 @@ type globals struct {
 	tool      tofu.Options      // the tool's options, in the order of the command line
 	selection stackSelection    // the stack selection of a plan, apply or destroy, as the user gave it
 	answers   map[string]string // the answers to prompts, by stack and variable
+	owner     stack.PlanOwner   // whose saved plans the command works on
 	exchange  *mcp.Exchange     // nil unless assize mcp has started the command
 
 	annotated bool  // the failures were already printed as GitHub Actions annotations
@@ -55,6 +57,7 @@ func Run(ctx context.Context, shared *Globals, args []string) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	err = suggestOtherCommand(cmd, cmp.Or(err, g.helpErr))
 	g.printError(err)
+	g.noteOwner(ctx, cmd, err)
 	g.reportFailure(cmd, err)
 	return command.ExitCode(err)
 }

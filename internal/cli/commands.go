@@ -11,9 +11,10 @@ import (
 
 // addCommands registers the commands. Each top-level command also needs a place in [helpTopics].
 func addCommands(root *cobra.Command, g *globals) {
-	root.AddCommand(newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)), newExecCmd(g), newCICmd(g))
+	root.AddCommand(newInitCmd(g), withRunID(g, withAssistantFlag(g, newPlanCmd(g))), withRunID(g, withAssistantFlag(g, newApplyCmd(g))), withAssistantFlag(g, newDiscardCmd(g)))
+	root.AddCommand(newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(withAssistantFlag(g, newStatusCmd(g))), newExecCmd(g), newCICmd(g))
 	root.AddCommand(withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
-	root.AddCommand(newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
+	root.AddCommand(newPolicyCmd(g), withAssistantFlag(g, newOverrideCmd(g)), withAssistantFlag(g, newShowCmd(g)), newDiffCmd(g), newVerifyCmd(g))
 	root.AddCommand(newStateCmd(g), newOutputCmd(g), newImportCmd(g), newLogCmd(g))
 	root.AddCommand(servercmd.NewServerCommands(g.Globals)...)
 	root.AddCommand(newResolveCmd(g), newJobCheckCmd(g), servercmd.NewUnlockCommand(g.Globals))

@@ -28,7 +28,7 @@ type destroyOptions struct {
 }
 
 func newDestroyCmd(g *globals) *cobra.Command {
-	c := stackSelection{deployed: true, destroys: func(string) bool { return true }}
+	c := stackSelection{deployed: true, destroys: func(repo.Config) bool { return true }}
 	var o destroyOptions
 	cmd := &cobra.Command{
 		Use:   "destroy [STACK...]",

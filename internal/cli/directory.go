@@ -44,7 +44,7 @@ func (g *globals) expandDirectories(cmd *cobra.Command, args, skip []string) err
 		}
 		// Do not expand a directory for an unconfirmed destroy. In a script, an empty variable turns envs/$NAME into
 		// envs/, which would select every environment.
-		if isDestroy(cmd, e.repository.Config.Root) && !g.canConfirm(cmd) {
+		if g.isDestroy(cmd, e.repository.Config) && !g.canConfirm(cmd) {
 			return problem.New(api.Invalid, "%s is not a stack, and a destroy without confirmation does not select by directory", arg).
 				WithHint("for every stack below the directory, use%s", quoteAll(pattern))
 		}
@@ -64,14 +64,15 @@ func (g *globals) expandDirectories(cmd *cobra.Command, args, skip []string) err
 	return nil
 }
 
-// isDestroy reports whether a command plans or applies a destroy in the repository at root.
-func isDestroy(cmd *cobra.Command, root string) bool {
-	return cmd.Name() == "destroy" || isEnabled(cmd, "destroy") || cmd.Name() == "apply" && lastRolloutDestroys(root)
+// isDestroy reports whether a command plans or applies a destroy in the repository of cfg.
+func (g *globals) isDestroy(cmd *cobra.Command, cfg repo.Config) bool {
+	cfg.PlanOwner = g.owner
+	return cmd.Name() == "destroy" || isEnabled(cmd, "destroy") || cmd.Name() == "apply" && lastRolloutDestroys(cfg)
 }
 
 // canConfirm reports whether a person would be asked before a destroy.
 func (g *globals) canConfirm(cmd *cobra.Command) bool {
-	return g.asksBeforeDestroy(isEnabled(cmd, "yes") || g.tool.Enabled("-auto-approve", false))
+	return g.canAsk(isEnabled(cmd, "yes") || g.tool.Enabled("-auto-approve", false))
 }
 
 func isEnabled(cmd *cobra.Command, name string) bool {

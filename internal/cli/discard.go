@@ -13,7 +13,8 @@ import (
 )
 
 const discardHelp = `Remove saved plans, so that no later assize apply runs them. Resources and states
-do not change, and plans saved with --out stay.
+do not change, and plans saved with --out stay. So do the plans of an AI assistant,
+unless you pass --assistant.
 
 In a stack's directory, discards that stack's plan. Elsewhere, discards the last
 rollout and its plans.`
@@ -31,7 +32,7 @@ func newDiscardCmd(g *globals) *cobra.Command {
 			if err := c.validate(); err != nil {
 				return err
 			}
-			return g.withRollout(cmd.Context(), c, false, func(_ context.Context, r *rolloutCommand) error { return r.runDiscard() })
+			return g.withRollout(cmd.Context(), c, false, func(ctx context.Context, r *rolloutCommand) error { return r.runDiscard(ctx) })
 		},
 	}
 	cmd.Flags().StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
@@ -39,7 +40,7 @@ func newDiscardCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-func (r *rolloutCommand) runDiscard() error {
+func (r *rolloutCommand) runDiscard(ctx context.Context) error {
 	if err := r.Lock(); err != nil {
 		return err
 	}
@@ -65,6 +66,9 @@ func (r *rolloutCommand) runDiscard() error {
 	}
 	if len(alone) > 0 {
 		fmt.Fprintf(r.g.Out, "Separate plans remain for %s; apply or discard them by name.\n", names(alone))
+	}
+	if r.g.owner == stack.Person && r.choice.all {
+		r.g.noteAssistantPlans(ctx, r.choice.dir)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ var flagGroups = []struct {
 		"parallelism", "reconfigure", "refresh", "refresh-only", "replace", "target-file", "upgrade"}},
 	{"Policy", []string{"add-policy", "all-namespaces", "bound", "builtin-errors", "cue", "data", "exceptions", "facts", "input-shape",
 		"namespace", "policy", "rego", "rules", "secret-env"}},
-	{"Provenance", []string{"actor", "commit", "kind", "metadata", "reason", "repository", "stack-id", "trace-id", "working-directory"}},
+	{"Provenance", []string{"actor", "assistant", "commit", "kind", "metadata", "reason", "repository", "stack-id", "trace-id", "working-directory"}},
 	{"Other", []string{"auto-approve", "help", "reserve", "run-id"}},
 }
 

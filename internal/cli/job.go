@@ -50,6 +50,7 @@ func (g *globals) attachJob(ctx context.Context, j *checkout.Job, json bool) (co
 	console.Out, console.Err = p.progress.WrapWriter(out), p.progress.WrapWriter(g.Err)
 	console.Plain = g.isColorless(out)
 	console.Force = force
+	console.Terse = console.Terse || g.exchange != nil
 	j.Stack.Variables.Prompt = g.variablePrompter(ctx, j, p.progress.Pause)
 	j.Stack.Step, j.Emit = p.progress.StartStep, p.printEvent
 	return ctx, p, func() {

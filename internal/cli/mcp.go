@@ -13,19 +13,21 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const mcpHelp = `Run a Model Context Protocol server on standard input and output. An AI assistant can
-use it to plan stacks, apply saved plans, query state and test policies.
+use it to plan stacks, apply saved plans, detect drift, query state and test policies.
 
 Every plan is checked against the policies and checks of assize.yaml, and also against
 the --policy files, which are loaded once at startup. The assistant cannot change those
 files through the server. An assistant with shell access can still run assize without
 them; see docs/reference/mcp.md.
 
-The assistant can apply only the plans that it was shown. An apply runs to its end,
-even if its call times out or the client exits.
+The assistant has its own saved plans, which never replace yours; review and apply them
+with assize apply --assistant. It can apply only the plans that it was shown. A plan or
+an apply runs to its end even if its call times out, and an apply even if the client exits.
 
 Exits with code 5 if a policy is missing or unusable, or the server fails.`
 
@@ -48,7 +50,7 @@ func newMCPCmd(g *globals) *cobra.Command {
 				return problem.New(api.Invalid, "%w", err)
 			}
 			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version, Err: g.Err, ExitCode: command.ExitCode,
-				FindStack:   func(key string) (mcp.Stack, error) { return g.findServedStack(at, key) },
+				FindStack:   func(key string, owner stack.PlanOwner) (mcp.Stack, error) { return g.findServedStack(at, key, owner) },
 				LastRollout: func() (string, error) { return findRolloutID(at) },
 				Usable: func(paths []string) error {
 					policies, err := g.loadPolicies(at, command.PolicyFlags{PolicyOptions: repo.PolicyOptions{Any: paths}})
@@ -69,7 +71,7 @@ func newMCPCmd(g *globals) *cobra.Command {
 }
 
 // findServedStack resolves a key for the MCP server whose working directory is dir.
-func (g *globals) findServedStack(dir, key string) (mcp.Stack, error) {
+func (g *globals) findServedStack(dir, key string, owner stack.PlanOwner) (mcp.Stack, error) {
 	if key == "" && !holdsConfiguration(dir) {
 		return mcp.Stack{}, problem.New(api.Invalid, "no stack was named, and the server's working directory is not a stack").WithHint("pass stack; the graph tool lists the stacks")
 	}
@@ -77,7 +79,9 @@ func (g *globals) findServedStack(dir, key string) (mcp.Stack, error) {
 	if err := expandInPlace(dir, args); err != nil {
 		return mcp.Stack{}, err
 	}
-	j, err := stackRef{dir: dir, key: args[0]}.openQuietly(g, settings.Plan)
+	served := *g // calls run concurrently
+	served.owner = owner
+	j, err := stackRef{dir: dir, key: args[0]}.openQuietly(&served, settings.Plan)
 	if err != nil {
 		return mcp.Stack{}, err
 	}
@@ -88,6 +92,7 @@ func (g *globals) findServedStack(dir, key string) (mcp.Stack, error) {
 
 	found := mcp.Stack{Key: j.Key.String(), Dir: j.Stack.Dir(), PrivateDir: j.Stack.Work.PrivateDir()}
 	found.PlanFile, found.WarrantFile = j.Stack.Plans.Files("")
+	found.FindDigest = j.FindPlanDigest
 	return found, nil
 }
 
@@ -99,6 +104,7 @@ func findRolloutID(dir string) (string, error) {
 	if rel, _ := cfg.RelativeDir(dir); rel != "." {
 		return "", problem.New(api.Refused, "a rollout could include stacks outside the server's working directory").WithHint("ask the server's operator to start it in %s", cfg.Root)
 	}
-	last, _ := checkout.LastRollout(cfg.Root) // ignore an unreadable last rollout, because a new plan replaces it
+	cfg.PlanOwner = stack.Assistant
+	last, _ := checkout.LastRollout(cfg) // ignore an unreadable last rollout, because a new plan replaces it
 	return last.ID, nil
 }

@@ -20,8 +20,11 @@ import (
 
 func (g *globals) addExchangeFlag(cmd *cobra.Command) {
 	cmd.Flags().Func(mcp.ExchangeFlag, "for assize mcp: exchange the digests of plans through `DIR`", func(dir string) (err error) {
-		g.exchange, err = mcp.OpenExchange(dir)
-		return err
+		if g.exchange, err = mcp.OpenExchange(dir); err != nil {
+			return err
+		}
+		g.owner = g.exchange.Owner
+		return nil
 	})
 	cmd.Flag(mcp.ExchangeFlag).Hidden = true
 }
@@ -55,7 +58,7 @@ func (r *rolloutCommand) checkServedRollout() error {
 	if !r.g.servesRollout() {
 		return nil
 	}
-	last, _ := checkout.LastRollout(r.Repository.Config.Root) // an unreadable record has no ID, and is refused
+	last, _ := checkout.LastRollout(r.Repository.Config) // an unreadable record has no ID, and is refused
 	return r.g.exchange.CheckRollout(last.ID)
 }
 

@@ -29,6 +29,8 @@ const overrideHelp = `Allow a saved plan to be applied despite soft-mandatory po
 is valid for one plan, policy version and set of findings, for at most 24 hours.
 Hard-mandatory failures and evaluation errors cannot be overridden.
 
+If no plan of yours needs an override, the override is for the AI assistant's plan.
+
 The actor is taken from the USER environment variable and is not verified.
 
 Exit code: 3 if the plan needs no override or already has one.`
@@ -72,6 +74,9 @@ func newOverrideCmd(g *globals) *cobra.Command {
 }
 
 func runOverride(g *globals, o overrideOptions) error {
+	if j, err := o.at.openQuietly(g, settings.Plan); err == nil && o.file == "" {
+		g.chooseOverrideOwner(j.Config, j.Key)
+	}
 	j, err := o.at.openJob(g, settings.Plan)
 	if err != nil {
 		return err
@@ -88,16 +93,16 @@ func runOverride(g *globals, o overrideOptions) error {
 	}
 	next := applyCommandLine(o.file, o.at, o.out)
 	if o.out == "" && sharesPendingRollout(j, saved.Warrant) {
-		next = cmp.Or(remainingOverrideCommand(j.Config.Root, o.at.dir), "assize apply --all"+inDir(o.at.dir))
+		next = cmp.Or(remainingOverrideCommand(j.Config, o.at.dir), "assize apply --all"+inDir(o.at.dir))
 	}
-	fmt.Fprintf(g.Out, "Next: %s\n", next)
+	fmt.Fprintf(g.Out, "Next: %s\n", next+g.ownerFlag())
 	o.printApplyHint(g, j, saved.Warrant)
 	return nil
 }
 
 // remainingOverrideCommand returns the next step while stacks of the last rollout still need an override, or "".
-func remainingOverrideCommand(root, dir string) string {
-	last, _ := checkout.LastRollout(root) // without a last rollout, no stack needs an override
+func remainingOverrideCommand(cfg repo.Config, dir string) string {
+	last, _ := checkout.LastRollout(cfg) // without a last rollout, no stack needs an override
 	var waiting []string
 	for _, result := range last.Stacks {
 		if result.NeedsOverride {
@@ -112,14 +117,14 @@ func remainingOverrideCommand(root, dir string) string {
 
 // sharesPendingRollout reports whether a plan belongs to the last rollout, and another of its stacks is unfinished.
 func sharesPendingRollout(j *checkout.Job, w api.Warrant) bool {
-	last, _ := checkout.LastRollout(j.Config.Root) // if the last rollout cannot be read, treat it as empty
+	last, _ := checkout.LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
 	own := rollout.Find(&last, j.Key)
 	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Stack != own.Stack && rollout.Unfinished(r) })
 }
 
 // explainMissingPlan adds what the last rollout knows to the error for a stack without a saved plan.
 func (o overrideOptions) explainMissingPlan(j *checkout.Job, err error) error {
-	last, _ := checkout.LastRollout(j.Config.Root) // without a last rollout, there is nothing to add to the error
+	last, _ := checkout.LastRollout(j.Config) // without a last rollout, there is nothing to add to the error
 	var waiting []string
 	for _, result := range last.Stacks {
 		if result.Exit == command.ExitPolicy && result.Warrant != "" && len(result.Upstream) == 0 {
@@ -155,6 +160,8 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 	if err != nil {
 		return err
 	}
+	g.chooseOverrideOwner(e.Config, keys...)
+	e.Config.PlanOwner = g.owner
 	done := 0
 	var existing error
 	for _, k := range keys {
@@ -178,7 +185,7 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 	if done == 0 {
 		return problem.New(api.Refused, "none of these %s has a saved plan that needs an override", problem.Count(len(keys), "stack", "stacks"))
 	}
-	fmt.Fprintf(g.Out, "Next: %s\n", cmp.Or(remainingOverrideCommand(e.Config.Root, c.dir), "assize apply"+inDir(c.dir)))
+	fmt.Fprintf(g.Out, "Next: %s\n", cmp.Or(remainingOverrideCommand(e.Config, c.dir), "assize apply"+inDir(c.dir))+g.ownerFlag())
 	return g.finishScan(e, nil)
 }
 
@@ -330,7 +337,7 @@ func printSoft(g *globals, failures []api.Result, file string, o planOptions) er
 	if o.apply != inDir(o.at.dir) { // assize override cannot repeat the plan's flags in its hint, so print them here
 		fmt.Fprintf(&b, "The apply of this plan needs the same flags:%s\n", o.apply)
 	}
-	fmt.Fprintf(&b, "Next: fix the failures and plan again, or accept them with %s\n", overrideCommandLine(o.out, o.at))
+	fmt.Fprintf(&b, "Next: fix the failures and plan again, or accept them with %s\n", overrideCommandLine(o.out, o.at)+g.ownerFlag())
 	_, err := g.Err.Write(b.Bytes())
 	return err
 }

@@ -83,12 +83,12 @@ func newPlanCmd(g *globals) *cobra.Command {
   assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...))
+			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...)) + g.ownerFlag()
 			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
 			c.literal = g.servesOneStack()
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
-			if cfg, err := repo.Settings(c.dir); err == nil { // if the settings are invalid, the plan reports the error later
-				if err := checkout.NotePlanCommand(cfg.Root); err != nil {
+			if cfg, err := g.loadSettings(c.dir); err == nil { // if the settings are invalid, the plan reports the error later
+				if err := checkout.NotePlanCommand(cfg); err != nil {
 					return err
 				}
 				o.forecast = checkout.NewForecast(cmd.Context(), cfg, c.base)
@@ -187,7 +187,7 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 	if err := cmp.Or(c.validate(), refuseFlags(cmd, "out", "target", "exclude", "replace", "show-sensitive")); err != nil {
 		return err
 	}
-	c.destroys = func(string) bool { return o.flags.Destroy }
+	c.destroys = func(repo.Config) bool { return o.flags.Destroy }
 	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
 		if err := r.lockForPolicies(o.policies); err != nil {
 			return err

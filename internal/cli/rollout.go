@@ -56,7 +56,7 @@ type rolloutCommand struct {
 func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, do func(context.Context, *rolloutCommand) error) error {
 	ctx, force, stop := command.WatchInterrupts(ctx)
 	defer stop()
-	cfg, err := repo.Settings(c.dir)
+	cfg, err := g.loadSettings(c.dir)
 	if err != nil {
 		return &command.Exit{Code: command.ExitPolicy, Err: err}
 	}
@@ -64,7 +64,7 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 	if c.deployed {
 		c.includeDeployed(cfg)
 	}
-	cfg.Destroying = c.destroys != nil && c.destroys(cfg.Root)
+	cfg.Destroying = c.destroys != nil && c.destroys(cfg)
 	cfg.External.AddOptions(cfg.Root, g.tool)
 	// A reader of a destroyed stack may have been applied with a --var that this command does not have.
 	cfg.External.Defaults = cfg.Destroying && len(c.args)+len(c.skip) > 0

@@ -67,7 +67,7 @@ func (c stackSelection) unplannedWarnings(ctx context.Context, destroy bool) []s
 }
 
 // unappliedWarning names the planned stacks that an apply of the root stack leaves out.
-func (c stackSelection) unappliedWarning(ctx context.Context) string {
+func (c stackSelection) unappliedWarning(ctx context.Context, owner stack.PlanOwner) string {
 	r, err := c.rootRepository(ctx)
 	if err != nil {
 		return "only the root stack is selected; cannot look for other stacks: " + err.Error()
@@ -75,6 +75,7 @@ func (c stackSelection) unappliedWarning(ctx context.Context) string {
 	if r == nil {
 		return ""
 	}
+	r.Config.PlanOwner = owner
 	inRollout, alone := checkout.Unapplied(r)
 	command := "assize apply --all"
 	if len(belowRoot(alone)) > 0 {

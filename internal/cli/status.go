@@ -10,7 +10,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -55,12 +54,12 @@ func newStatusCmd(g *globals) *cobra.Command {
 // showStatus prints the last rollout of the repository that contains dir, finished or not
 // (docs/reference/rollouts.md#output).
 func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
-	cfg, err := repo.Settings(dir)
+	cfg, err := g.loadSettings(dir)
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	busy := checkout.Busy(cfg.Root)
-	r, err := checkout.LastRollout(cfg.Root)
+	busy := checkout.Busy(cfg)
+	r, err := checkout.LastRollout(cfg)
 	if err != nil {
 		return api.Rollout{}, err
 	}
@@ -70,14 +69,14 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	status := checkout.Status{Rollout: r}
 	if !json && !busy {
 		status = g.newDriver().ReadStatus(cfg, r)
-		for _, k := range checkout.PlannedAgain(cfg.Root, r) {
+		for _, k := range checkout.PlannedAgain(cfg, r) {
 			g.printWarnings(fmt.Sprintf("%s has a newer saved plan, which this status does not show; to apply it, run assize apply%s", k, stackRef{dir, k.String()}.commandArgs()))
 		}
 	}
 	if json {
 		err = page.JSON(g.Out, r)
 	} else {
-		err = g.printStatus(status, multiStackDir(dir, cfg.Root), checkout.PlannedOutside(cfg.Root, r), busy)
+		err = g.printStatus(status, multiStackDir(dir, cfg.Root), checkout.HasOlderPlans(cfg, r), busy)
 	}
 	if err != nil {
 		return r, problem.New(api.Internal, "the result could not be written: %w", err)
@@ -101,7 +100,7 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(status checkout.Status, dir string, plannedOutside, busy bool) error {
+func (g *globals) printStatus(status checkout.Status, dir string, hasOlderPlans, busy bool) error {
 	r := status.Rollout
 	o := drawing.Options{Options: g.PageOptions()}
 	if err := drawing.Record(g.Out, r, o); err != nil {
@@ -118,11 +117,14 @@ func (g *globals) printStatus(status checkout.Status, dir string, plannedOutside
 	if err := drawing.RecordClosing(g.Out, advised, o); err != nil || busy {
 		return err
 	}
-	next := nextStepHint(r, dir, plannedOutside)
+	next := nextStepHint(r, dir, hasOlderPlans)
 	if status.AbandonedBy != "" {
 		next = fmt.Sprintf(abandonedDestroyHint, page.Visible(status.AbandonedBy), inDir(dir))
 	}
 	_, err := fmt.Fprintln(g.Out, next)
+	if g.owner == stack.Assistant {
+		g.noteAssistantHints()
+	}
 	return err
 }
 
@@ -150,7 +152,7 @@ Next: assize discard%s, which drops only the destroy plans`
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
 // nextStepHint returns the next command for the rollout as a whole.
-func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
+func nextStepHint(r api.Rollout, dir string, hasOlderPlans bool) string {
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
@@ -161,7 +163,7 @@ func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
 	// The repository's root is itself a stack, so a command without flags would select only that stack.
 	if holdsConfiguration(dir) {
 		apply, plan = apply+" --all", plan+" --affected"
-	} else if plannedOutside {
+	} else if hasOlderPlans {
 		apply += " --all"
 	}
 	switch {

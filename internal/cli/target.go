@@ -126,7 +126,7 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*checkout.Job, error)
 	if _, err := stackDir(w.dir); err != nil {
 		return nil, err
 	}
-	cfg, err := repo.Settings(w.dir)
+	cfg, err := g.loadSettings(w.dir)
 	if err != nil { // fail, because unreadable settings must not be treated as having no policies
 		return nil, &command.Exit{Code: command.ExitPolicy, Err: err}
 	}

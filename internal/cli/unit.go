@@ -63,7 +63,7 @@ func (r *rolloutCommand) selectUnits(keys []stack.Key) []stack.Key {
 	return keys
 }
 
-func lastRolloutDestroys(root string) bool {
-	last, err := checkout.LastRollout(root)
+func lastRolloutDestroys(cfg repo.Config) bool {
+	last, err := checkout.LastRollout(cfg)
 	return err == nil && last.Kind == api.RolloutDestroy
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -37,6 +38,8 @@ type Config struct {
 	local bool // the tool will run in this checkout, with this process's environment
 
 	Proposed map[string][]byte // by directory: stands in for its .assize.yaml
+
+	PlanOwner stack.PlanOwner // selects the saved plans and the last rollout that a command works on
 
 	Destroying bool // the exclude blocks of Terragrunt units count for destroy, and not for plan and apply
 }

@@ -37,6 +37,8 @@ type Setup struct {
 	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
 	Digests  *tofu.Digests      // the cache of tool digests that a command's stacks share; may be nil
 
+	PlanOwner stack.PlanOwner
+
 	CheckSecrets []string // the variables of Environ that only checks get
 
 	// HostProviders lets commands use the provider host, with the user's cache. A remote run sets
@@ -59,7 +61,7 @@ func New(tool tofu.Tool, dir string) *Stack {
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{Defaults: planflags.Defaults(e, o.Mode), destroying: o.Destroy}
-	s.Work = &workdir.Dir{Session: s.Session, Root: o.Root, Settings: e, Mode: o.Mode, Private: o.Private}
+	s.Work = &workdir.Dir{Session: s.Session, Root: o.Root, Settings: e, Mode: o.Mode, Private: o.Private, PlanOwner: o.PlanOwner}
 	if err := s.Work.Enter(); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 // An OutputUse says how the upstream outputs that a stack refers to will change.
 type OutputUse int
 
-// These are the values of [OutputUse]. The zero value, UsesAltered, is also the result when the use cannot be determined.
+// These are the values of [OutputUse], from the most to the least affected. The zero value, UsesAltered, is also the result when the use cannot be determined.
 const (
 	UsesAltered   OutputUse = iota // a referenced output changes, or will be missing
 	UsesNew                        // no referenced output changes, but at least one is new
@@ -30,15 +30,34 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 	if len(pending) == 0 || !slices.ContainsFunc(s.Report().Errors(), isOfPlan) {
 		return UsesAltered
 	}
+	use := UsesUnchanged
+	for _, one := range s.classifyUpstreams(reading, pending) {
+		use = min(use, one)
+	}
+	return use
+}
+
+// ListChangedUpstreams returns the sorted keys of the pending stacks that add, change or remove an output which this
+// stack may read. The stack must have been planned, so that its modules are installed.
+func (s *Stack) ListChangedUpstreams(reading scan.Reading, pending preview.Pending) []string {
+	uses := s.classifyUpstreams(reading, pending)
+	return slices.DeleteFunc(pending.Keys(), func(key string) bool { return uses[key] == UsesUnchanged })
+}
+
+// classifyUpstreams returns the use of each pending stack's outputs, by key.
+func (s *Stack) classifyUpstreams(reading scan.Reading, pending preview.Pending) map[string]OutputUse {
+	uses := map[string]OutputUse{}
+	for key := range pending {
+		uses[key] = UsesAltered
+	}
 	sources, err := s.Work.Sources()
 	if err == nil && s.IsUnit() {
 		_, reading, err = s.Unit.Reads()
 	}
 	if err != nil {
-		return UsesAltered
+		return uses
 	}
 
-	use := UsesUnchanged
 	graph := tfconfig.New(sources)
 	for key, upstream := range pending {
 		names, all := s.Passed.UsedNames(key)
@@ -49,16 +68,21 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 				all = all || readsAll
 			}
 		}
-		if all {
-			return UsesAltered
+		if !all {
+			uses[key] = classifyNames(names, upstream)
 		}
-		for _, name := range names {
-			switch output, remains := upstream.Outputs[name]; {
-			case remains && output.Action == plan.Create:
-				use = UsesNew
-			case !remains || output.Action != plan.NoOp:
-				return UsesAltered
-			}
+	}
+	return uses
+}
+
+func classifyNames(names []string, upstream preview.PendingStack) OutputUse {
+	use := UsesUnchanged
+	for _, name := range names {
+		switch output, remains := upstream.Outputs[name]; {
+		case remains && output.Action == plan.Create:
+			use = UsesNew
+		case !remains || output.Action != plan.NoOp:
+			return UsesAltered
 		}
 	}
 	return use

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -98,10 +99,19 @@ func (s *Stack) exposesPrivateDir(in scan.FileInput, dir string) bool {
 		return false
 	}
 	names := runningFiles
-	if dir != disk.RealPath(s.Dir()) || s.Work.Settings.Instance != "" || disk.Exists(filepath.Join(private, "rollout.lock")) {
+	if dir != disk.RealPath(s.Dir()) || s.Work.Settings.Instance != "" || s.Work.PlanOwner != stack.Person || hasLastingFiles(private) {
 		names = slices.Concat(names, savedFiles)
 	}
 	return slices.ContainsFunc(names, func(name string) bool {
 		return doublestar.MatchUnvalidated(in.Pattern, path.Join(filepath.ToSlash(rel), name))
+	})
+}
+
+// hasLastingFiles reports whether a private directory has files that stay while its stack is planned: the
+// records of a repository's root, or an assistant's plans.
+func hasLastingFiles(private string) bool {
+	return slices.ContainsFunc([]string{"rollout.lock", "newest.json", stack.Assistant.FileName("*")}, func(pattern string) bool {
+		found, _ := fs.Glob(os.DirFS(private), pattern) // the patterns are valid
+		return len(found) > 0
 	})
 }

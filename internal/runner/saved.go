@@ -65,7 +65,7 @@ func (s *Stack) Discard(file string) (bool, error) {
 	if err != nil || s.EndCloudRun == nil {
 		return voided, err
 	}
-	if b := cloudrun.TakeWaiting(s.Work.Home()); b.Run != "" {
+	if b := cloudrun.TakeWaiting(s.Work.OwnerFile(cloudrun.WaitingName)); b.Run != "" {
 		s.EndCloudRun(b)
 	}
 	return voided, nil
@@ -75,7 +75,7 @@ func (s *Stack) Discard(file string) (bool, error) {
 func (s *Stack) rememberWaitingRun(b cloudrun.Bookmark) {
 	if b.Run != "" {
 		// A failure to record the run is ignored, because the command's own error tells the user which run is waiting.
-		_ = cloudrun.RememberWaiting(s.Work.Home(), b)
+		_ = cloudrun.RememberWaiting(s.Work.OwnerFile(cloudrun.WaitingName), b)
 	}
 }
 

@@ -68,6 +68,11 @@ func (w *world) parseCommand(args []string) *command {
 	case !c.all && w.stacks[w.dir] != nil:
 		c.named, c.alone, c.selected = true, c.verb != "destroy", []string{w.dir}
 		c.names = c.selected
+	case c.verb == "apply" && !c.all && w.newest != nil && w.newest.alone && !w.inRollout(w.newest.selected[0]):
+		c.selected = slices.Concat(w.rollout, w.newest.selected)
+		if w.previous == w.newest && len(w.rollout) == 0 {
+			c.alone = true
+		}
 	case c.verb == "apply", c.verb == "discard" && !c.all:
 		c.selected = slices.Clone(w.rollout)
 	case c.all:
@@ -98,15 +103,29 @@ func (w *world) runCommand(args ...string) *command {
 
 	before := w.readRecord().ID
 	w.running = c
-	c.output, c.exit = w.execute(args)
+	c.output, c.exit = w.execute(w.addOwnerFlags(args))
 	c.newRollout = w.readRecord().ID != before
-	fmt.Fprintf(&w.transcript, "%s$ assize %s\n%sexit %d\n\n", w.dir, strings.Join(args, " "), c.output, c.exit)
+	fmt.Fprintf(&w.transcript, "%s$ assize %s\n%sexit %d\n\n", w.dir, strings.Join(w.addOwnerFlags(args), " "), c.output, c.exit)
 
 	w.remember(c)
 	w.checkCommand(c)
 	w.previous = c
+	if c.applies() {
+		w.other.previous = nil
+	}
 	clear(w.faults)
 	return c
+}
+
+// addOwnerFlags makes a command work on the plans of the acting user.
+func (w *world) addOwnerFlags(args []string) []string {
+	switch {
+	case !w.isAssistant:
+		return args
+	case args[0] == "apply":
+		return slices.Concat(args, []string{"--assistant", "--yes"})
+	}
+	return slices.Concat(args, []string{"--assistant"})
 }
 
 // execute runs the command line in this process, without a terminal.
@@ -139,7 +158,11 @@ type record struct {
 type member struct{ Stack string }
 
 func (w *world) readRecord() (r record) {
-	if content, err := os.ReadFile(filepath.Join(w.root, ".assize", "rollout.json")); err == nil {
+	name := "rollout.json"
+	if w.isAssistant {
+		name = "assistant-rollout.json"
+	}
+	if content, err := os.ReadFile(filepath.Join(w.root, ".assize", name)); err == nil {
 		must(json.Unmarshal(content, &r))
 	}
 	return r

@@ -52,6 +52,9 @@ func (u *user) playRound() {
 		u.do("cd", u.pick(".", "dev", "prod", path.Dir(u.focus), u.focus))
 	}
 
+	if u.chance(25) {
+		u.look()
+	}
 	selection := u.pickSelection()
 	if u.chance(10) {
 		u.run("destroy --yes", selection)
@@ -59,11 +62,36 @@ func (u *user) playRound() {
 	}
 	u.run(u.pick("plan", "plan", "plan", "plan --destroy"), selection)
 
+	if u.chance(25) {
+		u.askAssistant()
+	}
 	for u.chance(45) {
 		u.digress()
 	}
 	for percent := 85; u.chance(percent); percent = 25 {
 		u.run("apply", u.pick("", "", "", "--all", selection, selection, u.pickSelection()))
+	}
+}
+
+// look plans several stacks after an edit of any of them, without the intent to apply.
+func (u *user) look() {
+	focus := u.focus
+	u.focus = u.pick(u.order...)
+	if u.chance(50) {
+		u.do("replace", u.focus, u.pickName(sortedKeys(u.stacks[u.focus].resources), "db"))
+	} else {
+		u.editStack()
+	}
+	u.do(u.pick("assize", "assize", "assistant"), "plan --all")
+	u.focus = focus
+}
+
+// askAssistant lets the second user plan, and now and then apply.
+func (u *user) askAssistant() {
+	selection := u.pick("--all", u.pickSelection())
+	u.do("assistant", u.pick("plan", "plan", "plan", "plan --destroy"), selection)
+	if u.chance(25) {
+		u.do("assistant", u.pick("apply", "apply", "apply", "discard"), u.pick("", selection))
 	}
 }
 

@@ -4,16 +4,22 @@ package modeltest
 
 import "slices"
 
-// A memory holds the facts that earlier commands have shown to the user.
+// A memory holds the facts that earlier commands have shown to one user.
 type memory struct {
+	isAssistant bool
+
 	rollout  []string         // the stacks of the pending rollout
 	shown    map[string]*plan // the newest plan of each stack, unless it was discarded
 	left     map[string]bool  // stacks whose planned work is not done
 	separate map[string]bool  // stacks whose work no rollout asked for
 	broken   map[edge]bool    // previews of the pending rollout that planned outputs broke
 	newest   *command         // the last one that planned
-	outside  string           // its stack, if that is not in the rollout and the user has not chosen the rollout since
-	previous *command         // the last step, if it was a command
+	meant    map[string]bool  // the stacks that it selected, and those that the user has named or been shown since
+	previous *command         // the last step, if it was a command; the other user's plans do not count
+}
+
+func newMemory(isAssistant bool) memory {
+	return memory{isAssistant: isAssistant, shown: map[string]*plan{}, left: map[string]bool{}, separate: map[string]bool{}, meant: map[string]bool{}}
 }
 
 // An edge is a stack's read of a state.
@@ -27,11 +33,9 @@ func (w *world) remember(c *command) {
 		w.rememberDiscard(c)
 	case c.makesPlans() && (c.newRollout || c.alone && (len(c.plans) > 0 || c.toolFailed)):
 		w.rememberPlanning(c)
-	case c.verb == "apply" && c.all:
-		w.outside = ""
-	case c.verb == "apply" && c.named && !c.alone: // the stacks join the rollout
-		if c.newRollout {
-			w.outside = ""
+	case c.verb == "apply" && !c.alone: // the stacks join the rollout
+		for _, key := range c.selected {
+			w.meant[key] = w.meant[key] || c.named || c.all || c.plans[key] != nil
 		}
 		members := w.readRecord().Stacks
 		w.rollout = w.stacksWhere(func(key string) bool {
@@ -48,10 +52,8 @@ func (w *world) remember(c *command) {
 }
 
 func (w *world) rememberPlanning(c *command) {
-	w.newest, w.outside = c, ""
-	if c.alone && !w.inRollout(c.selected[0]) {
-		w.outside = c.selected[0]
-	}
+	w.newest = c
+	clear(w.meant)
 	if !c.alone {
 		for _, key := range w.rollout { // only its plans outlive a rollout, and not those of a destroy
 			if p := w.shown[key]; p != nil && p.destroy && !p.madeBy.alone {
@@ -63,6 +65,7 @@ func (w *world) rememberPlanning(c *command) {
 	}
 
 	for _, key := range c.selected {
+		w.meant[key] = true
 		delete(w.shown, key)
 		w.separate[key] = c.alone && (w.separate[key] || !w.left[key])
 		w.left[key] = !w.separate[key] // even a failed plan withdraws an earlier separate one

@@ -107,8 +107,8 @@ func (w *world) checkIntended(p *plan) {
 	if here := p.madeBy.fromHere; p.destroy && len(here) > 0 && !slices.Contains(here, p.stack) {
 		w.violate("consent: destroy in a folder", "%s was destroyed by a pattern that means %v in its working directory", p.stack, here)
 	}
-	if !c.named && !c.all && w.outside != "" && w.outside != p.stack {
-		w.violate("consent: older destroy", "the newest plan is of %s, but the apply destroyed objects of %s", w.outside, p.stack)
+	if !c.named && !c.all && !w.meant[p.stack] && c.verb == "apply" {
+		w.violate("consent: older destroy", "the last plan is of %v, but the apply destroyed objects of %s", w.newest.selected, p.stack)
 	}
 }
 

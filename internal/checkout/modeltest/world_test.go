@@ -19,10 +19,11 @@ var policyRules = map[string]string{
 	"no-public": "path: value, op: ne, unknown: allow, value: " + forbidden,
 }
 
-// A world is a checkout, its cloud, and its user's knowledge of both.
+// A world is a checkout, its cloud, and its two users' knowledge of both.
 type world struct {
 	cloud
-	memory
+	memory        // of the user who is acting: the person, except during a step of the assistant
+	other  memory // of the other user
 
 	root   string
 	dir    string // the working directory, relative to root
@@ -45,8 +46,8 @@ type world struct {
 func newWorld(root string) *world {
 	w := &world{
 		cloud:  cloud{objects: map[string]object{}, states: map[string]state{}, released: map[string]bool{}},
-		memory: memory{shown: map[string]*plan{}, left: map[string]bool{}, separate: map[string]bool{}},
-		root:   root, dir: ".", policy: "none",
+		memory: newMemory(false), other: newMemory(true),
+		root: root, dir: ".", policy: "none",
 		stacks: map[string]*config{}, faults: map[string]string{}, files: map[string]string{}, plans: map[string]*plan{},
 	}
 
@@ -82,12 +83,19 @@ func (w *world) step(line string) {
 	w.history = append(w.history, line)
 
 	words := strings.Fields(line)
-	if words[0] == "assize" {
+	switch words[0] {
+	case "assize":
 		w.runCommand(words[1:]...)
+		return
+	case "assistant":
+		w.memory, w.other = w.other, w.memory
+		w.runCommand(words[1:]...)
+		w.memory, w.other = w.other, w.memory
 		return
 	}
 
 	w.previous = nil
+	w.other.previous = nil
 	switch words[0] {
 	case "settle":
 		w.checkConvergence()

@@ -16,13 +16,15 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // The server's program is the shell, so each command runs the script that has the command's name. The last
 // argument is the directory of the exchange. An apply runs until the test creates the file release.
 var scripts = map[string]string{
-	"plan": `for dir; do :; done; echo '{"digest": "planned"}' >"$dir/shown.jsonl"; case "$*" in *--affected*) echo "$$" >rollout; esac`,
+	"plan": `for dir; do :; done; [ ! -e slow ] || { echo creating; until [ -e release ]; do sleep 0.02; done; }
+echo '{"digest": "planned"}' >"$dir/shown.jsonl"; case "$*" in *--affected*) echo "$$" >rollout; esac`,
 	"show": `for dir; do :; done; echo '{"digest": "displayed"}' >"$dir/shown.jsonl"`,
 	"apply": `for dir; do :; done
 trap 'echo stopping >&2; exit 1' INT
@@ -31,8 +33,10 @@ echo creating; touch started
 until [ -e release ]; do sleep 0.02; done
 echo '{"digest": "replanned"}' >"$dir/shown.jsonl"
 echo created; touch finished`,
-	"policy":  `for dir; do :; done; echo '{"digest": "checked"}' >"$dir/shown.jsonl"`,
-	"warrant": "",
+	"drift":    `trap 'exit 1' INT; echo creating; touch started; until [ -e release ]; do sleep 0.02; done; echo "$*"; exit 2`,
+	"affected": `echo "$*"`,
+	"policy":   `for dir; do :; done; echo '{"digest": "checked"}' >"$dir/shown.jsonl"`,
+	"warrant":  "",
 }
 
 type session struct {
@@ -53,8 +57,8 @@ func startSession(t *testing.T) *session {
 		Program: "/bin/sh", Dir: s.dir, Policies: []string{filepath.Join(s.dir, "policy")}, Err: io.Discard,
 		ExitCode: func(error) int { return 3 },
 		Usable:   func([]string) error { return nil },
-		FindStack: func(string) (Stack, error) {
-			return Stack{Key: "app", Dir: s.dir, WarrantFile: filepath.Join(s.dir, "warrant")}, nil
+		FindStack: func(string, stack.PlanOwner) (Stack, error) {
+			return Stack{Key: "app", Dir: s.dir, WarrantFile: filepath.Join(s.dir, "warrant"), FindDigest: func(string) string { return "" }}, nil
 		},
 		LastRollout: func() (string, error) { return s.read("rollout"), nil },
 	}
@@ -96,7 +100,7 @@ func (s *session) awaitFile(name string) {
 }
 
 // call returns a tool's structured result and its text.
-func (s *session) call(tool string, args map[string]any) (result Applied, text string) {
+func (s *session) call(tool string, args map[string]any) (result Progress, text string) {
 	s.t.Helper()
 	reply, err := s.CallTool(s.t.Context(), &mcp.CallToolParams{Name: tool, Arguments: args})
 	testkit.Must(s.t, err)
@@ -241,6 +245,11 @@ func TestInvalidApplyCalls(t *testing.T) {
 		{"apply_rollout", nil, "did not make the current rollout"},
 		{"apply_status", nil, "has started no apply"},
 		{"apply_interrupt", nil, "has started no apply"},
+		{"plan_status", nil, "has started no plan"},
+		{"plan", map[string]any{"wait_seconds": -1}, "invalid wait_seconds"},
+		{"show_plan", map[string]any{"owner": "me"}, "invalid owner"},
+		{"drift", map[string]any{"stacks": []string{"--json"}}, "must not start with -"},
+		{"affected", map[string]any{"base": "--json"}, "must not start with -"},
 	} {
 		if _, text := s.call(c.tool, c.args); !strings.Contains(text, c.want) {
 			t.Errorf("%s %v: got %s, want %q", c.tool, c.args, text, c.want)
@@ -259,5 +268,78 @@ func TestLongOutputKeepsItsEnd(t *testing.T) {
 	}
 	if lines, total := s.lines.readAfter(1); total != 3 || len(lines[0]) != lineMax || lines[1] != "last" {
 		t.Errorf("%d lines: %.20q", total, lines)
+	}
+}
+
+func TestPlanOutlivesItsCall(t *testing.T) {
+	for _, tc := range []struct{ tool, want string }{
+		{tool: "plan", want: `"for_person":"assize apply --assistant app"`},
+		{tool: "plan_rollout", want: `"for_person":"assize apply --assistant --all"`},
+	} {
+		t.Run(tc.tool, func(t *testing.T) {
+			s := startSession(t)
+			s.write("slow", "")
+			s.abandon(tc.tool)
+			if got, text := s.call("plan_status", map[string]any{"wait_seconds": 0}); got.Status != "running" || got.ExitCode != nil {
+				t.Errorf("during the plan: %s", text)
+			}
+			s.write("release", "")
+			if _, text := s.call("plan_status", nil); !strings.Contains(text, tc.want) {
+				t.Errorf("after the plan: %s", text)
+			}
+			s.call(strings.Replace(tc.tool, "plan", "apply", 1), nil)
+			if got := s.listAllowed(); !slices.Equal(got, []string{"planned"}) {
+				t.Errorf("the client may apply %q", got)
+			}
+		})
+	}
+}
+
+func TestLookingTools(t *testing.T) {
+	signals := make(chan os.Signal, 1) // as in TestInterruptApply
+	signal.Notify(signals, os.Interrupt)
+	defer signal.Stop(signals)
+
+	s := startSession(t)
+	if got, text := s.call("affected", map[string]any{"base": "main", "skip": []string{"dns"}}); got.Output != "--skip dns --base main\n" {
+		t.Errorf("affected: %s", text)
+	}
+	s.call("drift", map[string]any{"wait_seconds": 0})
+	s.awaitFile("started")
+	if _, text := s.call("plan", nil); !strings.Contains(text, "plan 1 is still running; call plan_status") {
+		t.Errorf("plan during the drift check: %s", text)
+	}
+	if got, text := s.call("plan_interrupt", nil); !got.Interrupted || !got.hasFailed() {
+		t.Errorf("plan_interrupt: %s", text)
+	}
+
+	s.write("release", "")
+	reply, err := s.CallTool(t.Context(), &mcp.CallToolParams{Name: "drift"})
+	testkit.Must(t, err)
+	if text := reply.Content[0].(*mcp.TextContent).Text; reply.IsError || !strings.Contains(text, `"drifted":true`) || !strings.Contains(text, "--all") {
+		t.Errorf("drift: isError is %t for %s", reply.IsError, text)
+	}
+}
+
+func TestBriefOutput(t *testing.T) {
+	long := strings.Repeat("x", 2*progressLineMax)
+	for _, tc := range []struct {
+		name   string
+		writes []string
+		want   string
+	}{
+		{name: "refresh", writes: []string{"a.b[\"c d\"]: Refreshing state... [id=1]\nPlan: 1\n"}, want: "Plan: 1\n"},
+		{name: "split line", writes: []string{"data.a.b: Read", "ing...\ndata.a.b: Read complete after 0s\nend"}, want: "end"},
+		{name: "apply", writes: []string{"a.b: Creating...\na.b: Still creating... [10s elapsed]\n"}, want: "a.b: Creating...\n"},
+		{name: "value in a diff", writes: []string{"      + a.b: Refreshing state...\n"}, want: "      + a.b: Refreshing state...\n"},
+		{name: "end of a long line", writes: []string{long, "a.b: Reading...\n"}, want: long + "a.b: Reading...\n"},
+	} {
+		var b briefOutput
+		for _, text := range tc.writes {
+			b.add([]byte(text))
+		}
+		if got := b.String(); got != tc.want {
+			t.Errorf("%s: got %.100q, want %.100q", tc.name, got, tc.want)
+		}
 	}
 }

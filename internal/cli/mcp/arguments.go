@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file validates the assistant's arguments, and finds the files that they name (docs/reference/mcp.md#arguments).
+// This file validates the assistant's arguments (docs/reference/mcp.md#arguments).
 
 // checkArguments rejects arguments that could be misinterpreted, before any command starts.
 func checkArguments(words ...string) error {
@@ -52,38 +52,6 @@ func (in Plan) validate() error {
 			WithHint("pass a name, not a path")
 	}
 	return in.At.validate()
-}
-
-// A saved is the location of a saved plan.
-type saved struct {
-	key     string // the stack's key
-	dir     string // the stack's directory
-	file    string // relative to dir, unless the private directory was relocated
-	warrant string
-}
-
-// checkExists returns an error if the plan was not saved.
-func (at saved) checkExists() error {
-	if _, err := os.Lstat(at.warrant); err != nil {
-		return problem.New(api.NotFound, "saved plan not found").
-			WithHint("call the plan tool first; the preview of a dependent stack is in the result of plan_rollout, and apply_status has the result of an earlier apply")
-	}
-	return nil
-}
-
-// locatePlan returns a saved plan's location, which is always in its stack's private directory.
-func (s *server) locatePlan(in Plan) (saved, error) {
-	stack, err := s.options.FindStack(in.Stack)
-	if err != nil {
-		return saved{}, err
-	}
-	at := saved{key: stack.Key, dir: stack.Dir, file: stack.PlanFile, warrant: stack.WarrantFile}
-	if in.Name != "" {
-		at.file = filepath.Join(stack.PrivateDir, in.Name+".saved")
-		at.warrant = at.file + ".warrant.json"
-	}
-	at.file = strings.TrimPrefix(at.file, stack.Dir+string(filepath.Separator))
-	return at, nil
 }
 
 // describeFailure returns the outcome that a command would have if it failed with err.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -27,6 +28,8 @@ type Exchange struct {
 	Stack   string   `json:"stack,omitempty"`   // the key of the command's only stack, which is never a pattern
 	Rollout string   `json:"rollout,omitempty"` // the ID of the rollout to apply
 	Allowed []string `json:"allowed,omitempty"` // the digests of the plan files that may be applied
+
+	Owner stack.PlanOwner `json:"owner,omitempty"` // whose saved plans the command works on
 
 	dir string
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -24,9 +25,9 @@ type Options struct {
 	ExitCode func(error) int // maps an error to the exit code of a command that fails with it
 
 	// FindStack resolves a key as the commands do; "" is the stack in Dir. It fails for a stack outside Dir.
-	FindStack func(key string) (Stack, error)
+	FindStack func(key string, owner stack.PlanOwner) (Stack, error)
 
-	// LastRollout returns the ID of the current rollout, or "". It fails if a rollout could leave Dir.
+	// LastRollout returns the ID of the assistant's last rollout, or "". It fails if a rollout could leave Dir.
 	LastRollout func() (string, error)
 
 	// Usable rejects unusable policies before an AI assistant relies on them. It receives the
@@ -41,6 +42,9 @@ type Stack struct {
 	PrivateDir  string
 	PlanFile    string // the default location of a saved plan
 	WarrantFile string // the warrant of PlanFile
+
+	// FindDigest returns the digest of the plan in a file, or in PlanFile for "". It returns "" if there is no plan.
+	FindDigest func(file string) string
 }
 
 // A server serves one AI assistant, which may call tools concurrently.
@@ -48,13 +52,15 @@ type server struct {
 	options  Options
 	policies *pinned
 
-	turn    chan struct{} // full while a call plans or applies; see [server.takeTurn]
-	rollout string        // the ID of the rollout that the assistant has planned; guarded by turn
+	turn chan struct{} // full while a call plans or applies; see [server.takeTurn]
 
-	mu         sync.Mutex
-	shown      map[string]bool // the digests of the plans that the assistant was shown
-	applies    []*applyRun     // oldest first
-	applyCount int
+	mu       sync.Mutex
+	shown    map[string]bool            // the digests of the plans that the assistant was shown
+	reviewed map[string]stack.PlanOwner // by stack, whose plan the assistant has last made or seen
+	runs     map[runKind][]*run         // oldest first
+
+	rollout       string // the ID of the rollout that the assistant has planned and was shown
+	unreadRollout *run   // the latest plan_rollout, until the assistant gets its result
 }
 
 // Serve serves an AI assistant on standard input and output until it disconnects and its apply has ended.
@@ -68,8 +74,8 @@ func serveTransport(ctx context.Context, o Options, over mcp.Transport) error {
 		return err
 	}
 	defer p.close()
-	s := &server{options: o, policies: p, turn: make(chan struct{}, 1), shown: map[string]bool{}}
-	defer s.finishApply()
+	s := &server{options: o, policies: p, turn: make(chan struct{}, 1), shown: map[string]bool{}, reviewed: map[string]stack.PlanOwner{}, runs: map[runKind][]*run{}}
+	defer s.finishRun()
 	if err := o.Usable(p.copyPaths()); err != nil {
 		return problem.New(problem.Code(err), "%s", p.restorePaths(err.Error())).WithHint("%s", p.restorePaths(problem.Hint(err)))
 	}
@@ -81,7 +87,8 @@ func serveTransport(ctx context.Context, o Options, over mcp.Transport) error {
 // serverInstructions returns the initial instructions for the AI assistant.
 func serverInstructions(p *pinned) string {
 	text := "Plans and applies infrastructure. Call plan, review the result, then call apply; for several stacks, plan_rollout and apply_rollout. Only saved plans that you were shown can be applied. " +
-		"An apply continues when its call times out or is cancelled; apply_status returns its result, and apply_interrupt stops it. " +
+		"To look without saving a plan, call affected or drift. Your saved plans are separate from a person's; for_person in a plan's result is the command with which a person reviews and applies them. " +
+		"A plan, drift check or apply continues when its call times out or is cancelled; plan_status or apply_status returns its result, and plan_interrupt or apply_interrupt stops it. " +
 		"Every plan is checked against the repository's policies and checks, and against the policies below. A denied plan is not saved. " +
 		"A soft-mandatory failure needs a person to run assize override. " +
 		"The policies below were loaded at startup, and no tool can change them."

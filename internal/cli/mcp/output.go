@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Limits of the output that the assistant gets (docs/reference/mcp.md#results).
@@ -26,6 +27,7 @@ type stream struct {
 	file   *os.File // the command appends to this file
 	reader *os.File
 	kept   clipped
+	brief  briefOutput
 	lines  *recentLines
 	line   []byte // the start of an unfinished line
 }
@@ -53,6 +55,7 @@ func (s *stream) readPending() {
 
 func (s *stream) Write(p []byte) (int, error) {
 	s.kept.add(p)
+	s.brief.add(p)
 	for part := range bytes.Lines(p) {
 		s.line = append(s.line, part[:min(len(part), lineMax-len(s.line))]...)
 		if part[len(part)-1] == '\n' {
@@ -62,6 +65,37 @@ func (s *stream) Write(p []byte) (int, error) {
 	}
 	return len(p), nil
 }
+
+// A briefOutput keeps a text without the tool's lines about each resource that it reads, whose number follows
+// the size of the stack. Any line in an unexpected form stays.
+type briefOutput struct {
+	kept    clipped
+	line    []byte // an unfinished line
+	isLong  bool   // the unfinished line is too long for a progress line, and its start is already kept
+	omitted int
+}
+
+// progressLineMax is more than the length of any progress line, in bytes.
+const progressLineMax = 16 << 10
+
+func (b *briefOutput) add(p []byte) {
+	for part := range bytes.Lines(p) {
+		b.line = append(b.line, part...)
+		ended := part[len(part)-1] == '\n'
+		switch {
+		case !ended && len(b.line) <= progressLineMax:
+			continue
+		case ended && !b.isLong && diagnostic.IsRoutineLine(b.line):
+			b.omitted++
+		default:
+			b.kept.add(b.line)
+		}
+		b.isLong = !ended
+		b.line = b.line[:0]
+	}
+}
+
+func (b *briefOutput) String() string { return b.kept.String() + string(b.line) }
 
 // clipped keeps the start and the end of a text.
 type clipped struct {

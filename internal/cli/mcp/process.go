@@ -47,6 +47,8 @@ type process struct {
 
 	// The following fields are set before done is closed.
 	outcome Outcome
+	brief   string // the outcome's output without the progress lines
+	omitted int    // the number of those lines
 	shown   []shownPlan
 	ended   time.Time
 }
@@ -128,7 +130,10 @@ func (s *server) startProcess(ctx context.Context, c command) (_ *process, err e
 		defer close(p.done)
 		defer cleanUp()
 		p.outcome = s.collectOutcome(cmd, out, messages)
-		p.shown, p.ended = readShownPlans(dir), time.Now()
+		p.brief = s.policies.restorePaths(out.brief.String())
+		p.omitted = out.brief.omitted
+		p.shown = readShownPlans(dir)
+		p.ended = time.Now()
 	}()
 	return p, nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -34,23 +33,18 @@ type Fixtures struct {
 	Path string `json:"path" jsonschema:"a directory in the repository that contains policy tests"`
 }
 
-// A Planned is the result of a plan.
-type Planned struct {
-	Outcome
-	Saved    bool         `json:"saved" jsonschema:"whether the plan was saved and can be applied"`
-	Digest   string       `json:"digest,omitempty" jsonschema:"digest of the saved plan file"`
-	Policies []string     `json:"policies,omitempty" jsonschema:"the evaluated policies, each with its digest and outcome"`
-	Summary  *api.Summary `json:"summary,omitempty"`
-}
-
 // A Shown is the result of show_plan.
 type Shown struct {
 	Outcome
 	Digest string `json:"digest,omitempty" jsonschema:"digest of the saved plan file"`
+	Owner  string `json:"owner,omitempty" jsonschema:"who made the plan: assistant or person"`
 }
 
-// outlivesCall is the text appended to the description of each MCP tool that starts an apply.
-const outlivesCall = " The apply continues if this call times out or is cancelled: call apply_status for its result, and do not repeat the call."
+// These texts end the description of each MCP tool that starts a plan or an apply.
+const (
+	planOutlivesCall = " The work continues if this call times out or is cancelled: call plan_status for its result, and do not repeat the call."
+	outlivesCall     = " The apply continues if this call times out or is cancelled: call apply_status for its result, and do not repeat the call."
+)
 
 // registerTools adds the tools.
 func (s *server) registerTools(m *mcp.Server) {
@@ -59,20 +53,28 @@ func (s *server) registerTools(m *mcp.Server) {
 	addTool(m, &mcp.Tool{Name: "check", Annotations: reads,
 		Description: "Validate a CUE specification against its provider schemas without planning."}, s.handleCheck)
 	addTool(m, &mcp.Tool{Name: "plan", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no},
-		Description: "Plan one stack, check the plan against the repository's and this server's policies, and save it. Exit code 5 means that it is denied, or needs a person's override."}, s.handlePlan)
+		Description: "Plan one stack, check the plan against the repository's and this server's policies, and save it. Exit code 5 means that it is denied, or needs a person's override." + planOutlivesCall}, s.handlePlan)
 	addTool(m, &mcp.Tool{Name: "show_plan", Annotations: reads,
-		Description: "Show the changes and policy findings of a saved plan. The plan can then be applied, even if a person made it."}, s.showPlan)
+		Description: "Show the changes and policy findings of a saved plan: yours or a person's, whichever is newer. The plan can then be applied, even if a person made it."}, s.showPlan)
 	addTool(m, &mcp.Tool{Name: "apply", Annotations: &mcp.ToolAnnotations{},
-		Description: "Apply a saved plan after checking it against the repository's and this server's policies again. " +
+		Description: "Apply the plan of a stack that plan or show_plan has last shown you, after checking it against the repository's and this server's policies again. " +
 			"A stale plan, or one that neither plan nor show_plan has shown you, is refused (exit code 3)." + outlivesCall}, s.handleApply)
 	addTool(m, &mcp.Tool{Name: "plan_rollout", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no},
-		Description: "Plan several stacks in dependency order, each against the planned outputs of the others, and check the plans as plan does."}, s.planRollout)
+		Description: "Plan several stacks in dependency order, each against the planned outputs of the others, and check the plans as plan does." + planOutlivesCall}, s.planRollout)
 	addTool(m, &mcp.Tool{Name: "apply_rollout", Annotations: &mcp.ToolAnnotations{},
 		Description: "Apply or resume the rollout of the last plan_rollout. It stops with exit code 3 at a new plan that needs a review." + outlivesCall}, s.applyRollout)
 	addTool(m, &mcp.Tool{Name: "apply_status", Annotations: reads,
 		Description: "Wait for the running apply or rollout, and return its result or its latest output. Repeat the call while the status is running. It also returns the result of a finished apply."}, s.applyStatus)
 	addTool(m, &mcp.Tool{Name: "apply_interrupt", Annotations: &mcp.ToolAnnotations{IdempotentHint: true},
 		Description: "Interrupt the running apply or rollout, as Ctrl-C does, and return as apply_status does. The state is saved, but a resource that is being created can be left tainted."}, s.interruptApply)
+	addTool(m, &mcp.Tool{Name: "plan_status", Annotations: reads,
+		Description: "Wait for the running plan, plan_rollout or drift, and return its result or its latest output. Repeat the call while the status is running. It also returns a finished one's result, with its whole log on request."}, s.planStatus)
+	addTool(m, &mcp.Tool{Name: "plan_interrupt", Annotations: &mcp.ToolAnnotations{IdempotentHint: true, DestructiveHint: &no},
+		Description: "Interrupt the running plan, plan_rollout or drift, as Ctrl-C does, and return as plan_status does."}, s.interruptPlan)
+	addTool(m, &mcp.Tool{Name: "affected", Annotations: reads,
+		Description: "List the stacks that the changes in the checkout affect, by wave and with the reason for each. It plans nothing."}, s.listAffected)
+	addTool(m, &mcp.Tool{Name: "drift", Annotations: &mcp.ToolAnnotations{ReadOnlyHint: true},
+		Description: "List the resources that were changed outside the configuration, and configuration that is not applied. It saves no plan." + planOutlivesCall}, s.checkDrift)
 	addTool(m, &mcp.Tool{Name: "state_query", Annotations: reads,
 		Description: "Evaluate a CUE expression over a stack's state. Sensitive values are masked."}, s.handleQuery)
 	addTool(m, &mcp.Tool{Name: "graph", Annotations: reads,
@@ -119,71 +121,46 @@ func (s *server) handleQuery(ctx context.Context, req *mcp.CallToolRequest, in Q
 	return nil, o, err
 }
 
-func (s *server) handlePlan(ctx context.Context, req *mcp.CallToolRequest, in Plan) (*mcp.CallToolResult, Planned, error) {
+func (s *server) showPlan(ctx context.Context, req *mcp.CallToolRequest, in Saved) (*mcp.CallToolResult, Shown, error) {
 	if err := in.validate(); err != nil {
-		return nil, Planned{}, err
+		return nil, Shown{}, err
 	}
-	if err := s.takeTurn(ctx); err != nil {
-		return nil, Planned{}, err
-	}
-	defer s.endTurn()
-
-	at, err := s.locatePlan(in)
+	at, err := s.choosePlan(in, preferNewer)
 	if err != nil {
-		return nil, Planned{Outcome: s.describeFailure(err)}, nil
+		return nil, Shown{Outcome: s.describeFailure(err)}, nil
 	}
-	if err := s.policies.verifyCopies(); err != nil {
-		return nil, Planned{}, err
+	o, shown, err := s.runOnPlan(ctx, req, at, "show")
+	if err != nil {
+		return nil, Shown{}, err
 	}
-	args := append([]string{"plan"}, s.policies.policyFlags()...)
-	if in.Name != "" {
-		args = append(args, "--out", at.file)
-	}
-	o, shown, err := s.runCommand(ctx, req, command{dir: s.options.Dir, args: in.appendKey(args), exchange: &Exchange{Stack: at.key}})
-	if err != nil || len(shown) == 0 {
-		return nil, Planned{Outcome: o}, err
-	}
-
-	s.noteShown(shown)
-	planned := Planned{Outcome: o, Saved: o.ExitCode == 0, Digest: shown[0].Digest, Summary: &shown[0].Summary}
-	for _, verdict := range shown[0].Policies {
-		planned.Policies = append(planned.Policies, s.policies.restorePaths(verdict))
-	}
-	return nil, planned, nil
-}
-
-func (s *server) showPlan(ctx context.Context, req *mcp.CallToolRequest, in Plan) (*mcp.CallToolResult, Shown, error) {
-	o, shown, err := s.runOnPlan(ctx, req, in, "show")
-	if err != nil || o.hasFailed() || len(shown) == 0 {
-		return nil, Shown{Outcome: o}, err
+	if o.hasFailed() || len(shown) == 0 {
+		return nil, Shown{Outcome: o}, nil
 	}
 	s.noteShown(shown)
-	return nil, Shown{Outcome: o, Digest: shown[0].Digest}, nil
+	s.noteReviewed(in.Plan, at)
+	return nil, Shown{Outcome: o, Digest: shown[0].Digest, Owner: at.ownerName()}, nil
 }
 
-func (s *server) policyCheck(ctx context.Context, req *mcp.CallToolRequest, in Plan) (*mcp.CallToolResult, Outcome, error) {
-	if err := s.policies.verifyCopies(); err != nil {
+func (s *server) policyCheck(ctx context.Context, req *mcp.CallToolRequest, in Saved) (*mcp.CallToolResult, Outcome, error) {
+	if err := cmp.Or(s.policies.verifyCopies(), in.validate()); err != nil {
 		return nil, Outcome{}, err
+	}
+	at, err := s.choosePlan(in, s.preferReviewed(""))
+	if err != nil {
+		return nil, s.describeFailure(err), nil
 	}
 	// The output has the policy findings but not the plan's changes, so it does not count as showing the plan to the AI
 	// assistant.
-	o, _, err := s.runOnPlan(ctx, req, in, append([]string{"policy", "check"}, s.policies.policyFlags()...)...)
+	o, _, err := s.runOnPlan(ctx, req, at, append([]string{"policy", "check"}, s.policies.policyFlags()...)...)
 	return nil, o, err
 }
 
 // runOnPlan runs a command that reads a saved plan with --show.
-func (s *server) runOnPlan(ctx context.Context, req *mcp.CallToolRequest, in Plan, args ...string) (Outcome, []shownPlan, error) {
-	if err := in.validate(); err != nil {
-		return Outcome{}, nil, err
-	}
-	at, err := s.locatePlan(in)
-	if err != nil {
-		return s.describeFailure(err), nil, nil
-	}
+func (s *server) runOnPlan(ctx context.Context, req *mcp.CallToolRequest, at location, args ...string) (Outcome, []shownPlan, error) {
 	if err := at.checkExists(); err != nil {
 		return Outcome{}, nil, err
 	}
-	return s.runCommand(ctx, req, command{dir: at.dir, args: append(args, "--show", at.file), exchange: &Exchange{Stack: at.key}})
+	return s.runCommand(ctx, req, command{dir: at.dir, args: append(args, "--show", at.file), exchange: &Exchange{Stack: at.key, Owner: at.owner}})
 }
 
 func (s *server) policyTest(ctx context.Context, req *mcp.CallToolRequest, in Fixtures) (*mcp.CallToolResult, Outcome, error) {

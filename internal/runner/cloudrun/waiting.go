@@ -3,28 +3,23 @@ package cloudrun
 import (
 	"encoding/json"
 	"os"
-	"path/filepath"
 
 	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
-// A run can wait on its server although the checkout has no saved plan for it: a soft-mandatory policy has stopped
-// the plan, or an apply has used up the plan and was interrupted. A stack remembers such a run in its private
-// directory, called home below, so that its next plan can end the run.
-const waitingFile = "waiting-run.json"
+// WaitingName is the file in a stack's private directory that remembers a run which waits on its server although
+// the checkout has no saved plan for it: a soft-mandatory policy has stopped the plan, or an apply has used up the
+// plan and was interrupted. The stack's next plan ends that run.
+const WaitingName = "waiting-run.json"
 
 // RememberWaiting records a run that may still wait on its server.
-func RememberWaiting(home string, b Bookmark) error {
+func RememberWaiting(file string, b Bookmark) error {
 	text, _ := json.Marshal(b) // a bookmark has only strings, so it always encodes
-	return disk.WriteFile(filepath.Join(home, waitingFile), text)
+	return disk.WriteFile(file, text)
 }
 
-// HasWaiting reports whether [RememberWaiting] has recorded a run.
-func HasWaiting(home string) bool { return disk.Exists(filepath.Join(home, waitingFile)) }
-
 // TakeWaiting returns the run that [RememberWaiting] has recorded, or the zero Bookmark, and removes the record.
-func TakeWaiting(home string) Bookmark {
-	file := filepath.Join(home, waitingFile)
+func TakeWaiting(file string) Bookmark {
 	b := ReadBookmark(file)
 	_ = os.Remove(file) // a leftover record is harmless, because discarding a run twice does nothing
 	return b

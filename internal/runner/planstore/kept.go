@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/runner/disk"
@@ -59,4 +58,4 @@ func (s *Store) Kept() (kept KeptPlan, err error) {
 // evaluatedPlanMax limits the stored file's size: the plan plus a third for base64.
 const evaluatedPlanMax = 2 << 30
 
-func (s *Store) evaluatedPlanFile() string { return filepath.Join(s.work.Home(), evaluatedPlanName) }
+func (s *Store) evaluatedPlanFile() string { return s.work.OwnerFile(evaluatedPlanName) }

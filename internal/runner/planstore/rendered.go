@@ -66,7 +66,7 @@ func (s *Store) CachePlan(p *plan.Plan, b api.Binding) {
 		return
 	}
 	if mac := renderedMAC(b.Plan, b, p.Raw); mac != nil {
-		_ = disk.WriteFile(filepath.Join(s.work.Home(), RenderedName), slices.Concat(mac, []byte("\n"), p.Raw))
+		_ = disk.WriteFile(s.work.OwnerFile(RenderedName), slices.Concat(mac, []byte("\n"), p.Raw))
 	}
 }
 
@@ -81,7 +81,7 @@ func (s *Store) CachedPlan(v *Taken, b api.Binding) *plan.Plan {
 
 // LoadRendered returns the cached JSON of a saved plan, or nil.
 func (s *Store) LoadRendered(v *Taken, b api.Binding) []byte {
-	data, err := disk.ReadRegular(filepath.Join(s.work.Home(), RenderedName))
+	data, err := disk.ReadRegular(s.work.OwnerFile(RenderedName))
 	stored, raw, _ := bytes.Cut(data, []byte("\n"))
 	if err != nil || len(stored) == 0 || !hmac.Equal(stored, renderedMAC(v.Digest, b, raw)) {
 		return nil

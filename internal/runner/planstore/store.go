@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
@@ -36,10 +37,12 @@ const DefaultFile = disk.PrivateName + "/" + PlanName
 // PlanName is the name of a plan file in a private directory.
 const PlanName = "plan.tfplan"
 
+const warrantName = "plan.warrant.json"
+
 // DefaultFile returns this stack's default plan file. It is relative to the stack's directory,
 // unless the private directory was relocated.
 func (s *Store) DefaultFile() string {
-	file := PlanFile(s.work.Own(), s.work.Settings.Instance)
+	file := PlanFile(s.work.Own(), s.work.Settings.Instance, s.work.PlanOwner)
 	if rel, err := filepath.Rel(s.work.Own(), file); err == nil && filepath.IsLocal(rel) {
 		return filepath.ToSlash(rel)
 	}
@@ -47,18 +50,18 @@ func (s *Store) DefaultFile() string {
 }
 
 // PlanFile returns the default plan file of the stack in dir, for an instance that may be "".
-func PlanFile(dir, instance string) string {
+func PlanFile(dir, instance string, owner stack.PlanOwner) string {
 	if instance != "" {
-		return filepath.Join(privatedir.Of(dir), workdir.InstancesName, instance, PlanName)
+		return filepath.Join(privatedir.Of(dir), workdir.InstancesName, instance, owner.FileName(PlanName))
 	}
-	return filepath.Join(privatedir.Of(dir), PlanName)
+	return filepath.Join(privatedir.Of(dir), owner.FileName(PlanName))
 }
 
 // PlannedInstances returns the instances of the stack in dir that have a default plan file.
-func PlannedInstances(dir string) (names []string) {
+func PlannedInstances(dir string, owner stack.PlanOwner) (names []string) {
 	entries, _ := os.ReadDir(filepath.Join(privatedir.Of(dir), workdir.InstancesName)) // most stacks have no instances
 	for _, entry := range entries {
-		if disk.Exists(PlanFile(dir, entry.Name())) {
+		if disk.Exists(PlanFile(dir, entry.Name(), owner)) {
 			names = append(names, entry.Name())
 		}
 	}
@@ -68,8 +71,8 @@ func PlannedInstances(dir string) (names []string) {
 // Files returns the paths of a saved plan and of its warrant. file is relative to the stack,
 // or "" for the default plan file.
 func (s *Store) Files(file string) (plan, warrant string) {
-	if plan = filepath.Join(s.work.Home(), PlanName); file == "" || s.work.DisplayPath(file) == plan {
-		return plan, filepath.Join(filepath.Dir(plan), "plan.warrant.json")
+	if plan = s.work.OwnerFile(PlanName); file == "" || s.work.DisplayPath(file) == plan {
+		return plan, s.work.OwnerFile(warrantName)
 	}
 	plan = s.work.DisplayPath(file)
 	return plan, plan + ".warrant.json"
@@ -86,8 +89,8 @@ func (s *Store) OverrideFile(file string) string {
 // its overrides, check results and cached JSON.
 func (s *Store) companionFiles(file string) []string {
 	plan, warrant := s.Files(file)
-	names := []string{overrideBeside(warrant), checksBeside(warrant), filepath.Join(s.work.Home(), RenderedName)}
-	if plan == filepath.Join(s.work.Home(), PlanName) {
+	names := []string{overrideBeside(warrant), checksBeside(warrant), s.work.OwnerFile(RenderedName)}
+	if plan == s.work.OwnerFile(PlanName) {
 		names = append(names, s.evaluatedPlanFile())
 	}
 	return names
@@ -163,9 +166,9 @@ func (s *Store) SaveChecks(file string, results []byte) error {
 }
 
 // SavedRunID returns the run ID in the warrant beside [PlanFile], or "". It verifies nothing, so use it only to list plans.
-func SavedRunID(dir, instance string) string {
+func SavedRunID(dir, instance string, owner stack.PlanOwner) string {
 	var warrant struct{ Run string }
-	data, err := disk.ReadRegular(filepath.Join(filepath.Dir(PlanFile(dir, instance)), "plan.warrant.json"))
+	data, err := disk.ReadRegular(filepath.Join(filepath.Dir(PlanFile(dir, instance, owner)), owner.FileName(warrantName)))
 	if err != nil || json.Unmarshal(data, &warrant) != nil {
 		return ""
 	}

@@ -30,6 +30,8 @@ type Dir struct {
 	Revision *Revision // set in a remote run; nil in a checkout, where Git knows the revision
 	Private  string    // a directory that replaces the stack's .assize, or ""
 
+	PlanOwner stack.PlanOwner
+
 	Step       func(doing string) // receives the current activity
 	UnitSource func() string      // returns the directory of a unit's local module, or ""; a unit requires it
 

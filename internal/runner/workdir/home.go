@@ -28,6 +28,11 @@ func (w *Dir) Home() string {
 	return home
 }
 
+// OwnerFile returns the path of a file in the stack's home, of which each owner of plans has a copy.
+func (w *Dir) OwnerFile(name string) string {
+	return filepath.Join(w.Home(), w.PlanOwner.FileName(name))
+}
+
 // PrivateDir returns the private directory that the stack's instances share.
 func (w *Dir) PrivateDir() string {
 	if w.Private != "" {

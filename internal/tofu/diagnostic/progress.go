@@ -25,6 +25,12 @@ var suppressedLine = lazy.Regexp(linePrefix + ` \(.*value in config\)`)
 var progressLine = lazy.Regexp(linePrefix + `: ` +
 	`(?:(Creating|Modifying|Destroying|Reading)\.\.\.|(Creation|Modifications|Destruction|Read) complete after )`)
 
+var routineLine = lazy.Regexp(linePrefix + `: (?:(?:Refreshing state|Reading|Opening|Renewing|Closing|Still [a-z]+)\.\.\.|` +
+	`(?:Read|Open|Opening|Renew|Renewal|Close|Closing) complete after )`)
+
+// IsRoutineLine reports whether a line of the tool's output only says that an object is read, or that an operation goes on.
+func IsRoutineLine(line []byte) bool { return routineLine().Match(line) }
+
 var verbs = map[string]string{"Creating": "create", "Creation": "create", "Modifying": "update", "Modifications": "update",
 	"Destroying": "delete", "Destruction": "delete", "Reading": "read", "Read": "read"}
 

@@ -1,0 +1,175 @@
+package checkout
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// This file tells an apply without arguments which plans the user's last plan command showed, and which are
+// older (docs/reference/rollouts.md#which-plans-are-applied).
+
+// laterPlanName is the file that holds a [LaterPlan]. It is separate from the rollout's record, because plans of
+// single stacks may run concurrently, without the record's lock.
+const laterPlanName = "newest.json"
+
+// A LaterPlan describes the user's last plan command, if that command did not make the last rollout. It counts
+// even if it failed or has been applied.
+type LaterPlan struct {
+	Rollout string `json:"rollout"`           // the ID of the last rollout at that time, or ""
+	Started bool   `json:"outside,omitempty"` // a plan command has started; earlier releases could write a file without one
+	Stack   string `json:"stack,omitempty"`   // the planned stack; "" if the command ended before it selected a stack
+	Saved   bool   `json:"saved,omitempty"`   // the plan was saved in the stack's default location
+
+	// Resumed lists the stacks whose earlier plans an apply has gone on with since.
+	Resumed []string `json:"resumed,omitempty"`
+}
+
+func laterPlanFile(cfg repo.Config) string {
+	return filepath.Join(privatedir.Of(cfg.Root), cfg.PlanOwner.FileName(laterPlanName))
+}
+
+func (p LaterPlan) write(cfg repo.Config) error {
+	if _, err := privatedir.Create(cfg.Root); err != nil {
+		return err
+	}
+	data, _ := json.Marshal(p) // cannot fail: a LaterPlan holds only plain values
+	return disk.WriteFile(laterPlanFile(cfg), data)
+}
+
+// forgetLaterPlan records that a new rollout is the last plan.
+func forgetLaterPlan(cfg repo.Config) error {
+	if err := os.Remove(laterPlanFile(cfg)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return disk.WriteError(laterPlanFile(cfg), err)
+	}
+	return nil
+}
+
+// ReadLaterPlan returns the last plan command. found is false if the last rollout is the last plan, or nothing was planned.
+func ReadLaterPlan(cfg repo.Config) (p LaterPlan, found bool) {
+	data, err := privatedir.ReadFile(cfg.Root, cfg.PlanOwner.FileName(laterPlanName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return LaterPlan{}, false
+	}
+	if json.Unmarshal(data, &p) != nil { // a damaged file still shows that there was a later plan
+		return LaterPlan{Started: true}, true
+	}
+
+	last, _ := LastRollout(cfg) // if the last rollout cannot be read, treat it as empty
+	isPlanned := last.Kind == api.RolloutPlan || last.Kind == api.RolloutDestroy
+	if isPlanned && p.Rollout != last.ID { // earlier releases kept the file when they planned a rollout
+		return LaterPlan{}, false
+	}
+	return p, p.Started || p.Stack != ""
+}
+
+// NotePlanCommand records that all saved plans are now earlier ones. Call it before a plan command selects its
+// stacks, so that a command which fails early is recorded too.
+func NotePlanCommand(cfg repo.Config) error {
+	last, _ := LastRollout(cfg) // if the last rollout cannot be read, treat it as empty
+	if last.ID == "" && !disk.Exists(laterPlanFile(cfg)) {
+		return nil
+	}
+	return LaterPlan{Rollout: last.ID, Started: true}.write(cfg)
+}
+
+// noteLaterPlan records a single stack's plan as the last plan.
+func (j *Job) noteLaterPlan(o PlanOptions, r PlanResult) error {
+	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
+	if last.ID == "" && j.Key.Path == "." {
+		return nil // an apply at the root selects the root's stack anyway
+	}
+	return LaterPlan{Rollout: last.ID, Started: true, Stack: j.Key.String(), Saved: r.Saved && o.File == ""}.write(j.Config)
+}
+
+// An OlderPlan is a plan or preview that an apply would run, although the last plan command did not show it.
+type OlderPlan struct {
+	Key     string
+	Changes api.Summary
+}
+
+// An ApplyScope compares an apply of the resumed rollout with the last plan command.
+type ApplyScope struct {
+	LaterPlan
+	Pending bool        // the plan of Stack is still saved
+	Member  bool        // that plan takes the place of the rollout's own
+	CanJoin bool        // the rollout lacks the stack, but could apply that plan with its own
+	Older   []OlderPlan // sorted as the rollout's stacks
+
+	Resuming bool // one of the stacks in Resumed has work left
+}
+
+// DescribeScope returns the scope of an apply of keys. found is false if the rollout is itself the last plan.
+func (r *Rollout) DescribeScope(keys []stack.Key) (scope ApplyScope, found bool) {
+	cfg := r.Repository.Config
+	scope.LaterPlan, found = ReadLaterPlan(cfg)
+	if !found {
+		return scope, false
+	}
+
+	if k, err := stack.ParseKey(scope.Stack); err == nil && scope.Saved {
+		if w, err := r.savedWarrant(k); err == nil {
+			recorded := r.record.findResult(k)
+			_, listed := r.Repository.Graph.Stack(k)
+			fits := listed && !rollout.IsPartial(w) && rollout.Destroys(w) == r.record.isDestroy() && rollout.CheckReplacement(recorded, w) == nil
+			// A plan for another workspace than the rollout's is most likely a mistake, which the rollout refuses.
+			isStray := rollout.Unfinished(recorded) && recorded.Workspace != "" && recorded.Workspace != w.Binding.Workspace
+			scope.Pending = true
+			scope.Member = isStray || fits && recorded.Status != ""
+			scope.CanJoin = fits && recorded.Status == "" && !r.record.isDestroy()
+		}
+	}
+
+	for _, k := range keys {
+		isLast := scope.Saved && k.String() == scope.Stack
+		if isLast || !r.Unfinished(k) {
+			continue
+		}
+		if slices.Contains(scope.Resumed, k.String()) {
+			scope.Resuming = true
+			continue
+		}
+		j, err := r.Driver.Open(cfg, k, settings.Apply)
+		if err != nil { // the stack's apply reports the error
+			continue
+		}
+		if w, planned := j.pendingWarrant(r.record.findResult(k)); planned {
+			scope.Older = append(scope.Older, OlderPlan{Key: k.String(), Changes: w.Summary})
+		}
+	}
+	return scope, true
+}
+
+// NoteResumed records that the user goes on with the rollout's plans of keys, so that a later apply without
+// arguments finishes them without a question.
+func (r *Rollout) NoteResumed(keys []stack.Key) error {
+	later, found := ReadLaterPlan(r.Repository.Config)
+	if !found {
+		return nil
+	}
+	for _, k := range keys {
+		later.Resumed = append(later.Resumed, k.String())
+	}
+	slices.Sort(later.Resumed)
+	later.Resumed = slices.Compact(later.Resumed)
+	return later.write(r.Repository.Config)
+}
+
+// HasOlderPlans reports whether the last rollout has work left that an apply without arguments would ask about.
+func HasOlderPlans(cfg repo.Config, last api.Rollout) bool {
+	later, found := ReadLaterPlan(cfg)
+	return found && slices.ContainsFunc(last.Stacks, func(s api.StackResult) bool {
+		return rollout.Unfinished(s) && s.Stack != later.Stack && !slices.Contains(later.Resumed, s.Stack)
+	})
+}
