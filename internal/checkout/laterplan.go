@@ -74,11 +74,16 @@ func ReadLaterPlan(cfg repo.Config) (p LaterPlan, found bool) {
 	return p, p.Started || p.Stack != ""
 }
 
+// hasPlanRecords reports whether an apply without arguments could find any plan.
+func hasPlanRecords(cfg repo.Config, last api.Rollout) bool {
+	return last.ID != "" || disk.Exists(laterPlanFile(cfg))
+}
+
 // NotePlanCommand records that all saved plans are now earlier ones. Call it before a plan command selects its
 // stacks, so that a command which fails early is recorded too.
 func NotePlanCommand(cfg repo.Config) error {
 	last, _ := LastRollout(cfg) // if the last rollout cannot be read, treat it as empty
-	if last.ID == "" && !disk.Exists(laterPlanFile(cfg)) {
+	if !hasPlanRecords(cfg, last) {
 		return nil
 	}
 	return LaterPlan{Rollout: last.ID, Started: true}.write(cfg)
@@ -87,10 +92,12 @@ func NotePlanCommand(cfg repo.Config) error {
 // noteLaterPlan records a single stack's plan as the last plan.
 func (j *Job) noteLaterPlan(o PlanOptions, r PlanResult) error {
 	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
-	if last.ID == "" && j.Key.Path == "." {
-		return nil // an apply at the root selects the root's stack anyway
+	later := LaterPlan{Rollout: last.ID, Started: true, Stack: j.Key.String(), Saved: r.Saved && o.File == ""}
+	needsRecord := later.Saved && j.Key.Path != "." // an apply at the root selects the root's stack anyway
+	if !needsRecord && !hasPlanRecords(j.Config, last) {
+		return nil
 	}
-	return LaterPlan{Rollout: last.ID, Started: true, Stack: j.Key.String(), Saved: r.Saved && o.File == ""}.write(j.Config)
+	return later.write(j.Config)
 }
 
 // An OlderPlan is a plan or preview that an apply would run, although the last plan command did not show it.
