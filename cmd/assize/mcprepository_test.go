@@ -137,9 +137,10 @@ func TestAssistantHasItsOwnPlans(t *testing.T) {
 	}
 
 	a.runAsPerson("apply")
+	a.runAsPerson("apply") // there is nothing left to do
 	a.expectState("app", "persons")
 	a.expectState("net", "")
-	a.expectTool("apply_rollout", 3, "a state has been created since the plan")
+	a.expectTool("apply_rollout", 3, "hint: assize plan --assistant app")
 	a.runAsPerson("apply", "--assistant", "net", "--yes")
 	a.expectState("net", "good")
 

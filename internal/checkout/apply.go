@@ -325,6 +325,7 @@ func (a *attempt) Prepare(ctx context.Context) error {
 	if err := a.recordMoves(ctx, a.current.Warrant.Binding); err != nil {
 		return err
 	}
+	a.noteApply(a.options, true)
 	return a.current.BeginApply(a.decision)
 }
 
@@ -342,6 +343,7 @@ func (a *attempt) Execute(ctx context.Context) error {
 		return err
 	}
 	a.result.Outcome = api.ApplyDone
+	a.noteApply(a.options, false)
 	a.notify(Applied{w, *a.result})
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
@@ -53,4 +54,46 @@ func (r *Rollout) holdForReaders(ctx context.Context, t *task, s *survey, violat
 		t.held[name] = run.RefuseAs(problem.New(api.Conflict, "%s", notice.Message).WithHint("%s", notice.Hint), []problem.Notice{notice})
 	}
 	return true, nil
+}
+
+// DescribeHolds returns a sentence for each unfinished stack that a reader's preview holds back.
+func DescribeHolds(r api.Rollout) (holds []string) {
+	for _, result := range r.Stacks {
+		if hold := describeHold(r, result); hold != "" {
+			holds = append(holds, hold+".")
+		}
+	}
+	return holds
+}
+
+func describeHold(r api.Rollout, result api.StackResult) string {
+	var readers []string
+	for _, reader := range r.Stacks {
+		if slices.Contains(r.FailedPreviews[reader.Stack], result.Stack) {
+			readers = append(readers, reader.Stack)
+		}
+	}
+	if len(readers) == 0 || !rollout.Unfinished(result) {
+		return ""
+	}
+	return result.Stack + " is held back unless an apply names it, because " + stack.Abbreviate(readers, rollout.NamesMax) + " cannot be applied with its new outputs"
+}
+
+// DescribeObstacles returns the holds and errors that the last rollout has for the stacks, or for the readers that hold
+// them back. A person who did not see the output of the plan command needs them to review its plans.
+func DescribeObstacles(cfg repo.Config, keys []stack.Key) (obstacles []string) {
+	last, _ := LastRollout(cfg) // without a last rollout, there is no obstacle
+	isSelected := func(key string) bool {
+		return slices.ContainsFunc(keys, func(k stack.Key) bool { return k.String() == key })
+	}
+	for _, result := range last.Stacks {
+		if hold := describeHold(last, result); hold != "" && isSelected(result.Stack) {
+			obstacles = append(obstacles, hold)
+		}
+		concerns := isSelected(result.Stack) || slices.ContainsFunc(last.FailedPreviews[result.Stack], isSelected)
+		if result.Error != "" && concerns {
+			obstacles = append(obstacles, "in the last rollout, "+result.Stack+" did not pass: "+result.Error)
+		}
+	}
+	return obstacles
 }

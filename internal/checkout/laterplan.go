@@ -32,6 +32,8 @@ type LaterPlan struct {
 	Stack   string `json:"stack,omitempty"`   // the planned stack; "" if the command ended before it selected a stack
 	Saved   bool   `json:"saved,omitempty"`   // the plan was saved in the stack's default location
 
+	Unfinished bool `json:"unfinished,omitempty"` // an apply of that plan has started, and has not succeeded
+
 	// Resumed lists the stacks whose earlier plans an apply has gone on with since.
 	Resumed []string `json:"resumed,omitempty"`
 }
@@ -100,6 +102,25 @@ func (j *Job) noteLaterPlan(o PlanOptions, r PlanResult) error {
 	return later.write(j.Config)
 }
 
+// noteApply records whether an apply of the last plan is unfinished. Without that, a failed apply, which uses up
+// its plan too, could not be told from a successful one.
+func (j *Job) noteApply(o ApplyOptions, unfinished bool) {
+	later, _ := ReadLaterPlan(j.Config)
+	if later.Stack != j.Key.String() || !later.Saved || o.File != "" {
+		return
+	}
+	later.Unfinished = unfinished
+	if err := later.write(j.Config); err != nil {
+		j.warn("cannot record the apply of the last plan: " + err.Error())
+	}
+}
+
+// HasWork reports whether the plan is still saved, or its apply has not succeeded.
+func (p LaterPlan) HasWork(cfg repo.Config) bool {
+	k, err := stack.ParseKey(p.Stack)
+	return p.Unfinished || err == nil && hasPlanFile(cfg, k)
+}
+
 // An OlderPlan is a plan or preview that an apply would run, although the last plan command did not show it.
 type OlderPlan struct {
 	Key     string
@@ -126,8 +147,9 @@ func (r *Rollout) DescribeScope(keys []stack.Key) (scope ApplyScope, found bool)
 	}
 
 	if k, err := stack.ParseKey(scope.Stack); err == nil && scope.Saved {
+		recorded := r.record.findResult(k)
+		scope.Member = recorded.Status != ""
 		if w, err := r.savedWarrant(k); err == nil {
-			recorded := r.record.findResult(k)
 			_, listed := r.Repository.Graph.Stack(k)
 			fits := listed && !rollout.IsPartial(w) && rollout.Destroys(w) == r.record.isDestroy() && rollout.CheckReplacement(recorded, w) == nil
 			// A plan for another workspace than the rollout's is most likely a mistake, which the rollout refuses.

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -69,6 +70,12 @@ func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
 	}
 
 	keys, err := r.Repository.Select(patterns)
+	for _, k := range keys {
+		if !selected[k] && disk.Exists(fileBesidePlan(r.Repository.Config, k, planstore.PreviewName)) {
+			warning := k.String() + " is left out, because it has only the preview of an earlier rollout; after this apply, run assize plan " + problem.ShellWord(k.String())
+			r.Repository.Warnings = append(r.Repository.Warnings, warning)
+		}
+	}
 	return slices.DeleteFunc(keys, func(k stack.Key) bool { return !selected[k] }), err
 }
 

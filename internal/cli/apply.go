@@ -148,7 +148,7 @@ func runApply(ctx context.Context, g *globals, o applyOptions) error {
 		return err
 	}
 	if err != nil {
-		result.Error, result.Hint = err.Error(), problem.Hint(err)
+		result.Error, result.Hint = err.Error(), g.addOwnerFlag(problem.Hint(err))
 	}
 	if failed := page.JSON(g.Out, result); failed != nil && err == nil {
 		return problem.New(api.Unavailable, "it was applied, but the result could not be written: %w", failed)
@@ -228,9 +228,8 @@ func (r *rolloutCommand) resumeRollout(ctx context.Context, o applyOptions) (alo
 	meansLastPlan := len(c.args) == 0 && !c.all
 	keys, err := r.Resume(c.args)
 	if err != nil {
-		if later, _ := checkout.ReadLaterPlan(r.Repository.Config); later.Saved && meansLastPlan && len(c.skip) == 0 {
-			r.warnLeftPlans(later.Stack)
-			return later.Stack, nil
+		if meansLastPlan && len(c.skip) == 0 {
+			return r.chooseWithoutRollout(err)
 		}
 		return "", err
 	}

@@ -34,7 +34,7 @@ func decideScope(s checkout.ApplyScope, canAsk bool) scopeDecision {
 		return askOlder
 	case slices.ContainsFunc(s.Older, destroys):
 		return refuseOlder
-	case len(s.Older) == 0 && s.Pending && !s.Member && !s.Resuming:
+	case len(s.Older) == 0 && (s.Pending || s.Unfinished) && !s.Member && !s.Resuming:
 		return applyLast
 	}
 	return applyRollout
@@ -48,6 +48,7 @@ func (r *rolloutCommand) chooseScope(ctx context.Context, keys []stack.Key, yes 
 	}
 	if len(r.choice.skip) > 0 { // --skip chooses among the rollout's stacks, and may exclude the last plan
 		scope.Pending = false
+		scope.Unfinished = false
 	}
 
 	decision := decideScope(scope, r.g.canAsk(yes))
@@ -69,6 +70,19 @@ func (r *rolloutCommand) chooseScope(ctx context.Context, keys []stack.Key, yes 
 		return keys, "", nil
 	}
 	return nil, "", r.refuseOlderPlans(scope)
+}
+
+// chooseWithoutRollout returns the stack of the last plan, for an apply that cannot resume a rollout because of cause.
+func (r *rolloutCommand) chooseWithoutRollout(cause error) (alone string, _ error) {
+	later, _ := checkout.ReadLaterPlan(r.Repository.Config)
+	if !later.Saved {
+		return "", cause
+	}
+	r.warnLeftPlans(later.Stack)
+	if !later.HasWork(r.Repository.Config) {
+		return "", r.finishEmpty("The last plan, of " + page.Visible(later.Stack) + ", has been applied or discarded; there is nothing left to do.")
+	}
+	return later.Stack, nil
 }
 
 func describeLastPlan(s checkout.ApplyScope) string {

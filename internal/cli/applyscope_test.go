@@ -21,6 +21,7 @@ func TestDecideScope(t *testing.T) {
 		{name: "only the last plan", scope: checkout.ApplyScope{Pending: true}, canAsk: true, want: applyLast},
 		{name: "the last plan finishes the rollout", scope: checkout.ApplyScope{Pending: true, Member: true}, canAsk: true, want: applyRollout},
 		{name: "the rollout was confirmed", scope: checkout.ApplyScope{Pending: true, Resuming: true}, canAsk: true, want: applyRollout},
+		{name: "the apply of the last plan has failed", scope: checkout.ApplyScope{LaterPlan: checkout.LaterPlan{Unfinished: true}}, want: applyLast},
 		{name: "nothing is saved", want: applyRollout},
 		{name: "an update at a terminal", scope: checkout.ApplyScope{Pending: true, Older: harmless}, canAsk: true, want: askOlder},
 		{name: "an update in a script", scope: checkout.ApplyScope{Pending: true, Older: harmless}, want: applyRollout},

@@ -16,6 +16,7 @@ import (
 	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -43,27 +44,36 @@ func (g *globals) loadSettings(dir string) (repo.Config, error) {
 	return cfg, err
 }
 
-// ownerFlag returns the flag with which a suggested command works on the same plans, or "".
-func (g *globals) ownerFlag() string {
-	if g.owner == stack.Assistant {
-		return " --" + assistantFlag
+var ownedCommand = lazy.Regexp(`\bassize (plan|apply|show|status|override|discard)\b`)
+
+// addOwnerFlag makes the commands that a hint suggests work on the same plans as this command. Every hint passes
+// through it, because without the flag, a command that is meant for the assistant's plan would apply the person's.
+func (g *globals) addOwnerFlag(hint string) string {
+	if g.owner == stack.Person {
+		return hint
 	}
-	return ""
+	return ownedCommand().ReplaceAllString(hint, "$0 --"+assistantFlag)
 }
 
-// noteOwner follows the hints of a failed command, which do not say whose plans they mean.
-func (g *globals) noteOwner(ctx context.Context, cmd *cobra.Command, failure error) {
-	switch {
-	case failure == nil || cmd == nil || cmd.Flag(assistantFlag) == nil:
-	case g.owner == stack.Assistant:
-		g.noteAssistantHints()
-	case problem.Code(failure) == api.NotFound && cmd.Name() != "plan":
+// withOwnerFlags returns a result whose texts have passed through [globals.addOwnerFlag].
+func (g *globals) withOwnerFlags(r api.StackResult) api.StackResult {
+	r.Hint = g.addOwnerFlag(r.Hint)
+	r.Error = g.addOwnerFlag(r.Error)
+	r.Warnings = slices.Clone(r.Warnings)
+	for i, warning := range r.Warnings {
+		r.Warnings[i] = g.addOwnerFlag(warning)
+	}
+	return r
+}
+
+// noteOtherPlans follows the error of a person's command that has found no plan.
+func (g *globals) noteOtherPlans(ctx context.Context, cmd *cobra.Command, failure error) {
+	if problem.Code(failure) != api.NotFound || g.owner != stack.Person {
+		return
+	}
+	if cmd.Flag(assistantFlag) != nil && cmd.Name() != "plan" {
 		g.noteAssistantPlans(ctx, workingDir(cmd))
 	}
-}
-
-func (g *globals) noteAssistantHints() {
-	report.Problem(g.Err, "note", "these are the assistant's plans; to run a suggested command on them, add --"+assistantFlag)
 }
 
 // noteAssistantPlans names the stacks for which the assistant has work left, if there are any.
@@ -111,6 +121,8 @@ func (g *globals) reviewAssistantPlans(ctx context.Context, o *applyOptions, cfg
 		}
 	}
 
+	g.printWarnings(checkout.DescribeObstacles(cfg, keys)...)
+
 	o.confirm = nil // the question below covers destroy plans too
 	o.checkShown = func(k stack.Key, digest string) error {
 		if slices.Contains(digests, digest) {
@@ -135,7 +147,7 @@ func (g *globals) showAssistantPlan(ctx context.Context, at stackRef, file strin
 	display.Globals = new(*g.Globals)
 	display.Out = g.Err
 	fmt.Fprintf(display.Out, "── %s ──\n", page.Visible(at.key))
-	o := reportshow.Options{Options: display.PageOptions(), FullCommand: "assize show --full" + quoteAll(file, at.key) + g.ownerFlag()}
+	o := reportshow.Options{Options: display.PageOptions(), FullCommand: g.addOwnerFlag("assize show --full") + quoteAll(file, at.key)}
 	if file != "" {
 		return display.showFile(ctx, at, file, o)
 	}

@@ -57,7 +57,7 @@ func Run(ctx context.Context, shared *Globals, args []string) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	err = suggestOtherCommand(cmd, cmp.Or(err, g.helpErr))
 	g.printError(err)
-	g.noteOwner(ctx, cmd, err)
+	g.noteOtherPlans(ctx, cmd, err)
 	g.reportFailure(cmd, err)
 	return command.ExitCode(err)
 }
@@ -67,9 +67,9 @@ func (g *globals) printError(err error) {
 	if err == nil || errors.As(err, &exit) && exit.Err == nil {
 		return
 	}
-	report.Problem(g.Err, "error", err.Error())
+	report.Problem(g.Err, "error", g.addOwnerFlag(err.Error()))
 	if hint := problem.Hint(err); hint != "" {
-		report.Problem(g.Err, "hint", hint)
+		report.Problem(g.Err, "hint", g.addOwnerFlag(hint))
 	}
 	g.printRefusalLinks(err)
 }

@@ -79,15 +79,18 @@ func (c *closing) outputOf(key string) *stackOutput {
 
 // printClosing prints the results, without the errors and hints that other lines make redundant.
 func (r *rolloutCommand) printClosing(result api.Rollout) error {
+	result.Stacks = slices.Clone(result.Stacks)
+	for i, s := range result.Stacks {
+		result.Stacks[i] = r.g.withOwnerFlags(s)
+	}
 	if r.json {
 		return r.board.printResult(result, drawing.Details{})
 	}
 
 	details := drawing.Details{Denials: map[string]string{}}
 	if r.printsNext {
-		details.Notes = explainStatuses(result.Counts)
+		details.Notes = append(explainStatuses(result.Counts), checkout.DescribeHolds(result)...)
 	}
-	result.Stacks = slices.Clone(result.Stacks)
 	for i := range result.Stacks {
 		s := &result.Stacks[i]
 		output := r.closing.outputOf(s.Stack)
@@ -99,7 +102,7 @@ func (r *rolloutCommand) printClosing(result api.Rollout) error {
 			s.Error = ""
 		}
 		if r.printsNext && len(result.FailedPreviews[s.Stack]) > 0 {
-			s.Hint = output.hint
+			s.Hint = r.g.addOwnerFlag(output.hint)
 		}
 	}
 	return r.board.printResult(result, details)

@@ -95,7 +95,7 @@ func runOverride(g *globals, o overrideOptions) error {
 	if o.out == "" && sharesPendingRollout(j, saved.Warrant) {
 		next = cmp.Or(remainingOverrideCommand(j.Config, o.at.dir), "assize apply --all"+inDir(o.at.dir))
 	}
-	fmt.Fprintf(g.Out, "Next: %s\n", next+g.ownerFlag())
+	fmt.Fprintf(g.Out, "Next: %s\n", g.addOwnerFlag(next))
 	o.printApplyHint(g, j, saved.Warrant)
 	return nil
 }
@@ -185,7 +185,7 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 	if done == 0 {
 		return problem.New(api.Refused, "none of these %s has a saved plan that needs an override", problem.Count(len(keys), "stack", "stacks"))
 	}
-	fmt.Fprintf(g.Out, "Next: %s\n", cmp.Or(remainingOverrideCommand(e.Config, c.dir), "assize apply"+inDir(c.dir))+g.ownerFlag())
+	fmt.Fprintf(g.Out, "Next: %s\n", g.addOwnerFlag(cmp.Or(remainingOverrideCommand(e.Config, c.dir), "assize apply"+inDir(c.dir))))
 	return g.finishScan(e, nil)
 }
 
@@ -337,7 +337,7 @@ func printSoft(g *globals, failures []api.Result, file string, o planOptions) er
 	if o.apply != inDir(o.at.dir) { // assize override cannot repeat the plan's flags in its hint, so print them here
 		fmt.Fprintf(&b, "The apply of this plan needs the same flags:%s\n", o.apply)
 	}
-	fmt.Fprintf(&b, "Next: fix the failures and plan again, or accept them with %s\n", overrideCommandLine(o.out, o.at)+g.ownerFlag())
+	fmt.Fprintf(&b, "Next: fix the failures and plan again, or accept them with %s\n", g.addOwnerFlag(overrideCommandLine(o.out, o.at)))
 	_, err := g.Err.Write(b.Bytes())
 	return err
 }

@@ -83,7 +83,7 @@ func newPlanCmd(g *globals) *cobra.Command {
   assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...)) + g.ownerFlag()
+			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...))
 			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
 			c.literal = g.servesOneStack()
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
@@ -175,7 +175,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))
 	}
-	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s%s\n", planConclusion(r, file, o), o.describeForecast(), nextStepAlone(j, r, o))
+	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s%s\n", planConclusion(r, file, o), o.describeForecast(), g.addOwnerFlag(nextStepAlone(j, r, o)))
 	if o.detailed && r.Changes {
 		return &command.Exit{Code: command.ExitUnknown}
 	}
@@ -209,7 +209,7 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 			fmt.Fprint(g.Out, o.describeForecast())
 		}
 		if r.printsNext && len(keys) > 0 && onlyStacksFailed(err) {
-			fmt.Fprintln(g.Out, chooseNextStep(planned, rolloutApplyCommand(c.dir)+o.apply))
+			fmt.Fprintln(g.Out, g.addOwnerFlag(chooseNextStep(planned, rolloutApplyCommand(c.dir)+o.apply)))
 		}
 		if err != nil {
 			return err

@@ -96,6 +96,9 @@ func (r *rolloutCommand) Progress(e api.RolloutEvent) {
 	if e.Event == "begin" {
 		r.board, r.kind = r.g.newBoard(r.json), e.Rollout.Kind
 	}
+	if e.Result != nil {
+		e.Result = new(r.g.withOwnerFlags(*e.Result))
+	}
 	r.board.showEvent(e)
 }
 
@@ -227,7 +230,7 @@ func (r *rolloutCommand) reportRepository(result api.Rollout) error {
 		if slices.Contains(rollout.ListRisks(r.Repository.Notices), warning) {
 			report.Problem(r.g.Err, "CAUTION", warning)
 		} else {
-			report.Problem(r.g.Err, "warning", warning)
+			r.g.printWarnings(warning)
 		}
 	}
 	if r.continues {
@@ -251,7 +254,7 @@ func (r *rolloutCommand) reportResults(result api.Rollout) error {
 // finishEmpty ends a command that has no stack to work on.
 func (r *rolloutCommand) finishEmpty(message string) error {
 	if !r.json {
-		fmt.Fprintln(r.g.Out, message)
+		fmt.Fprintln(r.g.Out, r.g.addOwnerFlag(message))
 	}
 	return r.finishRollout(api.Rollout{}, nil)
 }

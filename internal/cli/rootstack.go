@@ -95,7 +95,7 @@ func (r *rolloutCommand) warnRootOnly(state, command string) {
 func (g *globals) printWarnings(warnings ...string) {
 	for _, warning := range warnings {
 		if warning != "" {
-			report.Problem(g.Err, "warning", warning)
+			report.Problem(g.Err, "warning", g.addOwnerFlag(warning))
 		}
 	}
 }

@@ -167,7 +167,7 @@ func (g *globals) showSaved(ctx context.Context, at stackRef, o reportshow.Optio
 		return err
 	}
 	if !preview {
-		o.ToolCommand = "assize show --raw" + quoteAll(j.Key.String()) + g.ownerFlag()
+		o.ToolCommand = g.addOwnerFlag("assize show --raw") + quoteAll(j.Key.String())
 	}
 	return reportshow.Plan(g.Out, p, o)
 }

@@ -113,6 +113,7 @@ func (g *globals) printStatus(status checkout.Status, dir string, hasOlderPlans,
 		if s := &advised.Stacks[i]; s.Stack == status.AbandonedBy {
 			s.Hint = "to destroy it after all: assize plan --destroy" + stackRef{dir, s.Stack}.commandArgs()
 		}
+		advised.Stacks[i] = g.withOwnerFlags(advised.Stacks[i])
 	}
 	if err := drawing.RecordClosing(g.Out, advised, o); err != nil || busy {
 		return err
@@ -121,10 +122,7 @@ func (g *globals) printStatus(status checkout.Status, dir string, hasOlderPlans,
 	if status.AbandonedBy != "" {
 		next = fmt.Sprintf(abandonedDestroyHint, page.Visible(status.AbandonedBy), inDir(dir))
 	}
-	_, err := fmt.Fprintln(g.Out, next)
-	if g.owner == stack.Assistant {
-		g.noteAssistantHints()
-	}
+	_, err := fmt.Fprintln(g.Out, g.addOwnerFlag(next))
 	return err
 }
 

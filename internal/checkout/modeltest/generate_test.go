@@ -77,7 +77,7 @@ func (u *user) playRound() {
 func (u *user) look() {
 	focus := u.focus
 	u.focus = u.pick(u.order...)
-	if u.chance(50) {
+	if u.chance(50) && !slices.Contains(u.edits, "declare-move") { // Assize refuses to replace an object while it moves
 		u.do("replace", u.focus, u.pickName(sortedKeys(u.stacks[u.focus].resources), "db"))
 	} else {
 		u.editStack()

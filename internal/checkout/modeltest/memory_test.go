@@ -33,6 +33,9 @@ func (w *world) remember(c *command) {
 		w.rememberDiscard(c)
 	case c.makesPlans() && (c.newRollout || c.alone && (len(c.plans) > 0 || c.toolFailed)):
 		w.rememberPlanning(c)
+	case c.verb == "plan": // it was refused before it planned anything, but is the last plan all the same
+		w.newest = &command{}
+		clear(w.meant)
 	case c.verb == "apply" && !c.alone: // the stacks join the rollout
 		for _, key := range c.selected {
 			w.meant[key] = w.meant[key] || c.named || c.all || c.plans[key] != nil

@@ -50,7 +50,7 @@ func (w *world) checkNothingLost() {
 
 func (w *world) checkNothingLeft(c *command) {
 	for _, key := range c.selected {
-		if w.left[key] && !regexp.MustCompile(`warning: .*(assize apply |still pending for .*)`+key).MatchString(c.output) {
+		if w.left[key] && !regexp.MustCompile(`warning: .*(assize (apply|plan) (--assistant )?|still pending for .*)`+key).MatchString(c.output) {
 			w.violate("truth: work left", "the command succeeded, and does not say that %s is not applied", key)
 		}
 	}

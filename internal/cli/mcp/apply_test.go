@@ -332,6 +332,8 @@ func TestBriefOutput(t *testing.T) {
 		{name: "split line", writes: []string{"data.a.b: Read", "ing...\ndata.a.b: Read complete after 0s\nend"}, want: "end"},
 		{name: "apply", writes: []string{"a.b: Creating...\na.b: Still creating... [10s elapsed]\n"}, want: "a.b: Creating...\n"},
 		{name: "value in a diff", writes: []string{"      + a.b: Refreshing state...\n"}, want: "      + a.b: Refreshing state...\n"},
+		{name: "many outputs", writes: []string{"Outputs:\n\n" + strings.Repeat("a = 1\n", 100) + "\nApplied\n"},
+			want: "Outputs:\n\n" + strings.Repeat("a = 1\n", 18) + "[more outputs are in the log; state_query reads any of them]\n\nApplied\n"},
 		{name: "end of a long line", writes: []string{long, "a.b: Reading...\n"}, want: long + "a.b: Reading...\n"},
 	} {
 		var b briefOutput

@@ -66,13 +66,35 @@ func (s *stream) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A briefOutput keeps a text without the tool's lines about each resource that it reads, whose number follows
-// the size of the stack. Any line in an unexpected form stays.
+// A briefOutput keeps a text without the tool's lines about each resource that it reads, and without a long list
+// of outputs, because those follow the size of the stack. Any line in an unexpected form stays.
 type briefOutput struct {
 	kept    clipped
 	line    []byte // an unfinished line
 	isLong  bool   // the unfinished line is too long for a progress line, and its start is already kept
 	omitted int
+
+	outputLines int // the number of lines so far in the list of outputs that ends an apply; 0 outside that list
+}
+
+// outputLinesMax limits that list, which also has the outputs that have not changed.
+const outputLinesMax = 20
+
+// omitsLine reports whether a complete line is left out.
+func (b *briefOutput) omitsLine(line []byte) bool {
+	text := string(bytes.TrimRight(line, "\r\n"))
+	switch {
+	case text == "Outputs:":
+		b.outputLines = 1
+	case text == "" && b.outputLines > 1:
+		b.outputLines = 0
+	case b.outputLines > 0:
+		b.outputLines++
+	}
+	if b.outputLines == outputLinesMax+1 {
+		b.kept.add([]byte("[more outputs are in the log; state_query reads any of them]\n"))
+	}
+	return b.outputLines > outputLinesMax || diagnostic.IsRoutineLine(line)
 }
 
 // progressLineMax is more than the length of any progress line, in bytes.
@@ -85,7 +107,7 @@ func (b *briefOutput) add(p []byte) {
 		switch {
 		case !ended && len(b.line) <= progressLineMax:
 			continue
-		case ended && !b.isLong && diagnostic.IsRoutineLine(b.line):
+		case ended && !b.isLong && b.omitsLine(b.line):
 			b.omitted++
 		default:
 			b.kept.add(b.line)

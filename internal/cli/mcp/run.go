@@ -52,7 +52,7 @@ type Progress struct {
 	ExitCode    *int   `json:"exit_code,omitempty" jsonschema:"absent while the work is running. 0 success; 1 error; 2 the drift tool found drift; 3 refused; 5 policy violation; 6 invalid specification"`
 	Output      string `json:"output" jsonschema:"standard output of the command, with sensitive values masked; while the work is running, only its latest lines"`
 	Messages    string `json:"messages,omitempty" jsonschema:"errors and hints"`
-	Omitted     int    `json:"omitted_lines,omitempty" jsonschema:"the number of progress lines that output leaves out; for those, call plan_status or apply_status with log"`
+	Omitted     int    `json:"omitted_lines,omitempty" jsonschema:"the number of lines that output leaves out; for those, call plan_status or apply_status with log"`
 }
 
 func (p Progress) hasFailed() bool { return p.ExitCode != nil && *p.ExitCode != 0 }

@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// evaluatedPlanName is the file in a stack's private directory that stores a conditional plan: a preview that assumes
+// PreviewName is the file in a stack's private directory that stores a conditional plan: a preview that assumes
 // the planned outputs of upstream stacks.
-const evaluatedPlanName = "plan.judged.json"
+const PreviewName = "plan.judged.json"
 
 // A KeptPlan is a stored conditional plan: a preview that is later compared with the real plan, and never applied.
 type KeptPlan struct {
@@ -58,4 +58,4 @@ func (s *Store) Kept() (kept KeptPlan, err error) {
 // evaluatedPlanMax limits the stored file's size: the plan plus a third for base64.
 const evaluatedPlanMax = 2 << 30
 
-func (s *Store) evaluatedPlanFile() string { return s.work.OwnerFile(evaluatedPlanName) }
+func (s *Store) evaluatedPlanFile() string { return s.work.OwnerFile(PreviewName) }
