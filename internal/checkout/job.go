@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -71,7 +70,7 @@ type Job struct {
 	Stack    *runner.Stack // the caller sets its output streams
 	Warnings []string      // warnings about the stack's settings, and warnings found while the job runs
 
-	PublicLog bool // in a rollout, the job's output is published, for example to a pull request, so secrets are masked
+	PublicLog bool // in a rollout, the job's output is published, for example to a pull request, so no secret may stay in it
 
 	// Emit receives the job's events. An error stops the job.
 	Emit func(Event) error
@@ -86,6 +85,7 @@ type Job struct {
 	formerDir  string       // the stack's directory at the base commit, if the stack has been renamed
 	output     bytes.Buffer // in a rollout, everything printed about the stack
 	report     diagnostic.Report
+	outputs    map[string]dependencyOutputs // by the directory of a dependency
 
 	appliedMoves   []api.StateMove
 	appliedChanges bool // an apply has changed a resource or an output
@@ -111,7 +111,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	key.Instance = effective.Instance
 	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
 	s.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
-	s.Secrets.SensitiveReads = sync.OnceValue(j.sensitiveReads)
+	s.Secrets.Declare = j.declareOutputs
 	s.Binder.Written = func() []string { return d.graph.get(cfg).Written() }
 	s.Binder.FirstApply = &d.firstApply
 	s.EndCloudRun = j.endCloudRun
@@ -130,6 +130,14 @@ func newID(prefix string) string {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // rand.Read never fails
 	return prefix + hex.EncodeToString(id[:])
+}
+
+// MaskOutput masks the text that a finished job has printed, with all the secrets that the job has learnt.
+func (j *Job) MaskOutput(text string) string {
+	if j.PublicLog {
+		return j.Stack.Secrets.MaskLog(text)
+	}
+	return j.Stack.Secrets.MaskOutput(text)
 }
 
 // notify emits an event whose loss must not stop the job.

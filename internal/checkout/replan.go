@@ -170,7 +170,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	p.Flags.Moves = r.Warrant.Binding.Moves
 	p.Supplement.ReadOnly = r.Warrant.Binding.ReadOnly
 	p.Supplement.Ignored = r.Warrant.Binding.Ignored
-	return p.WithSensitiveReads(j.Stack.Secrets.SensitiveReads), r.Warrant, nil
+	return p.WithOutside(kept.Outside, j.Stack.Secrets.Declare), r.Warrant, nil
 }
 
 // SavedPlan returns the stack's preview or saved plan, for display.

@@ -248,11 +248,7 @@ func (r *Rollout) concludeJob(j *Job, result api.StackResult, err error) api.Sta
 	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = report.Diagnostics, report.Omitted, report.Apply
 	result.Timings, result.Sections = report.Timings, report.Sections
 	result.Encrypted = j.Stack.Work.EncryptsState()
-	output := j.output.Bytes()
-	if j.PublicLog {
-		output = []byte(j.Stack.Secrets.MaskLog(string(output)))
-	}
-	r.Observer.Done(result, output)
+	r.Observer.Done(result, []byte(j.MaskOutput(j.output.String())))
 	return result
 }
 

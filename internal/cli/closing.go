@@ -52,8 +52,8 @@ func (s *stackOutput) captureDenial(write func() error) error {
 // endJob records how the stack's job ended.
 func (s *stackOutput) endJob(j *checkout.Job, err error) {
 	s.denial = s.captured.String()
-	if j.PublicLog && s.denial != "" {
-		s.denial = j.Stack.Secrets.MaskLog(s.denial)
+	if s.denial != "" {
+		s.denial = j.MaskOutput(s.denial)
 	}
 	s.onlyDenied = s.denial != "" && isDenial(err)
 }

@@ -83,7 +83,7 @@ func newObject(address, kind string, values, marks any) object {
 	o := object{address: address, kind: kind, secrets: secret.Collector{}}
 	o.attributes, _ = values.(map[string]any)
 	o.secrets.Marked(values, marks)
-	o.secrets.Guess(values)
+	o.secrets.Named(values)
 	return o
 }
 

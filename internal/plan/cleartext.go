@@ -21,7 +21,7 @@ import (
 // copies.
 func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 	p.secrets, p.clear = p.allSecrets, nil
-	if len(collected)+len(p.guessed) == 0 {
+	if len(collected)+len(p.unmarked) == 0 {
 		return
 	}
 	names := p.Names()
@@ -36,8 +36,9 @@ func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 		s.searchPlan(p)
 		maps.Copy(p.clear, text.Found)
 	}
-	if len(p.clear)+len(p.guessed) > 0 {
-		p.secrets = p.collected.Without(p.clear).With(p.guessed).Index()
+	if len(p.clear)+len(p.unmarked) > 0 {
+		isClear := func(text string) bool { return p.clear[text] }
+		p.secrets = p.collected.Without(p.clear).With(p.unmarked.ExceptPublic(isClear)).Index()
 	}
 	p.secrets = p.secrets.Keeping(names)
 }

@@ -49,21 +49,28 @@ func Decode(saved []byte) (*Plan, error) {
 		return nil, p.redactError(err)
 	}
 	p.addresses = p.ownAddresses()
-	p.guessed = upstreamSecrets(raw, nil)
+	p.readings = outputReadings(raw)
+	p.guessed = p.guessSecrets()
+	p.unmarked = p.collectUnmarked(secret.Declarations{})
 	p.exemptClearText(secrets, false)
 	return p, nil
 }
 
 // ReadSecrets returns the distinctive secrets of a plan's JSON,
-// which may be the partial one of a failed plan. See also [Plan.WithSensitiveReads].
-func ReadSecrets(raw []byte, sensitiveReads func() []string) (secret.Catalog, error) {
+// which may be the partial one of a failed plan. declare may be nil.
+func ReadSecrets(raw []byte, declare Declarer) (secret.Catalog, error) {
 	secrets := secret.Collector{}
 	src, err := planjson.Read(raw, secrets.Marked)
 	if err != nil && (src == nil || !src.Errored) {
 		return secret.Catalog{}, err
 	}
 	collectMarked(secrets, src)
-	return secrets.With(upstreamSecrets(raw, sensitiveReads)).Catalog().Distinctive(), nil
+	guesser := secret.NewGuesser()
+	for i := range src.Changes {
+		guesser.Search("", []any{src.Changes[i].Change.Before, src.Changes[i].Change.After})
+	}
+	partial := Plan{readings: outputReadings(raw), guessed: guesser.Found}
+	return secrets.With(partial.collectUnmarked(partial.declareOutputs(declare))).Catalog().Distinctive(), nil
 }
 
 // collectMarked collects the marked secrets of planned, drifted and deferred changes.

@@ -14,7 +14,7 @@ import (
 // DocumentJSON returns the document as one line of JSON, the bytes that a CUE policy evaluates.
 // Fields are in declaration order and keys are sorted, so the output is deterministic.
 func (p *Plan) DocumentJSON(labels Labels) []byte {
-	return planjson.Encode(p.buildDocument(labels, unmasked))
+	return planjson.Encode(p.Document(labels))
 }
 
 // MaskedJSON returns the document for users, logs and pipelines, with {"$sensitive": true} in place

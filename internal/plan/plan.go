@@ -44,7 +44,9 @@ type Plan struct {
 
 	given      secret.Catalog
 	collected  secret.Collector
-	guessed    secret.Collector // values that look like secrets but have no mark; masked only in output
+	readings   []secret.Reading // the outputs that the plan reads from other states
+	guessed    secret.Collector // the plan's values that only look like secrets
+	unmarked   secret.Collector // the secrets among the readings, and the guessed ones; masked only in output
 	allSecrets secret.Set       // all collected secrets; they are removed from a policy's input
 	clear      map[string]bool  // the collected secrets that the configuration also has in clear text
 	secrets    secret.Set       // the secrets that output masks: those not in the configuration in clear text
@@ -177,7 +179,9 @@ type ModuleCall struct {
 }
 
 // Document is the plan as CUE policies see it, with the caller's labels.
-func (p *Plan) Document(labels Labels) api.Document { return p.buildDocument(labels, unmasked) }
+func (p *Plan) Document(labels Labels) api.Document {
+	return p.WithoutGuesses().buildDocument(labels, unmasked)
+}
 
 // Labels are caller-supplied, unverified descriptions of a plan. Rules on them enforce nothing.
 type Labels struct {

@@ -19,6 +19,8 @@ type Supplement struct {
 	Blocks map[string]TracedBlock `json:"blocks,omitempty"`
 	// Hidden is nil if the plan's code could not be traced.
 	Hidden *HiddenCode `json:"hidden,omitempty"`
+	// Outside can hold secrets in clear text, as the plan's JSON does. [Plan.WithOutside] puts it into effect.
+	Outside Outside `json:"outside,omitzero"`
 }
 
 // A TracedBlock describes the code of a resource or an output.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/mark"
-	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -146,38 +145,4 @@ func decodeObject(raw []byte) (object map[string]any) {
 		return nil
 	}
 	return object
-}
-
-// upstreamSecrets collects secrets from the outputs of other states, because the tools drop an output's sensitivity
-// when terraform_remote_state reads it. It takes the outputs that look like credentials, and the uncommon values of the
-// outputs whose names the function sensitive returns. sensitive may be nil.
-func upstreamSecrets(raw []byte, sensitive func() []string) secret.Collector {
-	found := secret.Collector{}
-	reads, _ := StateReads(raw) // an invalid prior state has no outputs to read
-	for _, read := range reads {
-		found.Guess(read.Outputs)
-		if sensitive == nil {
-			continue
-		}
-		for _, name := range sensitive() {
-			found.Uncommon(read.Outputs[name])
-		}
-	}
-	return found
-}
-
-// WithSensitiveReads returns a copy of p whose output also masks the named outputs of the
-// states that it reads, except for common values such as ports. names may be nil.
-func (p *Plan) WithSensitiveReads(names func() []string) *Plan {
-	if names == nil {
-		return p
-	}
-	guessed := p.guessed.With(upstreamSecrets(p.Raw, names))
-	if maps.Equal(guessed, p.guessed) {
-		return p
-	}
-	out := *p
-	out.guessed = guessed
-	out.exemptClearText(p.collected, false)
-	return &out
 }

@@ -27,11 +27,11 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change, replaced ...string
 		origin := originOf(objectField(expressions, name))
 		search(objectField(c.After, name), objectField(c.AfterSensitive, name), origin)
 		// The value before the change may have come from another expression, and a destroy can lack its sensitive
-		// marks. It therefore never counts as a literal.
+		// marks. It therefore counts as a possible copy.
 		if objectField(c.After, name) == nil || mark.Any(objectField(c.AfterSensitive, name)) {
 			origin = secret.FromState
 		}
-		search(objectField(c.Before, name), objectField(c.BeforeSensitive, name), min(origin, secret.FromVariable))
+		search(objectField(c.Before, name), objectField(c.BeforeSensitive, name), min(origin, secret.FromResource))
 	}
 	for _, text := range replaced {
 		delete(found, text)

@@ -1,6 +1,9 @@
 package run
 
-import "github.com/assize-iac/assize/internal/state/statemove"
+import (
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/state/statemove"
+)
 
 // StackInputs are what the server has found out about a repository's stack, and the stack's runner cannot find out
 // from its own commit. A rollout's stack, the [Membership] of its run and the runner's manifest all embed them, so a
@@ -9,8 +12,15 @@ type StackInputs struct {
 	// Moved are the entries of the moved settings that name the stack.
 	Moved     []statemove.Entry   `json:"moved,omitempty"`
 	Locations statemove.Locations `json:"locations,omitzero"`
-	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
+	// SensitiveReads names the outputs that the stack's present and former dependencies declare sensitive, and
+	// PublicReads those that they declare with sensitive = false.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
+	PublicReads    []string `json:"public_reads,omitempty"`
 	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
 	FormerInputs []string `json:"former_inputs,omitempty"`
+}
+
+// DeclareOutputs returns how the stack's dependencies declare their outputs.
+func (i StackInputs) DeclareOutputs() secret.Declarations {
+	return secret.Declarations{Sensitive: i.SensitiveReads, Public: i.PublicReads}
 }

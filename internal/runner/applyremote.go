@@ -45,6 +45,11 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 }
 
 func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
+	s.Secrets.RecallState(ctx, v.File)
+	p, err := s.decodePlan(v.remote.Document, v.remote.Flags)
+	if err != nil {
+		return err
+	}
 	reads, err := plan.StateReads(v.remote.Document)
 	if err != nil || (len(reads)+len(s.Work.Settings.Env) == 0 && !s.IsUnit()) {
 		return err
@@ -52,11 +57,8 @@ func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 	if v.binding.Outputs, err = s.Binder.HashOutputs(reads, v.binding.Salt); err != nil {
 		return err
 	}
-	p, err := s.decodePlan(v.remote.Document, v.remote.Flags)
-	if err == nil {
-		v.freezeVariables(p, s.Work.Module())
-		_, err = s.VerifyUpstream(ctx, v, p)
-	}
+	v.freezeVariables(p, s.Work.Module())
+	_, err = s.VerifyUpstream(ctx, v, p)
 	return err
 }
 

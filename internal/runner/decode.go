@@ -22,7 +22,7 @@ func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive unitma
 	if err != nil {
 		return nil, err
 	}
-	p = p.WithSensitiveReads(s.Secrets.SensitiveReads)
+	p = s.Secrets.Complete(p)
 	s.Secrets.NotePlan(p, sensitive)
 	p.Flags = flags
 	p.Flags.Specification = s.Specified()

@@ -30,6 +30,7 @@ func (s *Stack) observeBinding(ctx context.Context, b api.Binding) (now api.Bind
 		return now, state, err
 	}
 	s.Moves.NoteState(file)
+	s.Secrets.NoteState(file)
 	now.State = state.State
 	now.Commit = disk.Commit(s.Dir())
 	if state.Digest != "" {

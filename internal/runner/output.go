@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -25,14 +26,16 @@ type OutputLog struct {
 
 	mu        sync.Mutex
 	file      *os.File
+	mask      *redact.Set
 	clean     *redact.Writer
 	err       error
 	discarded bool
+	outdated  int64 // the bytes of the file that were written before the mask last changed
 }
 
 // OpenLog starts copying the streams that the stack's console has now, until [OutputLog.Close].
 func (s *Stack) OpenLog() *OutputLog {
-	l := &OutputLog{stack: s}
+	l := &OutputLog{stack: s, mask: s.Secrets.Given().ForLog()}
 	s.log = l
 	s.Secrets.OnMask = l.useMask
 	l.discardIfEncrypted()
@@ -99,7 +102,7 @@ func (l *OutputLog) createFile() error {
 	if l.file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return err
 	}
-	l.clean = l.stack.Secrets.Given().ForLog().Writer(l.file)
+	l.clean = l.mask.Writer(l.file)
 	return nil
 }
 
@@ -108,8 +111,12 @@ func (l *OutputLog) createFile() error {
 func (l *OutputLog) useMask(mask *redact.Set) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.mask = mask
 	if l.file != nil {
 		l.err = cmp.Or(l.err, l.clean.Close())
+		if info, err := l.file.Stat(); err == nil {
+			l.outdated = info.Size()
+		}
 		l.clean = mask.Writer(l.file)
 	}
 }
@@ -139,6 +146,7 @@ func (l *OutputLog) releaseFile() {
 	if l.file != nil {
 		l.err = cmp.Or(l.err, l.clean.Close(), l.file.Close())
 		l.file = nil
+		l.outdated = 0
 	}
 }
 
@@ -156,7 +164,7 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 	if !l.ensureFile() {
 		return nil
 	}
-	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().Texts()}
+	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().With(l.stack.Secrets.Known()).Texts()}
 }
 
 // StartLog creates the open log's file, and returns its path, or "" if the stack has no log.
@@ -179,5 +187,26 @@ func (l *OutputLog) Close(result error) (string, error) {
 	if result != nil && result.Error() != "" {
 		l.writeBytes([]byte("assize: error: " + result.Error() + "\n"))
 	}
-	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close())
+	if err := cmp.Or(l.err, l.clean.Close(), l.file.Close()); err != nil {
+		return l.file.Name(), err
+	}
+	return l.file.Name(), l.maskAgain()
+}
+
+// maskAgain passes the closed log through the final mask, because the tool can print a secret before the run learns it,
+// as in the error of an apply that has created the secret.
+func (l *OutputLog) maskAgain() error {
+	if l.outdated == 0 || l.mask.Empty() {
+		return nil
+	}
+	text, err := os.ReadFile(l.file.Name())
+	if err != nil {
+		return err
+	}
+	early := text[:min(l.outdated, int64(len(text)))]
+	masked := l.mask.Text(string(early))
+	if masked == string(early) {
+		return nil
+	}
+	return disk.WriteFile(l.file.Name(), append([]byte(masked), text[len(early):]...))
 }

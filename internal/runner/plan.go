@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -31,7 +30,7 @@ type PlanSite interface {
 	Bind(ctx context.Context) (api.State, error)
 	// OpenStage returns the session and the plan file for the tool's plan command.
 	OpenStage(ctx context.Context) (Stage, error)
-	// Inspect checks the new plan. It returns the content of the plan file, which may be nil if the
+	// Inspect checks the new plan, and notes its secrets. It returns the content of the plan file, which may be nil if the
 	// plan has changes or is speculative.
 	Inspect(ctx context.Context, made PlanOutcome) ([]byte, error)
 
@@ -56,10 +55,6 @@ type Stage struct {
 	File    string   // where the tool writes the plan
 	Args    []string // options in addition to the plan's flags
 	Preview bool
-
-	// MasksStagedState selects the state in which the earlier values of sensitive inputs are found for
-	// masking. If true, it is the state as the stack's moves will leave it. Otherwise it is the stored state.
-	MasksStagedState bool
 
 	// Close is called with the error of the plan command, or with nil after a success. It returns the error to report.
 	Close func(result error) error
@@ -119,6 +114,8 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 		return made, err
 	}
 
+	s.Secrets.NoteUpstream(r.Upstream)
+
 	// The digests of the inputs are recorded before the plan, during which a provider or a data
 	// source could change the inputs.
 	state, err := site.Bind(ctx)
@@ -127,6 +124,8 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 	}
 
 	refreshes := s.Spec.NeedsRefresh(made.Flags, state)
+	release := s.Secrets.HoldPlan()
+	defer release()
 	stage, err := site.OpenStage(ctx)
 	if err != nil {
 		return made, err
@@ -176,7 +175,7 @@ func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refr
 	if !refreshes {
 		args = append(args, "-refresh=false")
 	}
-	changes, err := s.Moves.Plan(ctx, s.newPlanner(stage), stage.Session, stage.File, args)
+	changes, err := s.Moves.Plan(ctx, s.newPlanner(), stage.Session, stage.File, args)
 	if err != nil && !stage.Preview { // a failed preview may just defer the stack, so it runs no Terragrunt error hook
 		s.Wrapper.Finish(ctx, err)
 	}
@@ -191,15 +190,11 @@ func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refr
 }
 
 // newPlanner returns the function that package moves calls to make the plan. That function checks the
-// stack's inputs, masks their earlier values, and plans against the state of the session that it gets.
-func (s *Stack) newPlanner(stage Stage) moves.Planner {
+// stack's inputs, and plans against the state of the session that it gets.
+func (s *Stack) newPlanner() moves.Planner {
 	return func(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error) {
 		defer func() { err = s.explainProtected(err, args) }()
-		formerState := s.Session()
-		if stage.MasksStagedState {
-			formerState = session
-		}
-		if err := cmp.Or(s.Inputs.Check(), s.Secrets.MaskFormerInputs(ctx, formerState)); err != nil {
+		if err := s.Inputs.Check(); err != nil {
 			return false, err
 		}
 		return s.Wrapper.Plan(ctx, session.WithSecrets(s.Secrets.CurrentMask()), file, args)

@@ -135,9 +135,6 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := site.renderPlan(ctx); err != nil {
-		return nil, err
-	}
 	if err := s.Binder.Complete(&p.Result, site.boundAt); err != nil {
 		return nil, err
 	}
@@ -305,7 +302,7 @@ func (c *checkoutSite) enterOverlay() (args []string, err error) {
 	return append([]string{"-lock=false"}, cloudrun.LocalOnlyOptions(s.Work, c.origin.Options)...), nil
 }
 
-func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, error) {
+func (c *checkoutSite) Inspect(ctx context.Context, made PlanOutcome) ([]byte, error) {
 	s := c.stack
 	p := c.planned
 	p.Warnings = append(p.Warnings, s.Init.NewWorkspaceWarnings(p.Binding)...)
@@ -317,6 +314,10 @@ func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, err
 		return nil, problem.New(api.Internal, "%s saved no plan: %w", s.Work.Tool().Name, err)
 	}
 	if err := cloudrun.CheckTool(s.Work, s.Tool.Choice(), p.file, c.cloudOutput.String(), p.Binding.Workspace); err != nil {
+		return nil, err
+	}
+	p.PlanOutcome = made
+	if err := c.renderPlan(ctx); err != nil {
 		return nil, err
 	}
 	if made.Changes {

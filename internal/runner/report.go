@@ -75,7 +75,7 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	if r == nil || !v.started || v.detached {
 		return
 	}
-	p = p.WithSensitiveReads(s.Secrets.SensitiveReads)
+	p = s.Secrets.Complete(p)
 	result := applyresult.Facts{Plan: p, Progress: &r.Progress, Failed: applyErr != nil, Blamed: map[string]bool{}}
 	for _, d := range r.Report.Errors() {
 		result.Blamed[d.Address] = true

@@ -36,7 +36,7 @@ func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 // upstreams are applied. A conditional plan cannot be applied. warrant is stored with the plan,
 // unparsed. Both are written atomically, readable only by the owner (docs/concepts/warrant.md#files).
 func (s *Stack) Keep(p *Planned, warrant []byte) error {
-	kept := planstore.KeptPlan{Warrant: warrant, Plan: p.Plan.Raw}
+	kept := planstore.KeptPlan{Warrant: warrant, Plan: p.Plan.Raw, Outside: p.Plan.Supplement.Outside}
 	if s.Work.EncryptsState() {
 		file, err := os.ReadFile(p.file)
 		if err != nil {
@@ -132,6 +132,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	if b.Unit != nil {
 		s.UnitDetails.SetFormerInputs(b.Unit.FormerInputs)
 	}
+	s.Secrets.RecallState(ctx, v.File)
 	p, err := decode(raw, flags)
 	if err != nil {
 		return nil, err
@@ -162,7 +163,7 @@ func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) 
 	}
 	// The text is masked, because the tool prints secrets that it does not know to be sensitive, such as a sensitive
 	// output of another state.
-	return []byte(s.Secrets.MaskLog(string(s.Secrets.MaskPlanText(text)))), nil
+	return []byte(s.Secrets.MaskLog(string(text))), nil
 }
 
 // RenderKept has the tool decode the stored conditional plan of an encrypted stack, which is kept as a plan file
@@ -196,6 +197,7 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 	if b.Unit != nil {
 		s.UnitDetails.SetFormerInputs(b.Unit.FormerInputs)
 	}
+	s.Secrets.RecallState(ctx, file)
 	p, err := s.decodePlan(raw, plan.Flags{Moves: b.Moves})
 	if err != nil {
 		return nil, err

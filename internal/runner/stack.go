@@ -83,7 +83,7 @@ type Stack struct {
 // the part that owns it. The result does not follow later changes to the environment, the variables or the mask.
 func (s *Stack) Session() tofu.Session {
 	return tofu.NewSession(tofu.Config{
-		Console:    s.Wrapper.WrapConsole(s.log.wrapConsole(s.Console)),
+		Console:    s.Wrapper.WrapConsole(s.Secrets.WrapConsole(s.log.wrapConsole(s.Console))),
 		Tool:       s.Tool.Program(s.Env.Current()),
 		Version:    s.Tool.Version(),
 		Plugins:    s.Tool.Plugins(),

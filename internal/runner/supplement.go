@@ -11,7 +11,8 @@ import (
 // supplementPlan returns the facts that tell real drift from a harmless refresh in a new
 // plan. If compared is true, it adds the facts for comparing the plan with another plan. A
 // fact that cannot be read is left out, which can only make more differences count.
-func (s *Stack) supplementPlan(ctx context.Context, p *plan.Plan, compared bool) (facts plan.Supplement) {
+func (s *Stack) supplementPlan(ctx context.Context, p *plan.Plan, compared bool) plan.Supplement {
+	facts := p.Supplement
 	hasDrift := supplement.DriftNeedsFacts(p)
 	if hasDrift || compared && supplement.ComparisonNeedsSchemas(p) {
 		if schemas, err := s.Session().SchemasOf(ctx, supplement.ListTypes(p)); err == nil {

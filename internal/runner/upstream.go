@@ -180,6 +180,9 @@ func (s *Stack) StoredReads(state []byte) []stack.State {
 	return s.locateReads(plan.StoredReads(state))
 }
 
+// FormerReads is [Stack.StoredReads] for the states that the run has read so far.
+func (s *Stack) FormerReads() []stack.State { return s.locateReads(s.Secrets.StoredReads()) }
+
 // locateReads returns the address of the state behind each read. It omits a read whose address cannot be determined.
 func (s *Stack) locateReads(reads []plan.StateRead) (states []stack.State) {
 	dir, _ := filepath.Rel(s.Work.Root, s.Work.ToolDir()) // Rel cannot fail, because both paths are absolute

@@ -12,6 +12,7 @@ import (
 // omits the diff lines. lineage is the lineage of the plan's state; only readers of the state know it, so it salts the
 // digests of masked addresses.
 func Outline(p *plan.Plan, lineage string, o review.Options, summaryOnly bool) (changes []Change) {
+	p = p.WithoutGuesses()
 	// Keep only the settable attributes of destroyed objects. A read-only attribute, even deep inside a block, can
 	// change by itself between two plans.
 	settable := *p

@@ -18,6 +18,7 @@ type AttributeEdit struct {
 // ListEdits returns the settable values that a create, update or replacement edits. For a new object, it lists whole attributes.
 // It leaves out the unknown attributes that the configuration leaves to the provider.
 func ListEdits(p *plan.Plan, ch *plan.Change) []AttributeEdit {
+	p = p.WithoutGuesses()
 	l := editLister{coverage: coverage{comparison: comparison{first: p, second: p}}, replaces: ch.Action == plan.Replace}
 	whole := newEdit(p.Settable(ch))
 	if whole.after.isUnknown() {

@@ -3,6 +3,7 @@ package secret
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/assize-iac/assize/internal/support/redact"
@@ -96,10 +97,29 @@ func (c Catalog) isPlain(text string) bool {
 	return c.classes.IsPlain(text) && !slices.Contains(c.given, text)
 }
 
-// mask returns a set that redacts the texts. In a secret document, the lines that set harmless members, such as a host,
-// stay readable.
+// mask returns a set that redacts the texts, and the credentials among the members of the given secrets. In a secret
+// document, the lines that set harmless members, such as a host, stay readable.
 func (c Catalog) mask(texts []string) *redact.Set {
-	return redact.New(redact.Except(texts, c.isPlain), c.names...)
+	return redact.New(redact.Except(slices.Concat(texts, c.givenCredentials()), c.isPlain), c.names...)
+}
+
+// givenCredentials returns the credentials inside the given secrets. It leaves out whole lines, which a [redact.Set]
+// masks anyway.
+func (c Catalog) givenCredentials() (credentials []string) {
+	parts := c.Collect()
+	for _, value := range c.given {
+		delete(parts, value)
+		delete(parts, strings.TrimSpace(value))
+		for line := range strings.Lines(value) {
+			delete(parts, strings.TrimSpace(line))
+		}
+	}
+	for text, class := range parts.secrets() {
+		if (class == credential || looksGenerated(text)) && !IsCommon(text) {
+			credentials = append(credentials, text)
+		}
+	}
+	return credentials
 }
 
 // Texts returns the secrets that were given to the run, and the marked secrets that are not common values.
@@ -114,10 +134,21 @@ func (c Catalog) Texts() []string {
 // ForLog returns the set that masks the [Catalog.Texts] in streamed output.
 func (c Catalog) ForLog() *redact.Set { return c.mask(c.Texts()) }
 
+// ForLines returns the function that masks the distinctive marked secrets in a line of a log, or nil if there are none.
+// Unlike [Catalog.ForLog], it suits any number of secrets.
+func (c Catalog) ForLines() func(string) string {
+	marked := mergeSets(c.Distinctive().marked).Keeping(c.names)
+	if marked.Empty() {
+		return nil
+	}
+	return marked.Redact
+}
+
 // ForMessage returns the function that masks a complete text, such as a diagnostic. It masks every secret of the
 // catalog.
 func (c Catalog) ForMessage() func(string) string {
-	given, marked := c.mask(c.given), mergeSets(c.marked)
+	given := c.mask(c.given)
+	marked := mergeSets(c.marked).Keeping(c.names)
 	return func(text string) string { return marked.Redact(given.Text(text)) }
 }
 

@@ -25,6 +25,19 @@ func (c Collector) ClearText() *ClearText {
 	return &ClearText{Found: map[string]bool{}, candidates: indexForms(candidates)}
 }
 
+// ExceptLiterals returns the secrets without the settings that a configuration also has in its literals. It calls
+// literals only if there is such a setting.
+func (c Collector) ExceptLiterals(literals func() []string) Collector {
+	search := c.ClearText()
+	if search == nil {
+		return c
+	}
+	for _, text := range literals() {
+		search.Literal(text)
+	}
+	return c.Without(search.Found)
+}
+
 // CommonText starts a search for the common texts among values, such as a plain word. It returns nil if there are none.
 func CommonText(values []string) *ClearText {
 	c := Collector{}

@@ -29,7 +29,7 @@ var (
 
 // lineClass returns the class of one line of a secret.
 func lineClass(line string) class {
-	if AssignsCredential(line) || LooksRandom(line) {
+	if LooksRandom(line) || AssignsCredential(line) {
 		return credential
 	}
 	return fragment
@@ -43,7 +43,7 @@ func (s *Set) Coincidences(into map[string]bool, text string, origin Origin) {
 			switch class := s.forms[form]; {
 			case placeholder().MatchString(form), class < credential && objectID().MatchString(form):
 				into[form] = true
-			case into[form] || LooksRandom(form) || AssignsCredential(form):
+			case into[form] || class == guess || LooksRandom(form) || looksGenerated(form) || AssignsCredential(form):
 			case class == fragment, origin == FromLiteral:
 				into[form] = true
 			case origin == FromVariable && (class < variable || IsCommon(form)):
@@ -72,6 +72,12 @@ func (s Set) WholeWords() Set {
 // WithoutParts returns a set that does not find the ordinary members and lines of a larger secret.
 func (s Set) WithoutParts() Set {
 	s.noParts = true
+	return s
+}
+
+// WithoutGuesses returns a set that does not find the values that only a [Guesser] takes for secrets.
+func (s Set) WithoutGuesses() Set {
+	s.certain = true
 	return s
 }
 

@@ -1,7 +1,6 @@
 package secret
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"iter"
 	"maps"
@@ -22,19 +21,38 @@ type evidence struct {
 	class   class     // the text's highest secrecy class; 0 if no occurrence makes it a secret
 	setting class     // the class from a mark on an attribute that is named like a setting
 	plain   plainness // why the text is no secret, if it is a member of a secret document
+
+	// These facts are for [Collector.Narrow].
+	direct    bool  // the text is a secret by itself, and not as a part of a longer one
+	composite bool  // the text has several lines, and may be marked only because it holds a secret
+	part      class // the class of a line or a member of such a text, if it does not look like a credential
+
+	parsed uint8 // the kinds of position at which the text's parts were collected; see [position.parseKind]
 }
 
 func (e evidence) with(other evidence) evidence {
-	return evidence{max(e.class, other.class), max(e.setting, other.setting), max(e.plain, other.plain)}
+	return evidence{
+		class:     e.class.with(other.class),
+		setting:   max(e.setting, other.setting),
+		plain:     max(e.plain, other.plain),
+		direct:    e.direct || other.direct,
+		composite: e.composite || other.composite,
+		part:      max(e.part, other.part),
+		parsed:    e.parsed | other.parsed,
+	}
 }
 
 // resolve returns the secrecy class of a text, or 0 if it is not a secret. OpenTofu and Terraform mark every value that
 // is read from a secret document, so the mark on host = local.secret.host does not make the host a secret.
 func (e evidence) resolve() class {
-	if e.plain == plainSetting {
-		return e.class
+	found := e.class.with(e.part)
+	if e.composite {
+		found = found.with(scalar)
 	}
-	return max(e.class, e.setting)
+	if e.plain == plainSetting {
+		return found
+	}
+	return found.with(e.setting)
 }
 
 // A class ranks how secret a text is, and so whether it may be shown if the configuration also has it in clear. If one
@@ -47,7 +65,17 @@ const (
 	member                      // a member of a sensitive object, neither harmless nor named like a password; may be shown
 	variable                    // a whole sensitive variable or output; never shown
 	credential                  // a value with a name such as "password"; never shown
+	guess                       // a value that only a [Guesser] takes for a credential; never shown, but decides nothing
 )
+
+// with returns the class of a text that has both classes. A guess that other evidence confirms is no longer a guess.
+func (c class) with(other class) class {
+	highest := max(c, other)
+	if highest == guess && min(c, other) != 0 && c != other {
+		return credential
+	}
+	return highest
+}
 
 // A position describes the location of a value.
 type position struct {
@@ -57,7 +85,30 @@ type position struct {
 	grouped  bool   // the value is nested in a collection named like "passwords"
 	inStore  bool   // the value is nested in an object named like "secrets", or whose name is unknown
 	inLogin  bool   // the value is in an object that has a password of its own
-	embedded bool   // the value is inside a string that holds JSON
+	embedded bool   // the value is a member of a text
+	derived  bool   // the value is, or is in, a text that may be marked only because it holds a secret
+	depth    int    // the number of texts around the value
+}
+
+// mayBeDerived reports whether a text may have inherited its mark from a secret in it, as Helm values or a script do.
+// The alternative is a text that was declared sensitive, or that a secret store has returned.
+func (p position) mayBeDerived() bool {
+	return p.classify() == scalar && !storedName().MatchString(p.name)
+}
+
+// parseKind returns one bit for each kind of position at which the members of the same text are classified differently.
+func (p position) parseKind() uint8 {
+	switch {
+	case p.grouped || redact.Group.IsSecret(p.name):
+		return 1
+	case p.inStore:
+		return 2
+	case p.classify() == credential:
+		return 4
+	case p.derived:
+		return 8
+	}
+	return 16
 }
 
 // memberPosition returns the position of an object's member.
@@ -69,11 +120,13 @@ func (p position) memberPosition(key string) position {
 		grouped:  p.grouped || key == "" || redact.Group.IsSecret(p.name),
 		inStore:  p.inStore || storeName().MatchString(snakeCase(p.name)),
 		embedded: p.embedded,
+		derived:  p.derived,
+		depth:    p.depth,
 	}
 }
 
 func (p position) classify() class {
-	if p.grouped || redact.Member.IsSecret(p.name) {
+	if p.grouped || redact.Member.IsSecret(snakeCase(p.name)) {
 		return credential
 	}
 	if p.embedded && p.class == member {
@@ -176,61 +229,14 @@ func (c Collector) collectAll(at position, v any) {
 	case json.Number:
 		if len(strings.Trim(string(v), "-.")) >= 3 {
 			found := at.evidenceOf(string(v))
+			if at.derived && found.plain == notPlain && !at.looksLikeCredential(string(v)) {
+				found = evidence{part: fragment}
+			}
 			for _, text := range planjson.Spellings(v) {
 				c.add(text, found)
 			}
 		}
 	}
-}
-
-// collectText collects a secret string and the parts that would reveal it: its lines if it has
-// several, and its values if it is JSON.
-func (c Collector) collectText(at position, s string) {
-	if strings.TrimSpace(s) == "" {
-		return
-	}
-	found, isNew := at.evidenceOf(s), c[s].resolve() == 0
-	c.add(s, found)
-	if found.plain != notPlain {
-		return
-	}
-	c.add(strings.TrimSpace(s), found)
-	for line := range strings.Lines(s) {
-		line = strings.TrimSpace(line)
-		if len(line) >= headLen && line != strings.TrimSpace(s) {
-			c.addSecret(line, lineClass(line))
-		}
-	}
-	if inner, holds, _ := planjson.Inner(s); holds {
-		at.embedded = true
-		c.collectAll(at, inner)
-	} else if isNew && len(s) <= spelledMax {
-		c.spelled(at, s)
-	}
-}
-
-// spelledMax is the size up to which a secret is searched for passwords, which is slow.
-const spelledMax = 4 << 10
-
-// spelled collects the passwords that a secret text contains, as in a URL, YAML or base64.
-func (c Collector) spelled(at position, s string) {
-	if !strings.ContainsAny(strings.TrimRight(s, "="), ":= ") {
-		if data, err := base64.StdEncoding.DecodeString(s); err == nil && len(data) >= guessMin && isPrintable(string(data)) {
-			c.collectText(at, string(data))
-		}
-		return
-	}
-	for line := range strings.Lines(s) {
-		for _, password := range credentialsIn(line) {
-			if password = strings.Trim(password, `"'`); !IsCommon(password) {
-				c.addSecret(password, credential)
-			}
-		}
-	}
-}
-
-func isPrintable(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool { return (r < ' ' || r > '~') && r != '\n' })
 }
 
 func (c Collector) addSecret(text string, class class) { c.add(text, evidence{class: class}) }

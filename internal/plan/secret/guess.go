@@ -1,7 +1,6 @@
 package secret
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ var (
 	alphanumericRun  = lazy.Regexp(`[A-Za-z0-9+]{7,}`)
 	assignedPassword = lazy.Regexp(`(?i)(` + assignment + `)(?:"[^"]{6,}"|'[^']{6,}'|[^\s${("'` + "`" + `][^\s$;&|]{5,})`)
 	urlPassword      = lazy.Regexp(`(://[^\s/:@]*:)[^\s/$"'][^\s/"',]*(@)`)
+	urlToken         = lazy.Regexp(`(https?://)[\w-]{20,}(@)`) // a token as the user
 	// passwordWord matches a value that calls itself a credential.
 	passwordWord = lazy.Regexp(`(?i)passw|secret|token|changeme`)
 	// secretARN matches an ARN of AWS Secrets Manager up to the secret's name.
@@ -37,7 +37,7 @@ var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`((?:Bearer|Basic) )[A-Za-z0-9._~+/=-]{12,}`),
 	lazy.Regexp(`(?i)(Authorization: +(?:Bearer|Basic|token) +)[A-Za-z0-9._~+/=-]{6,}`),
 	lazy.Regexp(`(--(?:[\w-]*(?:token|secret)|auth-?key|api-?key)[= ]["']?)[A-Za-z0-9][A-Za-z0-9_+=:.-]{5,}([\s"';&|]|$)`),
-	lazy.Regexp(`(https?://)[\w-]{20,}(@)`), // a token as the user
+	urlToken,
 	lazy.Regexp(`()\b(?:gh[pousr]_|github_pat_|glpat-|glrt-|xox[abp]-|tskey-|hvs\.|sk_live_)[\w-]{16,}`),
 	lazy.Regexp(`(--password |\b(?:mysql|mariadb)\w* (?:.* )?-p)[^\s$"'-][^\s$;&|]{5,}`),
 	lazy.Regexp(`(\b(?:curl|wget)\b.* (?:-u ?|--user[= ])["']?[^\s:"']+:)[^\s$"'][^\s$"';&|]*`),
@@ -76,11 +76,22 @@ func MaskCredentials(line, marker string) string {
 }
 
 // credentialsIn returns the passwords that a line assigns, or has in a URL.
-func credentialsIn(line string) (found []string) {
-	if !strings.ContainsAny(line, ":=") {
+func credentialsIn(line string) []string {
+	return append(findCredentials(line, assignedPassword), urlCredentials(line)...)
+}
+
+func urlCredentials(text string) []string {
+	if !strings.Contains(text, "://") {
 		return nil
 	}
-	for _, syntax := range []func() *regexp.Regexp{assignedPassword, urlPassword} {
+	return findCredentials(text, urlPassword, urlToken)
+}
+
+// spelledCredentials is a slower [credentialsIn] that also knows the options of commands.
+func spelledCredentials(line string) []string { return findCredentials(line, credentialSyntax...) }
+
+func findCredentials(line string, syntaxes ...func() *regexp.Regexp) (found []string) {
+	for _, syntax := range syntaxes {
 		for _, span := range credentialSpans(syntax(), line) {
 			found = append(found, line[span[0]:span[1]])
 		}
@@ -126,8 +137,7 @@ func HoldsSharedSecret(v any) bool {
 	case []any:
 		return slices.ContainsFunc(v, HoldsSharedSecret)
 	case string:
-		mixedCase := v != strings.ToLower(v) && v != strings.ToUpper(v)
-		return sharedSecretKey().MatchString(v) || mixedCase && opaqueWord().MatchString(v) && LooksRandom(v)
+		return sharedSecretKey().MatchString(v) || isMixedCase(v) && opaqueWord().MatchString(v) && LooksRandom(v)
 	}
 	return false
 }
@@ -146,8 +156,7 @@ func LooksRandom(text string) bool {
 // isGenerated reports whether text is one word with all the classes of characters that a
 // password generator mixes.
 func isGenerated(text string) bool {
-	mixedCase := text != strings.ToLower(text) && text != strings.ToUpper(text)
-	return len(text) >= 10 && len(text) <= 64 && mixedCase && !strings.ContainsAny(text, " \n") &&
+	return len(text) >= 10 && len(text) <= 64 && isMixedCase(text) && !strings.ContainsAny(text, " \n") &&
 		strings.ContainsAny(text, "0123456789") && strings.ContainsAny(text, "!#%&<>?^")
 }
 
@@ -183,34 +192,8 @@ func guessMarks(name string, v any, withURLs bool) any {
 		}
 		return marks
 	case string:
-		isNamed := len(v) >= guessMin && redact.Attribute.IsSecret(name) && !isReference(v) && !placeholder().MatchString(v)
+		isNamed := len(v) >= guessMin && redact.Attribute.IsSecret(name) && !isReference(v) && !placeholder().MatchString(v) && !isPublicKey(v)
 		return isNamed || withURLs && strings.Contains(v, "://") && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
 	}
 	return false
-}
-
-// Guess adds to c the texts in v that [GuessMarks] marks, and the URLs that have a password.
-func (c Collector) Guess(v any) {
-	found := Collector{}
-	found.Marked(v, guessMarks("", v, true))
-	c.addCredentials(found)
-}
-
-// Uncommon adds to c the texts in v that are not common. It is for a value that has lost its sensitive mark.
-func (c Collector) Uncommon(v any) {
-	found := Collector{}
-	found.All(v)
-	maps.DeleteFunc(found, func(text string, _ evidence) bool { return IsCommon(text) })
-	c.addCredentials(found)
-}
-
-// addCredentials adds secrets that the plan does not mark as sensitive. It classes them as credentials, except for
-// fragments, so that a copy of one is never dismissed as a coincidence.
-func (c Collector) addCredentials(found Collector) {
-	for text, class := range found.secrets() {
-		if class != fragment {
-			class = credential
-		}
-		c.addSecret(text, class)
-	}
 }

@@ -25,7 +25,7 @@ const (
 var (
 	// settingName matches a name whose value is not a credential.
 	settingName = lazy.Regexp(`(^|_)((db|host|user|bucket)?name|host|domain|fqdn|ip|cidr|port|user|email|arn|bucket|identifier|engine|driver|` +
-		`protocol|scheme|region|zone|namespace|image|version|type|(ssl)?mode|level|enabled|description)s?$`)
+		`protocol|scheme|region|zone|namespace|image|version|type|(ssl)?mode|level|enabled|description|existing_secret|ref)s?$`)
 	// locationName matches names such as "url". These are settings, unless the rest of the name suggests that knowing
 	// the location grants access.
 	locationName = lazy.Regexp(`(^|_)(url|uri|endpoint|address|addr)$`)
@@ -38,6 +38,8 @@ var (
 		`(^|_)(dsn|connection_string|creds?|login|args?|command|cmd|entrypoint)$|^(value|data|text|content|plaintext|)$`)
 	// storeName matches an object that may keep each credential under the name of its owner.
 	storeName = lazy.Regexp(`(^|_)(secrets?|credentials?|creds|logins|users|accounts|auth)$`)
+	// storedName matches the attributes in which a secret store keeps a whole secret.
+	storedName = lazy.Regexp(`^(value|data|data_json|payload|plaintext|raw|)$`)
 	// passwordName matches keys such as "password". An object with such a key is a single login, and its other members
 	// describe that login.
 	passwordName = lazy.Regexp(`^((db_|master_|admin_)?(password|passwd|pass|pwd)|private_key|client_secret|secret_access_key)$`)
@@ -81,7 +83,10 @@ const plainMax = 512
 
 // plainnessOf decides whether the text at this position is a harmless member of a secret document, such as a host.
 func (p position) plainnessOf(text string) plainness {
-	if p.class != member || len(text) > plainMax {
+	if p.class <= member && isPublicKey(text) {
+		return plainSetting
+	}
+	if p.class != member || len(text) > plainMax || strings.Contains(strings.TrimSpace(text), "\n") {
 		return notPlain
 	}
 	found := p.matchMember(text)
@@ -89,6 +94,17 @@ func (p position) plainnessOf(text string) plainness {
 		return notPlain
 	}
 	return found
+}
+
+// looksLikeCredential reports whether the name or the value of a member that is not plain gives a reason to hide it.
+// Other members are only unfamiliar, as most of the settings around a password are.
+func (p position) looksLikeCredential(text string) bool {
+	if p.grouped || p.inStore || namesCredential(p.label) || looksGenerated(text) {
+		return true
+	}
+	name := snakeCase(p.label)
+	isSuspect := redact.Member.IsSecret(name) || doubtfulName().MatchString(name)
+	return isSuspect && !isOrdinaryValue(text) && !strings.Contains(text, "\n")
 }
 
 func (p position) matchMember(text string) plainness {
@@ -103,6 +119,8 @@ func (p position) matchMember(text string) plainness {
 		return notPlain
 	case suspect: // the name suggests both a secret and a setting, as secret_name and auth_user do
 		return plainIf(isOrdinaryValue(text), plainSetting)
+	case identifierName().MatchString(name) && !p.inStore && identifier().MatchString(text):
+		return plainSetting
 	case identityName().MatchString(name):
 		return plainIf(uuid().MatchString(text) || isSettingValue(text), plainSetting)
 	case isSetting || isLocation:
@@ -130,6 +148,7 @@ var (
 	amazonName = lazy.Regexp(`^arn:aws[a-z-]*:[a-z0-9-]+:[a-z0-9-]*:(\d{12}|aws)?:[\w/:.*+=@-]+$`)
 	uuid       = lazy.Regexp(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 	version    = lazy.Regexp(`^v?\d{1,4}(\.\d{1,4}){1,2}$`)
+	quantity   = lazy.Regexp(`^\d{1,4}(m|ms|s|h|[KMGT]i?B?)$`) // a size or a duration
 	// location splits a host, a URL or an image that has no user and no query into its host and its path.
 	location = lazy.Regexp(`^((?:[a-z][a-z0-9+]*:){1,2}//)?([\w*.-]+)(?::\d{1,5})?(/[\w./-]*?(?::(?:latest|v?\d[\d.]{0,9}))?)?$`)
 	hostName = lazy.Regexp(`^(([\w*-]+\.)+(com|net|org|io|dev|cloud|aws|internal|local)|([a-z0-9*-]+\.){2,}[a-z]{2,12})\.?$`)
@@ -145,7 +164,7 @@ var (
 
 // isOrdinaryValue reports whether a value is no credential, whatever its name.
 func isOrdinaryValue(text string) bool {
-	if isAddress(text) || objectID().MatchString(text) || version().MatchString(text) {
+	if isAddress(text) || objectID().MatchString(text) || version().MatchString(text) || quantity().MatchString(text) {
 		return true
 	}
 	return (IsCommon(text) || shortName().MatchString(text)) && !passwordWord().MatchString(text)

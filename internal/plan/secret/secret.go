@@ -4,6 +4,7 @@ package secret
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -27,17 +28,21 @@ type Set struct {
 	forms   map[string]class
 	except  map[string]bool  // forms that are not found; see [Set.Except]
 	lengths map[string][]int // the lengths of the forms, by their first headLen bytes; longest first
+	heads   headFilter       // the keys of lengths
 	short   bool             // some forms are shorter than headLen
 	words   bool             // see [Set.WholeWords]
 	noParts bool             // see [Set.WithoutParts]
+	certain bool             // see [Set.WithoutGuesses]
 	marker  string
 	names   []string // names that contain a secret and stay readable; see [Set.Keeping]
 }
 
 // Index builds the search index for the collected secrets.
-func (c Collector) Index() Set {
+func (c Collector) Index() Set { return indexClasses(c.Narrow().secrets()) }
+
+func indexClasses(secrets iter.Seq2[string, class]) Set {
 	forms := map[string]class{}
-	for text, class := range c.secrets() {
+	for text, class := range secrets {
 		escaped := redact.Forms(text, redact.Escaped)
 		// Do not index the escaped forms of a common value: a form such as 0.0.0.0\/0 would not be recognised as
 		// common.
@@ -45,7 +50,7 @@ func (c Collector) Index() Set {
 			escaped = []string{text}
 		}
 		for _, form := range escaped {
-			forms[form] = max(forms[form], class)
+			forms[form] = forms[form].with(class)
 		}
 	}
 	if len(forms) == 0 {
@@ -60,7 +65,7 @@ func Union(sets []Set) Set {
 	var names []string
 	for _, s := range sets {
 		for form, class := range s.forms {
-			forms[form] = max(forms[form], class)
+			forms[form] = forms[form].with(class)
 		}
 		names = append(names, s.names...)
 	}
@@ -68,13 +73,14 @@ func Union(sets []Set) Set {
 }
 
 func indexForms(forms map[string]class) Set {
-	s := Set{forms: forms, lengths: map[string][]int{}}
+	s := Set{forms: forms, lengths: map[string][]int{}, heads: newHeadFilter(len(forms))}
 	for form := range s.forms {
 		if len(form) < headLen {
 			s.short = true
 			continue
 		}
 		head := form[:headLen]
+		s.heads.add(head)
 		if !slices.Contains(s.lengths[head], len(form)) {
 			s.lengths[head] = append(s.lengths[head], len(form))
 		}
@@ -116,6 +122,9 @@ func (s *Set) redactText(text string, public []string) string {
 	var b strings.Builder
 	done := 0 // the offset up to which text has been copied or redacted
 	for i := 0; i < len(text); i++ {
+		if !s.short && (i+headLen > len(text) || !s.heads.mayHave(text[i:])) {
+			continue
+		}
 		end := i + s.longestMatch(text, i)
 		if end == i || isCovered(text, i, end, public) || isCovered(text, i, end, s.names) {
 			continue
@@ -148,13 +157,19 @@ func (s *Set) occursIn(text string) bool {
 
 func (s *Set) hasForm(form string) bool {
 	class := s.forms[form]
-	return class != 0 && !s.except[form] && !(s.noParts && (class == fragment || class == member))
+	switch {
+	case class == 0 || s.except[form]:
+		return false
+	case class == guess:
+		return !s.certain
+	}
+	return !s.noParts || class != fragment && class != member
 }
 
 // longestMatch returns the length of the longest secret that begins at i, 0 for none.
 func (s *Set) longestMatch(text string, i int) int {
 	rest := text[i:]
-	if len(rest) >= headLen {
+	if len(rest) >= headLen && s.heads.mayHave(rest) {
 		for _, n := range s.lengths[rest[:headLen]] {
 			if n <= len(rest) && s.hasForm(rest[:n]) && !(s.words && isSyllable(text, i, i+n)) {
 				return n

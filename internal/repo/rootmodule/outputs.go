@@ -4,25 +4,38 @@ import (
 	"bytes"
 
 	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 var outputSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "output", LabelNames: []string{"name"}}}}
 
-// SensitiveOutputs returns the names of the outputs that the module in dir declares sensitive.
+// OutputSensitivity returns the outputs whose sensitivity the module in dir declares.
 // It skips the files that it cannot read, which the tool reports.
-func SensitiveOutputs(dir string) (names []string) {
-	for _, file := range loadFiles(dir, "tofu") { // load the files as OpenTofu does, to get both .tf and .tofu files
+func OutputSensitivity(dir string) secret.Declarations {
+	return SensitivityIn(loadFiles(dir, "tofu")) // load the files as OpenTofu does, to get both .tf and .tofu files
+}
+
+// SensitivityIn is [OutputSensitivity] for files that have been read.
+func SensitivityIn(files []tfconfig.File) (declared secret.Declarations) {
+	for _, file := range files {
 		if file.Err != nil || !bytes.Contains(file.Text, []byte("sensitive")) {
 			continue
 		}
 		blocks, _ := file.Blocks(outputSchema)
 		for _, block := range blocks {
-			if isTrue(attributesOf(block.Body)["sensitive"]) {
-				names = append(names, block.Labels[0])
+			switch value := constantValue(attributesOf(block.Body)["sensitive"], cty.Bool); {
+			case value.IsNull():
+			case value.True():
+				declared.Sensitive = append(declared.Sensitive, block.Labels[0])
+			default:
+				declared.Public = append(declared.Public, block.Labels[0])
 			}
 		}
 	}
-	return names
+	return declared
 }
 
 // DeclaredOutputs returns the names of the outputs of the module in dir, or nil if the module

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
 // withSecret returns the diff of a.plain's argument v in a plan that also has the change holder.
@@ -202,7 +203,7 @@ func TestSensitiveOutputOfAnotherState(t *testing.T) {
 	p := mustDecode(t, `"prior_state":{"values":{"root_module":{"resources":[{"address":"data.terraform_remote_state.up","mode":"data","type":"terraform_remote_state",
 		"values":{"outputs":{"hook":{"url":"hook-Zk39qL","port":5432},"id":"id-Zk39qL"}}}]}}},
 		"resource_changes":[{"address":"a.b","change":{"actions":["create"],"after":{"a":"hook-Zk39qL","b":5432,"c":"id-Zk39qL"}}}]`)
-	if got := renderItem(Items(p.WithSensitiveReads(func() []string { return []string{"hook"} }), nil, Options{})[0]); got != `+ a = (sensitive); + b = 5432; + c = "id-Zk39qL"` {
+	if got := renderItem(Items(p.WithOutside(plan.Outside{}, func() secret.Declarations { return secret.Declarations{Sensitive: []string{"hook"}} }), nil, Options{})[0]); got != `+ a = (sensitive); + b = 5432; + c = "id-Zk39qL"` {
 		t.Errorf("got %s", got)
 	}
 }

@@ -24,6 +24,7 @@ func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(
 		secrets = secrets.With(s.OfState(ctx))
 	}
 	s.found = s.found.With(secrets)
+	s.maskMarked()
 	s.RedactReport()
 	if secrets.Incomplete {
 		r.Report = r.Report.WithoutValues()
@@ -40,7 +41,7 @@ func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(
 	unread := disk.Exists(file) // a plan that fails before it reads any resource writes no plan file
 	if unread {
 		document, _ := show(ctx)
-		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {
+		if secrets, err := plan.ReadSecrets(document, s.Declare); err == nil {
 			s.found = s.found.With(secrets)
 			unread = false
 		}

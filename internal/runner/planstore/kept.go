@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -20,6 +21,8 @@ const PreviewName = "plan.judged.json"
 type KeptPlan struct {
 	Warrant []byte `json:"warrant"`
 	Plan    []byte `json:"plan"` // the plan's JSON, with secrets in clear text; nil for a stack that uses encryption
+
+	Outside plan.Outside `json:"outside,omitzero"` // the secrets that Plan does not mark, in clear text too
 
 	// A stack that uses encryption stores File, the tool's plan file, instead of the JSON.
 	// Mirror is the path of the copy of the root in which that plan was made.
@@ -47,7 +50,9 @@ func (s *Store) Kept() (kept KeptPlan, err error) {
 		return kept, disk.ReadError(path, err)
 	}
 	defer f.Close()
-	err = json.NewDecoder(io.LimitReader(f, evaluatedPlanMax)).Decode(&kept)
+	decoder := json.NewDecoder(io.LimitReader(f, evaluatedPlanMax))
+	decoder.UseNumber()
+	err = decoder.Decode(&kept)
 	if err != nil || len(kept.Plan)+len(kept.File) == 0 || len(kept.Warrant) == 0 {
 		// The decoder's error is dropped, because it may quote a secret.
 		return KeptPlan{}, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithAction(problem.Plan.Action())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
@@ -15,25 +16,36 @@ import (
 // sensitiveReadsMax limits the names of sensitive upstream outputs that a rollout stores for one stack.
 const sensitiveReadsMax = 200
 
-// addSensitiveReads records, for each selected stack, the names of its dependencies' sensitive outputs, because
-// terraform_remote_state does not keep them marked as sensitive.
+// addSensitiveReads records, for each selected stack, the names of the sensitive outputs of its present and former
+// dependencies, before and after the change. terraform_remote_state does not keep them marked as sensitive.
 func (r *selector) addSensitiveReads() {
-	byDirectory := map[string][]string{}
-	for _, m := range r.drafts {
-		var names []string
-		for _, upstream := range r.out.Upstream[m.Key] {
-			k, err := stack.ParseKey(upstream.Key)
-			if err != nil {
-				continue
-			}
-			if _, read := byDirectory[k.Path]; !read {
-				byDirectory[k.Path] = rootmodule.SensitiveOutputs(filepath.Join(r.HeadDir, k.Path))
-			}
-			names = append(names, byDirectory[k.Path]...)
+	byDirectory := map[string]secret.Declarations{}
+	declare := func(root, path string) secret.Declarations {
+		dir := filepath.Join(root, path)
+		if _, read := byDirectory[dir]; !read {
+			byDirectory[dir] = rootmodule.OutputSensitivity(dir)
 		}
-		names = slices.Compact(slices.Sorted(slices.Values(names)))
-		m.SensitiveReads = names[:min(len(names), sensitiveReadsMax)]
+		return byDirectory[dir]
 	}
+	for _, m := range r.drafts {
+		var declared secret.Declarations
+		for _, upstream := range r.out.Upstream[m.Key] {
+			if k, err := stack.ParseKey(upstream.Key); err == nil {
+				declared = declared.With(declare(r.HeadDir, k.Path))
+			}
+		}
+		own, _ := stack.ParseKey(m.Key)
+		for _, k := range r.former.Graph.Dependencies(own) {
+			declared.Sensitive = append(declared.Sensitive, declare(r.former.Config.Root, k.Path).Sensitive...)
+		}
+		m.SensitiveReads = limitReads(declared.Sensitive)
+		m.PublicReads = limitReads(declared.Public)
+	}
+}
+
+func limitReads(names []string) []string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return names[:min(len(names), sensitiveReadsMax)]
 }
 
 // addFormerInputs records, for each selected Terragrunt unit, the inputs that got a sensitive output in earlier

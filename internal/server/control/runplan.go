@@ -60,9 +60,11 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 			return nil, secrets, err
 		}
 	}
+	var declare plan.Declarer
 	if r.Rollout != nil {
-		p = p.WithSensitiveReads(func() []string { return r.Rollout.SensitiveReads })
+		declare = r.Rollout.DeclareOutputs
 	}
+	p = p.WithOutside(p.Supplement.Outside, declare)
 	p.Flags = r.Request.Flags()
 	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message
 	inputs, err := c.runInputs(ctx, r)

@@ -25,19 +25,14 @@ func Read(data []byte) (*Contents, error) {
 	if c.objects, err = decodeObjects(data, found); err != nil {
 		return nil, err
 	}
-	var doc struct {
-		Outputs map[string]struct {
-			Value     any
-			Sensitive bool
-		}
-	}
+	var doc struct{ Outputs map[string]output }
 	if err := unmarshalExact(data, &doc); err != nil {
 		return nil, err
 	}
 	for name, o := range doc.Outputs {
 		c.outputs[name] = o.Value
 		if o.Sensitive {
-			c.outputs[name] = sensitive{o.Value}
+			c.outputs[name] = sensitive{Value: o.Value}
 		}
 	}
 	c.found, c.secrets = found, found.Index()

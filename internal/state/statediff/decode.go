@@ -18,18 +18,23 @@ import (
 type object map[string]any
 
 // A sensitive value is one leaf, so that its keys and length stay hidden too.
-type sensitive struct{ Value any }
+type sensitive struct {
+	Value any
+	name  string // the attribute that holds the value
+}
 
 // A step's value is an attribute name, or an index as {"value": ..., "type": ...}.
 type step struct{ Value any }
 
 type document struct {
-	Version int
-	Outputs map[string]struct {
-		Value     any
-		Sensitive bool
-	}
+	Version   int
+	Outputs   map[string]output
 	Resources []resource
+}
+
+type output struct {
+	Value     any
+	Sensitive bool
 }
 
 type resource struct {
@@ -57,10 +62,20 @@ func unmarshalExact(data []byte, into any) error {
 }
 
 func decodeDocument(data []byte) (doc document, err error) {
-	if unmarshalExact(data, &doc) != nil || doc.Version != 4 {
-		return doc, problem.New(api.Invalid, "cannot compare state that is not in format version 4").WithHint("download both versions")
+	err = decodeVersioned(data, &doc, &doc.Version)
+	return doc, err
+}
+
+// decodeVersioned decodes a state into doc, whose field version must then be 4.
+func decodeVersioned(data []byte, doc any, version *int) error {
+	if unmarshalExact(data, doc) != nil || *version != 4 {
+		return errFormat()
 	}
-	return doc, nil
+	return nil
+}
+
+func errFormat() error {
+	return problem.New(api.Invalid, "cannot compare state that is not in format version 4").WithHint("download both versions")
 }
 
 // decodeObjects returns a state's objects by address, and adds its secrets to found.
@@ -143,7 +158,7 @@ func markSensitive(name string, v any, path []step, found secret.Collector) any 
 		}
 	}
 	found.MarkedAs(name, v, true)
-	return sensitive{v}
+	return sensitive{Value: v, name: name}
 }
 
 // unwrapDynamic unwraps {"value": ..., "type": ...}, the encoding of a dynamically typed value.

@@ -27,6 +27,10 @@ func Encoded(text, marker string, isSecret func(string) bool) string {
 		}
 	}
 
+	if len(found) == 0 {
+		return text
+	}
+
 	// The words of two encodings can overlap.
 	slices.SortFunc(found, slices.Compare)
 	var masked strings.Builder
@@ -52,10 +56,19 @@ func escapedWords(text string) [][]int {
 // wordsOf returns a function that finds the ranges of text that use only the characters of an alphabet, including any "="
 // padding. It skips ranges below the length shortest. A regular expression would be too slow for large plans.
 func wordsOf(alphabet string, shortest int) func(string) [][]int {
+	var isLetter [256]bool
+	for i := range len(alphabet) {
+		isLetter[alphabet[i]] = true
+	}
 	return func(text string) (words [][]int) {
 		for from := 0; from+shortest <= len(text); {
+			// A word that is long enough covers this byte, or starts after it.
+			if last := from + shortest - 1; !isLetter[text[last]] {
+				from = last + 1
+				continue
+			}
 			to := from
-			for to < len(text) && strings.IndexByte(alphabet, text[to]) >= 0 {
+			for to < len(text) && isLetter[text[to]] {
 				to++
 			}
 			if to-from >= shortest {
@@ -69,7 +82,7 @@ func wordsOf(alphabet string, shortest int) func(string) [][]int {
 
 // wrappedWords returns the ranges of base64 text that continues over several lines.
 func wrappedWords(text string) (blocks [][]int) {
-	if !strings.Contains(text, "\n") || wordsOf(alphanumeric+"+/", wrapWidths[0])(text) == nil {
+	if len(text) <= wrapWidths[0] || !strings.Contains(strings.TrimSuffix(text, "\n"), "\n") || wordsOf(alphanumeric+"+/", wrapWidths[0])(text) == nil {
 		return nil
 	}
 	start, next := 0, -1

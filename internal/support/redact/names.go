@@ -39,13 +39,13 @@ var secretNames = [...]func() *regexp.Regexp{
 	Line:         lazy.Regexp(`(?i)pass|pwd|secret|token|key|auth|login|credential`),
 }
 
-// attributeStems are words of which every secret [Attribute] name contains at least one. Checking them first rules out most of
+// attributeStems are words of which every secret [Attribute] or [StateAttribute] name contains at least one. Checking them first rules out most of
 // a large plan's names, for which the full pattern would be slow.
-var attributeStems = []string{"pw", "pass", "dsn", "auth", "secret", "token", "credential", "kubeconfig", "key", "string"}
+var attributeStems = []string{"pw", "pass", "dsn", "auth", "secret", "token", "credential", "kube", "key", "string"}
 
 // IsSecret reports whether a name of this kind suggests that its value is a secret.
 func (n Name) IsSecret(name string) bool {
 	lower := strings.ToLower(name)
 	hasStem := func(stem string) bool { return strings.Contains(lower, stem) }
-	return (n != Attribute || slices.ContainsFunc(attributeStems, hasStem)) && secretNames[n]().MatchString(name)
+	return (n != Attribute && n != StateAttribute || slices.ContainsFunc(attributeStems, hasStem)) && secretNames[n]().MatchString(name)
 }

@@ -19,6 +19,14 @@ const secretMin = 4
 type Set struct {
 	tree tree
 	mask string // the text that replaces a secret; "" if every candidate could itself form part of a secret
+
+	newLineMask func() func(line string) string // see [Set.WithLines]; may be nil
+}
+
+// WithLines returns a set that also passes each line through a mask, which newMask returns for each stream. It is for
+// secrets that are too many to search for in every form.
+func (s *Set) WithLines(newMask func() func(line string) string) *Set {
+	return &Set{tree: s.tree, mask: s.mask, newLineMask: newMask}
 }
 
 // New returns the set of these secrets. It ignores true, false, null and secrets of fewer than four
@@ -84,7 +92,7 @@ func (s *Set) Text(text string) string {
 }
 
 // Empty reports whether the set has no secrets. A nil set is empty.
-func (s *Set) Empty() bool { return s == nil || len(s.tree.nodes) == 1 }
+func (s *Set) Empty() bool { return s == nil || len(s.tree.nodes) == 1 && s.newLineMask == nil }
 
 // secretParts returns the strings to redact for a secret: the whole secret, and each of its lines. The tools indent and frame
 // multi-line values, so the whole secret may not appear in one piece.

@@ -13,12 +13,13 @@ const pieceMax = 32 << 10
 type Writer struct {
 	set    *Set
 	to     io.Writer
-	at     int32  // the tree node of the longest prefix of a secret with which the stream ends so far
-	held   []byte // bytes that may still become part of a secret
-	found  []span // the ranges of the secrets in held, in order; they do not overlap
-	out    []byte // output buffer, reused
-	closed error  // the error that further writes return
-	silent bool   // a secret was found for which no mask is safe, so nothing more is written
+	lines  *lineWriter // the same as to, if the set masks lines
+	at     int32       // the tree node of the longest prefix of a secret with which the stream ends so far
+	held   []byte      // bytes that may still become part of a secret
+	found  []span      // the ranges of the secrets in held, in order; they do not overlap
+	out    []byte      // output buffer, reused
+	closed error       // the error that further writes return
+	silent bool        // a secret was found for which no mask is safe, so nothing more is written
 }
 
 // A span is the range of one secret, or of several overlapping secrets, in a Writer's held bytes. If a span starts at a
@@ -26,7 +27,13 @@ type Writer struct {
 type span struct{ from, to int }
 
 // Writer returns a writer to w. Close must be called to flush held bytes.
-func (s *Set) Writer(w io.Writer) *Writer { return &Writer{set: s, to: w} }
+func (s *Set) Writer(w io.Writer) *Writer {
+	if s.newLineMask == nil {
+		return &Writer{set: s, to: w}
+	}
+	lines := &lineWriter{to: w, mask: s.newLineMask()}
+	return &Writer{set: s, to: lines, lines: lines}
+}
 
 // Write consumes p, and forwards all bytes that can no longer become part of a secret. Errors come from the underlying
 // writer and are permanent.
@@ -53,6 +60,9 @@ func (w *Writer) Close() error {
 	if err == nil {
 		err = w.releaseBytes(len(w.held))
 	}
+	if err == nil && w.lines != nil {
+		err = w.lines.releaseBytes(len(w.lines.held))
+	}
 	w.closed = io.ErrClosedPipe
 	return err
 }
@@ -61,6 +71,9 @@ func (w *Writer) Close() error {
 func (w *Writer) searchChunk(piece []byte) {
 	start := len(w.held)
 	w.held = append(w.held, piece...)
+	if len(w.set.tree.nodes) == 1 {
+		return
+	}
 	for i, letter := range piece {
 		w.at = w.set.tree.nextNode(w.at, letter)
 		if n := int(w.set.tree.nodes[w.at].match); n > 0 {

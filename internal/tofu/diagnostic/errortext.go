@@ -29,6 +29,29 @@ var (
 // StartsError reports whether a line of the tool's output, or the start of one, is the heading of an error.
 func StartsError(line string) bool { return errorLine().MatchString(ansi.Strip(line)) }
 
+// valuesLine matches the first line of a diagnostic, and the indented lines in which the tools print every value of a plan.
+var valuesLine = lazy.Regexp(`^([ ╷│]|Error: |Warning: )`)
+
+// MayShowValues reports whether a line of the output of a plan starts a part that can quote values.
+func MayShowValues(line string) bool { return valuesLine().MatchString(ansi.Strip(line)) }
+
+// printedState matches the line of a state that has the tool's version, whether the state is indented or not.
+var printedState = lazy.Regexp(`^(\{"version":\d+,|  )"terraform_version":`)
+
+// ExceptPrintedState returns a mask for the lines of one stream that leaves a state intact. A tool that can save its
+// state nowhere prints it, and that is then the only copy.
+func ExceptPrintedState(mask func(string) string) func(string) string {
+	inState := false
+	return func(line string) string {
+		startsState := strings.Contains(line, `"terraform_version":`) && printedState().MatchString(ansi.Strip(line))
+		if !inState && !startsState {
+			return mask(line)
+		}
+		inState = strings.HasPrefix(ansi.Strip(line), " ")
+		return line
+	}
+}
+
 // IsUnsavedState reports whether the tool failed to write the state to its backend.
 func IsUnsavedState(d api.Diagnostic) bool { return unsavedState().MatchString(d.Summary) }
 

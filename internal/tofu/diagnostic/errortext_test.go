@@ -2,6 +2,7 @@ package diagnostic
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/api"
@@ -33,6 +34,23 @@ func TestLogWithoutErrorText(t *testing.T) {
 	} {
 		if got := LogWithoutErrorText(log, UnreadState); got != want {
 			t.Errorf("%q became %q, want %q", log, got, want)
+		}
+	}
+}
+
+func TestExceptPrintedState(t *testing.T) {
+	t.Parallel()
+	for name, state := range map[string]string{
+		"OpenTofu":  `{"version":4,"terraform_version":"1.12.6","outputs":{"a":{"value":"secret"}}}` + "\n",
+		"Terraform": "{\n  \"version\": 4,\n  \"terraform_version\": \"1.15.5\",\n  \"outputs\": {\n    \"a\": \"secret\"\n  }\n}\n",
+	} {
+		mask := ExceptPrintedState(strings.NewReplacer("secret", "(sensitive)").Replace)
+		var got strings.Builder
+		for line := range strings.Lines("a secret\n" + state + "  a secret\n") {
+			got.WriteString(mask(line))
+		}
+		if want := "a (sensitive)\n" + state + "  a (sensitive)\n"; got.String() != want {
+			t.Errorf("%s: got %q, want %q", name, got.String(), want)
 		}
 	}
 }

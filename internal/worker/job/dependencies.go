@@ -19,10 +19,11 @@ const (
 	providersFile = dataDir + "/assize-providers.json"
 	stateFile     = dataDir + "/assize-state.json"    // the state's digest, if the server does not store the state
 	planKeyFile   = dataDir + "/assize-plan-key.json" // the passphrase of an encrypted plan
+	outsideFile   = dataDir + "/assize-outside.json"  // a [plan.Outside]
 )
 
 func (w *workspace) removeRecords() {
-	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile} {
+	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, outsideFile, sourceFile, inputsFile} {
 		_ = w.module.Remove(name) // ignore the error, because most runs have only some of these files
 	}
 }
@@ -45,6 +46,11 @@ func (ph *planPhase) saveDependencies() error {
 	if err := ph.writeJSON(providersFile, providers); err != nil {
 		return err
 	}
+	if outside := ph.stack.Secrets.Outside(); len(outside.Readings)+len(outside.PublicVariables) > 0 {
+		if err := ph.writeJSON(outsideFile, outside); err != nil {
+			return err
+		}
+	}
 	if err := ph.normaliseInit(); err != nil {
 		return err
 	}
@@ -59,7 +65,7 @@ func (ph *planPhase) saveDependencies() error {
 	if _, err := ph.module.Lstat(lockFile); err == nil {
 		names = append(names, lockFile)
 	}
-	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile, modulesDir} {
+	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, outsideFile, sourceFile, inputsFile, modulesDir} {
 		err := fs.WalkDir(ph.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err

@@ -52,7 +52,6 @@ type job struct {
 	// [job.addSecrets] builds the log's mask from the secrets in the next three fields and from the run's inputs.
 	redacted        []string       // the secrets that the attempt has created or received
 	declaredSecrets secret.Catalog // the values of the configuration's sensitive variables
-	storedSecrets   secret.Catalog // the values that the state marks as sensitive
 
 	granted bool // the server has granted the apply
 	result  attempt.Result
@@ -135,12 +134,13 @@ func (j *job) addSecrets(extra []string) {
 	}
 
 	j.redacted = append(j.redacted, extra...)
-	secrets := j.Inputs.Secrets().With(j.declaredSecrets).With(j.storedSecrets)
+	secrets := j.Inputs.Secrets().With(j.declaredSecrets)
 	if j.stack.Work.ToolDir() != "" && len(secrets.Texts())+len(j.redacted) > 0 {
 		configuration := rootmodule.ReadClearText(j.stack.Work.ToolDir(), j.Tool.Name)
 		secrets = secrets.ExceptLiterals(configuration.Literals).Keeping(configuration.Names)
 	}
 	j.secrets = secrets.With(secret.Given(j.redacted...)).With(secret.Given(j.boot.Token, j.server.token, j.server.toolToken)).ForLog()
+	j.secrets = j.stack.Secrets.Extend(j.secrets)
 
 	var to io.Writer = j.spool
 	if j.host != nil {

@@ -64,7 +64,6 @@ func (ph *planPhase) Bind(context.Context) (_ api.State, err error) {
 func (ph *planPhase) OpenStage(ctx context.Context) (runner.Stage, error) {
 	ph.result.Flags = &ph.flags
 	stage := runner.Stage{Session: ph.stack.Session(), File: ph.planFile(), Args: ph.lockArguments(), Close: ph.explainPlanFailure, Show: ph.showPlan}
-	stage.MasksStagedState = len(ph.pending) == 0
 	if ph.Request.GenerateConfig {
 		stage.Args = append(stage.Args, "-generate-config-out="+generatedConfig)
 	}
@@ -111,10 +110,23 @@ func (ph *planPhase) Inspect(ctx context.Context, made runner.PlanOutcome) (_ []
 			return nil, fmt.Errorf("cannot decrypt the plan: %w", err)
 		}
 	}
+	ph.noteSecrets(ctx)
 	if err := ph.checkDirectoryName(ctx); err != nil {
 		return nil, err
 	}
 	return ph.decrypted, ph.checkApplicable(ctx)
+}
+
+// noteSecrets renders the plan if its text waits for the log. Only the plan's JSON has the marks of the providers' schemas.
+func (ph *planPhase) noteSecrets(ctx context.Context) {
+	secrets := ph.stack.Secrets
+	if !secrets.HoldsText() {
+		return
+	}
+	secrets.RecallState(ctx, ph.planFile())
+	if p, err := ph.decodePlan(ctx); err == nil { // the render phase reports a plan that cannot be decoded
+		secrets.NotePlan(secrets.Complete(p), ph.sensitive)
+	}
 }
 
 func (ph *planPhase) Warn(summary, detail string) { ph.reportWarning(summary, detail) }

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/binding"
+	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/worker/attempt/archive"
@@ -24,12 +25,14 @@ import (
 type renderPhase struct {
 	*workspace
 	session tofu.Session // the stack's session, with the schemas and variables that the plan file needs
+	outside plan.Outside
 }
 
 func (ph *renderPhase) execute(ctx context.Context) error {
 	var providers []provider
 	err := ph.prepareWorkspace(func() (err error) {
-		providers, err = ph.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile || name == sensitiveFile }, nil)
+		records := []string{providersFile, planKeyFile, sensitiveFile, outsideFile}
+		providers, err = ph.restorePlan(func(name string) bool { return slices.Contains(records, name) }, map[string]any{outsideFile: &ph.outside})
 		return err
 	})
 	if err != nil {
@@ -75,6 +78,7 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
 	sources = preview.NativeSources(sources)
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}
+	facts.Outside = ph.findOutside(p)
 	isCompared := ph.Request.Source == run.FromRollout
 	hasDrift := supplement.DriftNeedsFacts(p)
 	if hasDrift {
@@ -87,10 +91,23 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}
-	if len(facts.Blocks)+len(facts.ReadOnly)+len(facts.Ignored) > 0 || facts.Hidden != nil {
+	hasOutside := len(facts.Outside.Readings)+len(facts.Outside.PublicVariables) > 0
+	if len(facts.Blocks)+len(facts.ReadOnly)+len(facts.Ignored) > 0 || facts.Hidden != nil || hasOutside {
 		text, _ := json.Marshal(facts) // strings always encode
 		_ = ph.uploadFile(run.FileSupplement, text)
 	}
+}
+
+// findOutside returns what the server needs to mask the secrets that the plan does not mark.
+func (ph *renderPhase) findOutside(p *plan.Plan) plan.Outside {
+	outside := ph.outside
+	// The plan phase reads the state only for a repository's stack.
+	if len(outside.Readings) == 0 {
+		state, _ := tofu.ReadPreviousState(ph.planFile()) // the tool has just read the file
+		found, _ := statediff.ReadSecrets(state)
+		outside.Readings = found.Readings
+	}
+	return p.WithOutside(outside, nil).Supplement.Outside
 }
 
 // supplySchemas gives the tool the schemas that it needs to show a plan: the schemas that the server stores,

@@ -61,7 +61,7 @@ func (w *stackWorkspace) openRepository() error {
 	opened.Work.MoveTo(w.tree.Name())
 	opened.Work.Revision = &workdir.Revision{Commit: w.Request.Commit, Branch: w.Repository.Branch}
 	w.useStack(opened)
-	w.stack.Secrets.SensitiveReads = func() []string { return w.Repository.SensitiveReads }
+	w.stack.Secrets.Declare = w.Repository.DeclareOutputs
 	w.stack.UnitDetails.SetFormerInputs(w.Repository.FormerInputs)
 	w.keepPublicRoots()
 	w.addSecrets(opened.Secrets.Given().Texts())

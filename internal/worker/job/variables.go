@@ -15,11 +15,9 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/variables"
-	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -93,31 +91,16 @@ func (ph *applyPhase) configureApply(document []byte) error {
 // addStackSecrets adds the stack's own secrets to the log's mask, including sensitive variables whose values come from
 // files or defaults. The tool quotes such values in some errors, and every reader of the run sees the log.
 func (w *stackWorkspace) addStackSecrets() {
+	w.stack.Secrets.Literals = func() []string { return rootmodule.ReadClearText(w.stack.Work.ToolDir(), w.Tool.Name).Literals }
 	w.declaredSecrets = w.stack.Secrets.SensitiveVariables()
 	w.addSecrets(w.stack.Secrets.Given().Texts())
 }
 
-// stateSecretsMax limits the total size of a state's secrets that are masked, because the log is
-// searched for each secret in every encoding.
-const stateSecretsMax = 32 << 10
-
-// addStateSecrets masks the values that a state marks as sensitive, because the tool prints copies of
+// addStateSecrets masks the values that a state marks as sensitive, because the tool and Terragrunt print copies of
 // them that have lost the mark.
 func (w *stackWorkspace) addStateSecrets(state []byte) {
-	// Ignore the error, because the state's format may be unknown. Such a state adds no secrets to the log's mask.
-	contents, _ := statediff.Read(state)
-	texts, size := contents.Secrets().Texts(), 0
-	slices.SortStableFunc(texts, func(a, b string) int { return len(a) - len(b) })
-	for i, text := range texts {
-		if size += len(text); size > stateSecretsMax {
-			texts = texts[:i]
-			break
-		}
-	}
-	if len(texts) > 0 {
-		w.storedSecrets = secret.Given(texts...)
-		w.addSecrets(nil)
-	}
+	w.stack.Secrets.NoteState(state)
+	w.addSecrets(nil)
 }
 
 // configureShow gives Terraform the const variables that it needs to load the plan's

@@ -1,0 +1,63 @@
+package plan_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/compare"
+	"github.com/assize-iac/assize/internal/plan/secret"
+)
+
+const generatedValue = "Qm7xK2pLw9ZrT4vB8n"
+
+func decodeUpdate(t *testing.T, before, after string) *plan.Plan {
+	t.Helper()
+	p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.12.6","planned_values":{},"variables":{"v":{"value":"` + generatedValue + `"}},
+		"resource_changes":[{"address":"a.b","mode":"managed","type":"a","name":"b","change":{"actions":["update"],"before":` + before + `,"after":` + after + `}}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func TestGuessAffectsOnlyDisplay(t *testing.T) {
+	t.Parallel()
+	p := decodeUpdate(t, `{"password":"old"}`, `{"password":"`+generatedValue+`"}`)
+	if shown := string(p.MaskedJSON(plan.Labels{})); strings.Contains(shown, generatedValue) {
+		t.Errorf("the masked plan is %s", shown)
+	}
+	if paths := p.Document(plan.Labels{}).Changes[0].Sensitive; len(paths) > 0 {
+		t.Errorf("policies see %q as sensitive", paths)
+	}
+	if edits := compare.ListEdits(p, &p.Changes[0]); len(edits) != 1 || edits[0].Sensitive {
+		t.Errorf("approval rules see %+v", edits)
+	}
+	if p.WithOutside(plan.Outside{PublicVariables: []string{"v"}}, nil).HasSecret(generatedValue) {
+		t.Error("sensitive = false does not spare the value")
+	}
+}
+
+// A server and a later command get the readings as JSON, and may no longer know the dependency.
+func TestStoredReadingsStayMasked(t *testing.T) {
+	t.Parallel()
+	p := decodeUpdate(t, `{"input":"login: correct-horse"}`, `{"input":"none"}`)
+	read := plan.Outside{Readings: []secret.Reading{{Name: "login", Value: "correct-horse", Output: true}}}
+	if p.WithOutside(read, nil).HasSecret("correct-horse") {
+		t.Error("an ordinary output is masked")
+	}
+
+	declared := p.WithOutside(read, func() secret.Declarations { return secret.Declarations{Sensitive: []string{"login"}} })
+	text, err := json.Marshal(declared.Supplement)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stored plan.Supplement
+	if err := json.Unmarshal(text, &stored); err != nil {
+		t.Fatal(err)
+	}
+	if got := p.WithOutside(stored.Outside, nil).Redact("login: correct-horse"); got != "login: (sensitive)" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,133 @@
+package secret
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan/planjson"
+)
+
+// A Reading is a value that a stack has read from elsewhere: an output of another state, or a sensitive attribute of a
+// data source. A plan has only the new readings, but the objects that it changes can hold the former ones.
+type Reading struct {
+	Name      string `json:"name"`
+	Value     any    `json:"value"`
+	Output    bool   `json:"output,omitempty"`    // the value is an output of another state
+	Sensitive bool   `json:"sensitive,omitempty"` // false for an output whose declaration has to be looked up
+}
+
+// Declarations has the names of the outputs that a stack's present and former dependencies declare as sensitive or not.
+// OpenTofu and Terraform drop that fact when terraform_remote_state reads an output.
+type Declarations struct {
+	Sensitive []string
+	Public    []string // declared with sensitive = false
+}
+
+// With returns the declarations of both.
+func (d Declarations) With(other Declarations) Declarations {
+	return Declarations{Sensitive: slices.Concat(d.Sensitive, other.Sensitive), Public: slices.Concat(d.Public, other.Public)}
+}
+
+// HasOutput reports whether one of the readings is an output.
+func HasOutput(readings []Reading) bool {
+	return slices.ContainsFunc(readings, func(r Reading) bool { return r.Output })
+}
+
+// OutputNames returns the names of the outputs among readings. It never returns nil.
+func OutputNames(readings []Reading) map[string]bool {
+	names := map[string]bool{}
+	for _, r := range readings {
+		if r.Output {
+			names[r.Name] = true
+		}
+	}
+	return names
+}
+
+// PublicValues returns the values of the outputs among readings that are declared with sensitive = false.
+func PublicValues(readings []Reading, declared Declarations) (values []any) {
+	for _, r := range readings {
+		if r.Output && slices.Contains(declared.Public, r.Name) && !slices.Contains(declared.Sensitive, r.Name) {
+			values = append(values, r.Value)
+		}
+	}
+	return values
+}
+
+// CollectReadings returns the secrets among readings. present has the names of the outputs that the stack reads now, or
+// is nil if they are not known yet.
+func CollectReadings(readings []Reading, declared Declarations, present map[string]bool) Collector {
+	found := Collector{}
+	for _, r := range readings {
+		switch {
+		case !r.Output:
+			found.MarkedAs(r.Name, r.Value, true)
+		case r.Sensitive || slices.Contains(declared.Sensitive, r.Name):
+			found.Uncommon(r.Value)
+		case slices.Contains(declared.Public, r.Name):
+		default:
+			found.addUndeclared(r, present != nil && !present[r.Name])
+		}
+	}
+	return found
+}
+
+// Uncommon adds the texts in v that are not common. It is for a value that has lost its sensitive mark.
+func (c Collector) Uncommon(v any) {
+	found := Collector{}
+	found.All(v)
+	maps.DeleteFunc(found, func(text string, _ evidence) bool { return IsCommon(text) })
+	c.addCredentials(found)
+}
+
+// addUndeclared adds the credentials in an output that is not known to be sensitive. If the output is gone, its
+// declaration may be gone too, so its generated values count under any name but that of an ID.
+func (c Collector) addUndeclared(r Reading, gone bool) {
+	named := map[string]any{r.Name: r.Value}
+	c.Named(named)
+
+	guesser := NewGuesser()
+	guesser.Search(r.Name, r.Value)
+	if gone {
+		members := Collector{}
+		members.collectAll(position{class: scalar, embedded: true, derived: true}, named)
+		for text, found := range members {
+			if found.class == credential && !IsCommon(text) || found.class != 0 && looksGenerated(text) {
+				guesser.add(text)
+			}
+		}
+	}
+	c.Merge(guesser.Found)
+}
+
+// Named adds the texts in v that are named like a credential, and the URLs that have a password. It is for a value that
+// may have lost its sensitive mark.
+func (c Collector) Named(v any) {
+	found := Collector{}
+	found.Marked(v, guessMarks("", v, true))
+	c.addCredentials(found)
+}
+
+// addCredentials adds secrets that the plan does not mark as sensitive. It classes them as credentials, except for
+// fragments, so that a copy of one is never dismissed as a coincidence.
+func (c Collector) addCredentials(found Collector) {
+	for text, class := range found.secrets() {
+		if class != fragment {
+			class = credential
+		}
+		c.add(text, evidence{class: class, direct: class == credential})
+	}
+}
+
+// WithoutGuessesOf returns the secrets without the guesses that are part of one of the public values.
+func (c Collector) WithoutGuessesOf(public []any) Collector {
+	if len(public) == 0 {
+		return c
+	}
+	rest := maps.Clone(c)
+	maps.DeleteFunc(rest, func(text string, found evidence) bool {
+		return found.resolve() == guess && planjson.AnyText(public, func(value string) bool { return strings.Contains(value, text) })
+	})
+	return rest
+}

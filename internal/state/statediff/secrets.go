@@ -1,0 +1,100 @@
+package statediff
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/support/redact"
+)
+
+// Secrets holds what masking needs of a state.
+type Secrets struct {
+	Marked   secret.Collector
+	Readings []secret.Reading // the results of the data sources that may be secret
+	Names    []string         // the resources' types and names, which stay readable
+
+	isSecretName map[string]bool
+}
+
+// ReadSecrets is much faster than [Read], because it skips the instances that can have no secret. Empty data is a state
+// without contents.
+func ReadSecrets(data []byte) (Secrets, error) {
+	found := Secrets{Marked: secret.Collector{}, isSecretName: map[string]bool{}}
+	if len(data) == 0 {
+		return found, nil
+	}
+	var doc struct {
+		Version   int
+		Outputs   map[string]output
+		Resources []struct {
+			Mode, Type, Name string
+			Instances        []json.RawMessage
+		}
+	}
+	if err := decodeVersioned(data, &doc, &doc.Version); err != nil {
+		return found, err
+	}
+
+	for name, o := range doc.Outputs {
+		found.Marked.MarkedAs(name, o.Value, o.Sensitive)
+	}
+	for _, r := range doc.Resources {
+		found.Names = append(found.Names, r.Type+"."+r.Name)
+		for _, raw := range r.Instances {
+			if err := found.addInstance(resource{Mode: r.Mode, Type: r.Type}, raw); err != nil {
+				return found, err
+			}
+		}
+	}
+	return found, nil
+}
+
+// hasSecretName reports whether the JSON of an instance has a text under a name that older tools leave unmarked.
+// Decoding every instance of a large state would be slow.
+func (s *Secrets) hasSecretName(raw []byte) bool {
+	for {
+		end := bytes.Index(raw, []byte(`":`))
+		if end < 0 {
+			return false
+		}
+		name := raw[bytes.LastIndexByte(raw[:end], '"')+1 : end]
+		isSecret, known := s.isSecretName[string(name)]
+		if !known {
+			isSecret = redact.StateAttribute.IsSecret(string(name))
+			s.isSecretName[string(name)] = isSecret
+		}
+		if isSecret {
+			return true
+		}
+		raw = raw[end+1:]
+	}
+}
+
+func (s *Secrets) addInstance(r resource, raw []byte) error {
+	isRead := r.Mode == "data" && r.Type == "terraform_remote_state"
+	isMarked := bytes.Contains(raw, []byte(`"get_attr"`)) || r.Type == "random_password"
+	if !isRead && !isMarked && !s.hasSecretName(raw) {
+		return nil
+	}
+	var i instance
+	if unmarshalExact(raw, &i) != nil {
+		return errFormat()
+	}
+
+	attributes, _ := i.Attributes.(map[string]any)
+	if isRead {
+		outputs, _ := unwrapDynamic(attributes["outputs"]).(map[string]any)
+		for name, value := range outputs {
+			s.Readings = append(s.Readings, secret.Reading{Name: name, Value: value, Output: true})
+		}
+		return nil
+	}
+	_, isPlain := secret.PlainParameter(r.Type, i.Attributes)
+	for _, value := range r.flattenInstance(i, s.Marked) {
+		if marked, isMarked := value.(sensitive); isMarked && r.Mode == "data" && !isPlain {
+			s.Readings = append(s.Readings, secret.Reading{Name: marked.name, Value: marked.Value, Sensitive: true})
+		}
+	}
+	return nil
+}
