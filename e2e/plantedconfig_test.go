@@ -1,0 +1,202 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// This file generates the repository of [TestPlantedSecrets]. The stack app has one cell for each source and format:
+// a document with its own secret, a resource that holds the document, and one that has an unmarked copy of the secret.
+
+var plantedSources = []string{"variable", "generated", "upstream", "data"}
+
+// plantedFormats are HCL templates with the secret and a host, which is harmless.
+var plantedFormats = []struct{ name, template string }{
+	{name: "bare", template: "SECRET"},
+	{name: "json", template: `{"host":"HOST","salt":"SECRET"}`},
+	{name: "yaml", template: "directory:\n  host: HOST\n  bindPW: SECRET\n"},
+	{name: "env", template: "# settings\nDB_HOST=HOST\nexport APP_KEY=\"SECRET\"\n"},
+	{name: "url", template: "postgres://app:SECRET@HOST/app"},
+	{name: "pem", template: "-----BEGIN PRIVATE KEY-----\nSECRET\n-----END PRIVATE KEY-----\n"},
+	{name: "base64", template: "SECRET"},
+}
+
+// plantedLength is that of a line of a PEM block. The other secrets are shorter, and have only lower-case letters, so
+// that nothing but their source reveals them.
+const (
+	plantedLength    = 24
+	plantedPEMLength = 64
+)
+
+type cell struct{ source, format, template string }
+
+func plantedCells() (cells []cell) {
+	for _, source := range plantedSources {
+		for _, format := range plantedFormats {
+			cells = append(cells, cell{source: source, format: format.name, template: format.template})
+		}
+	}
+	return cells
+}
+
+func (c cell) name() string { return c.source + "_" + c.format }
+
+func (c cell) host() string { return c.source + "-" + c.format + ".example.com" }
+
+func (c cell) tag(release int) string { return fmt.Sprintf("%s-%s-r%d", c.source, c.format, release) }
+
+func (c cell) length() int {
+	if c.format == "pem" {
+		return plantedPEMLength
+	}
+	return plantedLength
+}
+
+// fixedSecret returns the secret of a cell whose source is a file.
+func (c cell) fixedSecret(generation int) string {
+	var letters []byte
+	for i := range c.length() {
+		sum := sha256.Sum256(fmt.Append(nil, c.name(), generation, i))
+		letters = append(letters, 'a'+sum[0]%26)
+	}
+	return string(letters)
+}
+
+func (c cell) fixedDocument(generation int) string {
+	text := strings.NewReplacer("HOST\"", c.host()+"\"", "HOST\n", c.host()+"\n", "HOST/", c.host()+"/", "SECRET", c.fixedSecret(generation)).Replace(c.template)
+	if c.format == "base64" {
+		return base64.StdEncoding.EncodeToString([]byte(text))
+	}
+	return text
+}
+
+// generator returns a random_password, and the expression that makes the cell's document from it.
+func (c cell) generator(generation int) (block, document string) {
+	block = fmt.Sprintf(`resource "random_password" %q {
+  length  = %d
+  special = false
+  upper   = false
+  numeric = false
+  keepers = { generation = %d }
+}
+`, c.name(), c.length(), generation)
+	result := "random_password." + c.name() + ".result"
+	if c.format == "base64" {
+		return block, "base64encode(" + result + ")"
+	}
+	quoted, _ := json.Marshal(c.fixedDocument(0))
+	return block, strings.Replace(string(quoted), c.fixedSecret(0), "${"+result+"}", 1)
+}
+
+// A plantedRepository is the repository at one step.
+type plantedRepository struct {
+	generation int  // of the secrets
+	release    int  // of the harmless tags
+	epoch      int  // replaces the resources
+	file       bool // a file has the copies too, so that deleting it is drift
+	fails      bool // a provisioner quotes the secrets, and fails
+	detached   bool // the resources no longer use the sources
+	removed    bool // the resources and their sources are gone
+}
+
+const plantedBackend = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"anchor\" {}\n"
+
+// files returns the repository's files. An empty one is to be deleted.
+func (r plantedRepository) files() map[string]string {
+	files := map[string]string{"assize.yaml": "tool: tofu\n", ".gitignore": ".terraform*\n*.tfstate*\n.assize-ci\nsettings.txt\n"}
+	db := plantedBackend
+	app := plantedBackend
+	variables := map[string]string{}
+	var secrets []string
+	reads := !r.detached && !r.removed
+	if reads {
+		app += "data \"terraform_remote_state\" \"db\" {\n  backend = \"local\"\n  config  = { path = \"../db/terraform.tfstate\" }\n}\n"
+	}
+	for _, c := range plantedCells() {
+		var source, document string
+		switch c.source {
+		case "variable":
+			source = fmt.Sprintf("variable %q { sensitive = true }\n", c.name())
+			document = "var." + c.name()
+			if reads {
+				variables[c.name()] = c.fixedDocument(r.generation)
+			}
+		case "generated":
+			source, document = c.generator(r.generation)
+		case "upstream":
+			block, value := c.generator(r.generation)
+			if !r.removed {
+				db += block + fmt.Sprintf("output %q {\n  value     = %s\n  sensitive = true\n}\n", c.name(), value)
+			}
+			document = "data.terraform_remote_state.db.outputs." + c.name()
+		case "data":
+			files["app/store/"+c.name()] = c.fixedDocument(r.generation)
+			source = fmt.Sprintf("data \"local_sensitive_file\" %q { filename = \"store/%s\" }\n", c.name(), c.name())
+			document = "data.local_sensitive_file." + c.name() + ".content"
+		}
+		if reads {
+			app += source + r.resources(c, document, c.extract())
+			secrets = append(secrets, c.extract())
+		} else if r.detached {
+			app += r.resources(c, `"none"`, `"none"`)
+		}
+	}
+	if r.file {
+		app += fmt.Sprintf("resource \"local_file\" \"settings\" {\n  filename = \"settings.txt\"\n  content  = nonsensitive(join(\"\\n\", [%s]))\n}\n", strings.Join(secrets, ", "))
+	}
+	if r.fails {
+		app += fmt.Sprintf("resource \"terraform_data\" \"login\" {\n  provisioner \"local-exec\" { command = \"false ${join(\" \", [%s])}\" }\n}\n", strings.Join(secrets, ", "))
+	}
+	encoded, _ := json.Marshal(variables)
+	files["app/secrets.auto.tfvars.json"] = string(encoded)
+	files["db/main.tf"] = db
+	files["app/main.tf"] = app
+	return files
+}
+
+// extract returns the expression that takes the secret out of the holder's document.
+func (c cell) extract() string {
+	document := "terraform_data." + c.name() + ".input.document"
+	if c.format == "base64" {
+		document = "base64decode(" + document + ")"
+	}
+	return fmt.Sprintf(`regex("[a-z]{%d}", %s)`, c.length(), document)
+}
+
+// resources returns the holder and the copy. The copy loses its mark, as an attribute does that a provider computes.
+func (r plantedRepository) resources(c cell, document, secret string) string {
+	return fmt.Sprintf(`resource "terraform_data" "%[1]s" {
+  triggers_replace = %[2]d
+  input            = { document = %[3]s }
+}
+resource "terraform_data" "%[1]s_copy" {
+  triggers_replace = %[2]d
+  input            = yamlencode({ host = %[4]q, setting = nonsensitive(sensitive(%[5]s)), tag = %[6]q })
+}
+`, c.name(), r.epoch, document, c.host(), secret, c.tag(r.release))
+}
+
+// A plantedAction is one step of the repository's history.
+type plantedAction struct {
+	name       string
+	repository plantedRepository
+	drifts     bool                // after the apply, the file is deleted and drift is checked
+	harmless   func(c cell) string // what a whole view of the plan must show; may be nil
+}
+
+var plantedActions = []plantedAction{
+	{name: "create", repository: plantedRepository{}},
+	{name: "edit", repository: plantedRepository{release: 1}, harmless: func(c cell) string { return c.tag(1) }},
+	{name: "rotate", repository: plantedRepository{release: 1, generation: 1}},
+	{name: "replace", repository: plantedRepository{release: 2, generation: 1, epoch: 1}, harmless: func(c cell) string { return c.tag(2) }},
+	{name: "drift", repository: plantedRepository{release: 2, generation: 1, epoch: 1, file: true}, drifts: true},
+	{name: "failed-apply", repository: plantedRepository{release: 2, generation: 2, epoch: 1, fails: true}},
+	{name: "stop-reading", repository: plantedRepository{release: 3, generation: 2, epoch: 1, detached: true}, harmless: func(c cell) string { return c.tag(3) }},
+	{name: "create", repository: plantedRepository{release: 3, generation: 3, epoch: 2}},
+	{name: "remove", repository: plantedRepository{generation: 3, removed: true}, harmless: cell.host},
+}

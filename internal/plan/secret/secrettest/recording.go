@@ -1,0 +1,60 @@
+package secrettest
+
+import (
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+)
+
+// A Recording is what the real tool made of one action on a stack with planted secrets.
+type Recording struct {
+	Action    string
+	Files     map[string]string // of the stack
+	State     string            // before the plan
+	Plan      string            // as JSON
+	Text      string            // the output of the plan command
+	Sensitive []string          // the outputs that the stack's dependency declares sensitive
+
+	Secrets  map[string][]string // the present and former secrets, by source and format
+	Harmless []string            // the values that every whole view of the plan must show
+}
+
+// WriteRecordings writes a file for [ReadRecordings].
+func WriteRecordings(file string, recordings []Recording) error {
+	f, err := os.Create(file)
+	if err != nil {
+		return err
+	}
+	w := gzip.NewWriter(f)
+	return errors.Join(json.NewEncoder(w).Encode(recordings), w.Close(), f.Close())
+}
+
+// ReadRecordings returns the recordings in a file.
+func ReadRecordings(file string) (recordings []Recording, err error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	r, err := gzip.NewReader(f)
+	if err != nil {
+		return nil, err
+	}
+	err = json.NewDecoder(r).Decode(&recordings)
+	return recordings, err
+}
+
+// Shows reports whether text has one of the secrets, plain or in base64. It looks only for a secret's start, because an
+// output may cut a long value.
+func Shows(text string, secrets []string) bool {
+	for _, secret := range secrets {
+		start := secret[:12]
+		if strings.Contains(text, start) || strings.Contains(text, base64.StdEncoding.EncodeToString([]byte(start))) {
+			return true
+		}
+	}
+	return false
+}
