@@ -5,6 +5,7 @@ package e2e
 import (
 	"flag"
 	"maps"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -58,5 +59,7 @@ func recordPlantedPlans(t *testing.T, file string) {
 		}
 		recordings = append(recordings, r)
 	}
-	c.check(secrettest.WriteRecordings(file, recordings))
+	data, err := secrettest.EncodeRecordings(recordings)
+	c.check(err)
+	c.check(os.WriteFile(file, data, 0o644))
 }

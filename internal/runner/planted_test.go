@@ -22,7 +22,11 @@ import (
 // name in e2e generates them, and covers the outputs of the commands and the server.
 func TestPlantedSecrets(t *testing.T) {
 	t.Parallel()
-	recordings, err := secrettest.ReadRecordings("testdata/planted.json.gz")
+	data, err := os.ReadFile("testdata/planted.json.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	recordings, err := secrettest.DecodeRecordings(data)
 	if err != nil || len(recordings) == 0 {
 		t.Fatalf("no recordings: %v", err)
 	}

@@ -1,11 +1,11 @@
 package secrettest
 
 import (
+	"bytes"
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"os"
 	"strings"
 )
 
@@ -22,24 +22,17 @@ type Recording struct {
 	Harmless []string            // the values that every whole view of the plan must show
 }
 
-// WriteRecordings writes a file for [ReadRecordings].
-func WriteRecordings(file string, recordings []Recording) error {
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	w := gzip.NewWriter(f)
-	return errors.Join(json.NewEncoder(w).Encode(recordings), w.Close(), f.Close())
+// EncodeRecordings returns the recordings as compressed JSON.
+func EncodeRecordings(recordings []Recording) ([]byte, error) {
+	var data bytes.Buffer
+	w := gzip.NewWriter(&data)
+	err := errors.Join(json.NewEncoder(w).Encode(recordings), w.Close())
+	return data.Bytes(), err
 }
 
-// ReadRecordings returns the recordings in a file.
-func ReadRecordings(file string) (recordings []Recording, err error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	r, err := gzip.NewReader(f)
+// DecodeRecordings reverses [EncodeRecordings].
+func DecodeRecordings(data []byte) (recordings []Recording, err error) {
+	r, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return nil, err
 	}
