@@ -40,7 +40,7 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 	}
 	prefix := ""
 	if old, next, ok := decodeBase64Sides(before, after); ok {
-		if d.plainSecret(before.value) || d.plainSecret(after.value) {
+		if d.isSecretEncoding(before.value, old.value) || d.isSecretEncoding(after.value, next.value) {
 			return false // the secret is the base64 text itself, so its decoded form would not be masked
 		}
 		at.note, at.decoded = joinNotes(at.note, compressionChange(before, after)), true
@@ -74,6 +74,17 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 		return true
 	}
 	return op == OpChange && prefix == "" && d.lineWithCopy(at, before, after)
+}
+
+// isSecretEncoding reports whether a base64 text is itself a secret. Scrub also masks the encoded form of a secret, which
+// says only that the decoded text has a line to mask.
+func (b builder) isSecretEncoding(encoded, decoded any) bool {
+	if !b.plainSecret(encoded) {
+		return false
+	}
+	isMarked := slices.ContainsFunc(b.plans, func(p *plan.Plan) bool { return p.HasSecret(encoded) })
+	text, _ := encoded.(string)
+	return isMarked || b.scrubText(text) == mask || !b.scrubsValue(decoded)
 }
 
 // decodeSeparableJSON decodes a JSON text, unless a secret spans several of its values and so could not be masked value by

@@ -83,6 +83,22 @@ func TestPlatformShowsItsEdits(t *testing.T) {
 	}
 }
 
+// TestGivenTokenInScript covers a job or a server, which is given the token and masks its encoded forms too.
+func TestGivenTokenInScript(t *testing.T) {
+	t.Parallel()
+	p := decodePlatformPlan(t, "cluster-script")
+	review := renderReview(p.WithSecrets(secret.Given(estatetest.JoinToken)), false)
+	if strings.Contains(review, estatetest.JoinToken) || !strings.Contains(review, "max_map_count=524288") {
+		t.Errorf("want the edited line without the token:\n%s", review)
+	}
+
+	script := regexp.MustCompile(`"user_data":"([^"]+)"`).FindStringSubmatch(string(p.Raw))[1]
+	review = renderReview(p.WithSecrets(secret.Given(estatetest.JoinToken, script)), false)
+	if strings.Contains(review, "max_map_count") {
+		t.Errorf("a script that is itself a secret is shown:\n%s", review)
+	}
+}
+
 func TestPlatformShowsPublicKey(t *testing.T) {
 	t.Parallel()
 	p := decodePlatformPlan(t, "cluster-script")
