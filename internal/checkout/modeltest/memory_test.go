@@ -12,6 +12,7 @@ type memory struct {
 	shown    map[string]*plan // the newest plan of each stack, unless it was discarded
 	left     map[string]bool  // stacks whose planned work is not done
 	separate map[string]bool  // stacks whose work no rollout asked for
+	denied   map[string]bool  // stacks whose newest plan was denied, and so not saved
 	broken   map[edge]bool    // previews of the pending rollout that planned outputs broke
 	newest   *command         // the last one that planned
 	meant    map[string]bool  // the stacks that it selected, and those that the user has named or been shown since
@@ -19,7 +20,8 @@ type memory struct {
 }
 
 func newMemory(isAssistant bool) memory {
-	return memory{isAssistant: isAssistant, shown: map[string]*plan{}, left: map[string]bool{}, separate: map[string]bool{}, meant: map[string]bool{}}
+	return memory{isAssistant: isAssistant, shown: map[string]*plan{}, left: map[string]bool{}, separate: map[string]bool{}, meant: map[string]bool{},
+		denied: map[string]bool{}}
 }
 
 // An edge is a stack's read of a state.
@@ -48,6 +50,7 @@ func (w *world) remember(c *command) {
 
 	for key, p := range c.plans {
 		w.shown[key], w.left[key] = p, p.hasChanges() && !(w.separate[key] && c.verb == "plan" && w.denies(p)) // that is not saved
+		w.denied[key] = w.denies(p)
 	}
 	for _, p := range c.applied {
 		w.left[p.stack] = false
@@ -62,7 +65,7 @@ func (w *world) rememberPlanning(c *command) {
 			if p := w.shown[key]; p != nil && p.destroy && !p.madeBy.alone {
 				delete(w.shown, key)
 			}
-			w.left[key] = w.left[key] && w.shown[key] != nil
+			w.left[key] = w.left[key] && w.shown[key] != nil && !w.denied[key]
 		}
 		w.rollout, w.broken = c.selected, c.broken
 	}

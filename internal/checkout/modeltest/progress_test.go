@@ -116,7 +116,8 @@ func (c *command) isAmbiguous() bool {
 // lacksInput reports whether a stack's inputs setting names an output that neither a state nor the command supplies.
 func (w *world) lacksInput(c *command, key string) bool {
 	for _, r := range w.stacks[key].resources {
-		if e := r.value; w.stacks[key].inputs && e.state != "" && !c.selects(e.state) && w.states[e.state].outputs[e.output] == "" {
+		isSupplied := c.selects(r.value.state) && !c.destroy // a destroy plans no new outputs
+		if e := r.value; w.stacks[key].inputs && e.state != "" && !isSupplied && w.states[e.state].outputs[e.output] == "" {
 			return true
 		}
 	}
