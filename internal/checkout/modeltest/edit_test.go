@@ -4,6 +4,8 @@ package modeltest
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 )
 
@@ -52,6 +54,7 @@ func (w *world) edit(verb, key string, args []string) {
 		c.inputs = true
 	case "own-state": // STACK
 		c.state = key
+		must(os.RemoveAll(filepath.Join(w.root, key, ".terraform"))) // the real tool refuses an edited backend until it is reconfigured
 	default:
 		panic("unknown step " + verb)
 	}
