@@ -32,6 +32,11 @@ type Stack struct {
 	External    bool      `json:"external,omitempty"`    // of another repository
 	Unknown     bool      `json:"unknown,omitempty"`     // named in depends_on, but no such stack exists
 	Excluded    bool      `json:"excluded,omitempty"`    // unknown, because it is an excluded Terragrunt unit
+
+	// These fields are set if assize.yaml lists environments, and the stack is in one of them.
+	EnvironmentOrder int      `json:"environment_order,omitempty"` // the environment's position in that list, from 1
+	Component        string   `json:"component,omitempty"`         // the key without the environment's part
+	PromotedFrom     []string `json:"promoted_from,omitempty"`     // its counterparts in earlier environments
 }
 
 // A StateRef identifies where a state is stored.

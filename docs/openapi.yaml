@@ -1105,6 +1105,13 @@ paths:
           schema:
             maxLength: 255
             type: string
+        - description: name of the stack's environment
+          in: query
+          name: environment
+          required: false
+          schema:
+            maxLength: 255
+            type: string
         - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
@@ -1159,6 +1166,13 @@ paths:
         - description: glob for the stack's name or its key in a repository
           in: query
           name: pattern
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the stack's environment
+          in: query
+          name: environment
           required: false
           schema:
             maxLength: 255
@@ -1231,6 +1245,13 @@ paths:
         - description: glob for the stack's name or its key in a repository
           in: query
           name: pattern
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the stack's environment
+          in: query
+          name: environment
           required: false
           schema:
             maxLength: 255
@@ -1345,6 +1366,13 @@ paths:
         - description: glob for the stack's name or its key in a repository
           in: query
           name: pattern
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the stack's environment
+          in: query
+          name: environment
           required: false
           schema:
             maxLength: 255
@@ -2581,6 +2609,13 @@ paths:
           schema:
             maxLength: 255
             type: string
+        - description: name of the stack's environment
+          in: query
+          name: environment
+          required: false
+          schema:
+            maxLength: 255
+            type: string
         - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
@@ -2718,6 +2753,13 @@ paths:
         - description: glob for the stack's name or its key in a repository
           in: query
           name: pattern
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the stack's environment
+          in: query
+          name: environment
           required: false
           schema:
             maxLength: 255
@@ -8357,6 +8399,9 @@ components:
     PauseSelection:
       additionalProperties: false
       properties:
+        environment:
+          description: name of the stack's environment
+          type: string
         organisation:
           description: id
           type: string
@@ -9364,6 +9409,9 @@ components:
           type: string
         environment:
           type: string
+        environment_order:
+          description: position of its environment in the list of assize.yaml, from 1
+          type: integer
         error:
           type: string
         finding_layout:
@@ -9412,6 +9460,11 @@ components:
         plan:
           description: 'shortened text; omitted with plan_output: summary'
           type: string
+        promoted_from:
+          description: keys of its counterparts in earlier environments that the change also affects
+          items:
+            type: string
+          type: array
         reasons:
           items:
             type: string

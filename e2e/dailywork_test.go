@@ -13,7 +13,7 @@ import (
 
 // otherReaders are stacks of Terraform and Terragrunt. The server stores their states.
 var otherReaders = map[string]string{
-	"edge/.assize.yaml": "tool: terraform\ninputs: {url: {stack: 'app:dev'}, token: {stack: 'keys:dev'}}\nafter: ['app:staging']\n",
+	"edge/.assize.yaml": "tool: terraform\nenvironment: staging\ninputs: {url: {stack: 'app:dev'}, token: {stack: 'keys:dev'}}\nafter: ['app:staging']\n",
 	"edge/main.tf": `terraform {
   backend "local" {}
 }
@@ -48,7 +48,7 @@ func TestWorkingDay(t *testing.T) {
 	j.check(cloud.CreateBucket("assize-example-state"))
 	j.check(os.Symlink(installedPath(t, terraform.path), filepath.Join(j.dir, "bin", "terraform")))
 	g := j.connectExample("environments", cloud.URL())
-	j.followGuide(j.readFile("../docs/guides/environments.md"))
+	j.followGuide(j.readFile("../docs/guides/instances.md"))
 
 	for name, content := range otherReaders {
 		j.writeFile("estate/"+name, content)
@@ -59,8 +59,8 @@ func TestWorkingDay(t *testing.T) {
 	j.expectText(j.conversation, "Ready to apply 5 stacks", "6 to update, 2 to create")
 
 	g.callApi("reviewer", "POST /repos/"+repositoryName+"/pulls/1/reviews", object{"event": "COMMENT", "body": "assize apply"}, nil)
-	g.Comment(1, "author", "assize apply app:prod")
-	j.expectText(j.conversation, "after settings must be applied first", "wrote it in a review")
+	g.Comment(1, "author", "assize apply --environment prod")
+	j.expectText(j.conversation, "earlier environments must be applied first", "`dev` → `staging` → `prod`", "`app:staging` waits for `app:dev`", "wrote it in a review")
 	g.Comment(1, "author", `assize skip app:prod --reason "Change freeze"`)
 	g.Comment(1, "author", "assize apply")
 	j.expectText(j.conversation, "Applied 4 stacks; 1 stack skipped", "pending after the merge: Change freeze")

@@ -148,11 +148,11 @@ func (s *pipelineSite) generatePipeline(service, file string) {
 		"module/main.tf":            fmt.Sprintf(promotedModule, "first"),
 		"dev/terragrunt.hcl":        fmt.Sprintf(promotedUnit, "dev", s.backendText("dev")),
 		"production/terragrunt.hcl": fmt.Sprintf(promotedUnit, "production", s.backendText("production")),
-		"production/.assize.yaml":   "after: [dev]\n",
 	})
 	clone := s.cloneBranch("main")
 	s.run(*assize, "init", "--ci", service, "-C", clone, "--drift", "--environment", "dev=dev", "--environment", "production",
 		"--install-from", "file://"+facts[0], "--install-commit", facts[1])
+	s.project.Commit("main", map[string]string{"assize.yaml": s.readFile(filepath.Join(s.dir, clone, "assize.yaml"))})
 	s.commitPipeline(file, s.readFile(filepath.Join(s.dir, clone, file)))
 }
 

@@ -162,6 +162,9 @@ type RolloutStack struct {
 	RunURL      string          `json:"run_url,omitempty"`
 	Error       string          `json:"error,omitempty"`
 
+	EnvironmentOrder int      `json:"environment_order,omitempty" doc:"position of its environment in the list of assize.yaml, from 1"`
+	PromotedFrom     []string `json:"promoted_from,omitempty" doc:"keys of its counterparts in earlier environments that the change also affects"`
+
 	SkipReason   string `json:"skip_reason,omitempty" doc:"why an unchanged stack was not planned"`
 	RunCancelled bool   `json:"run_cancelled,omitempty" doc:"it has failed because a user cancelled its run"`
 	GateRefused  bool   `json:"gate_refused,omitempty" doc:"in the report of a CI job: it has failed because the gate refused it"`

@@ -18,6 +18,7 @@ type ListStacks struct {
 	Project      string `query:"project" json:"-" doc:"id of a project"`
 	Tags         string `query:"tags" json:"-" max:"10240" doc:"comma-separated KEY or KEY=VALUE, which must all match; quote a tag as in CSV"`
 	Pattern      string `query:"pattern" json:"-" doc:"glob for the stack's name or its key in a repository"`
+	Environment  string `query:"environment" json:"-" doc:"name of the stack's environment"`
 	Paging
 }
 

@@ -1,3 +1,4 @@
 tool: tofu
+environments: [dev, staging, prod]
 env:
   TF_VAR_environment: "{{ .Instance }}"

@@ -54,6 +54,9 @@ func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, 
 	if err := h.Job.checkStateOutlives(state); err != nil && !h.AllowLocalState {
 		return err
 	}
+	if err := h.checkEnvironment(ctx, k); err != nil {
+		return err
+	}
 	variablesCode, err := h.checkVariables(ctx, k, declared)
 	if err != nil {
 		return err
@@ -68,6 +71,9 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	g := h.Repository.Graph
 	s, _ := g.Stack(k)
 	references := len(s.Reads) + len(s.PartialReads) + len(s.DependsOn) + len(s.MayDependOn) + len(s.OutputInputs) + len(s.After)
+	if s.Stage.IsPromoted() && s.Stage.Position > 1 { // its counterpart may be among the stacks that cannot be read
+		references++
+	}
 	if len(h.Repository.TreeProblems()) > 0 || len(h.Repository.Scan.Problems) > 0 && references > 0 {
 		return problem.New(api.Refused, "it may depend on configuration that cannot be read").
 			WithRefusal("unreadable_dependency").

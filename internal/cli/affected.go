@@ -51,11 +51,15 @@ func newAffectedCmd(g *globals) *cobra.Command {
 				return e.PatternErr
 			}
 			a, err := e.Affected(cmd.Context(), base)
-			if err == nil {
-				a, err = e.NarrowAffected(a, args, c.skip)
-			}
 			if err != nil {
 				return err
+			}
+			keeps, err := c.newFilter(e, args)
+			if err != nil {
+				return err
+			}
+			if len(args) > 0 || c.narrows() {
+				a = e.NarrowAffected(a, keeps)
 			}
 			if len(a.Stacks) > 0 {
 				a.Warnings = append(a.Warnings, behindWarnings(e.Freshness(cmd.Context(), base), a.Stacks)...)
@@ -78,6 +82,7 @@ func newAffectedCmd(g *globals) *cobra.Command {
 		},
 	}
 	c.addSkipFlag(cmd)
+	c.addEnvironmentFlag(cmd)
 	flags := cmd.Flags()
 	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	flags.StringVar(&format, "format", "text", "output format: text or json")

@@ -79,6 +79,9 @@ func newApplyCmd(g *globals) *cobra.Command {
 			c.args, o.policies.BaseDir = args, c.dir
 			c.literal = g.servesOneStack()
 			if c.literal && len(args) == 2 || fileOf(c.dir, args) {
+				if len(c.environments) > 0 {
+					return problem.New(api.Invalid, "--environment cannot be combined with a plan file").WithHint("leave out one of them")
+				}
 				c.args = args[1:]
 			}
 			g.selection = c
@@ -226,15 +229,19 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 func (r *rolloutCommand) resumeRollout(ctx context.Context, o applyOptions) (alone string, _ error) {
 	c := r.choice
 	meansLastPlan := len(c.args) == 0 && !c.all
-	keys, err := r.Resume(c.args)
+	named := c.args
+	if len(c.environments) > 0 { // the arguments then only choose among the environment's stacks
+		named = nil
+	}
+	keys, err := r.Resume(named)
 	if err != nil {
-		if meansLastPlan && len(c.skip) == 0 {
+		if meansLastPlan && !c.narrows() {
 			return r.chooseWithoutRollout(err)
 		}
 		return "", err
 	}
 
-	if len(c.skip) > 0 {
+	if c.narrows() {
 		if keys, err = r.narrowApply(keys); err != nil {
 			return "", err
 		}

@@ -46,7 +46,7 @@ func (r *rolloutCommand) chooseScope(ctx context.Context, keys []stack.Key, yes 
 	if !found {
 		return keys, "", nil
 	}
-	if len(r.choice.skip) > 0 { // --skip chooses among the rollout's stacks, and may exclude the last plan
+	if r.choice.narrows() { // those flags choose among the rollout's stacks, and may exclude the last plan
 		scope.Pending = false
 		scope.Unfinished = false
 	}

@@ -22,16 +22,17 @@ import (
 
 // A stackSelection is the stack selection given on the command line.
 type stackSelection struct {
-	dir      string   // the value of the -C flag
-	args     []string // keys of stacks, and patterns of keys
-	skip     []string // the keys and patterns of --skip
-	all      bool
-	base     string
-	changed  bool // the value of --affected
-	parallel int
-	deployed bool                   // also consider a directory that only its local state makes a stack
-	destroys func(repo.Config) bool // reports whether the command destroys; may be nil
-	quiet    bool                   // show tool and policy output only for failed or refused stacks
+	dir          string   // the value of the -C flag
+	args         []string // keys of stacks, and patterns of keys
+	skip         []string // the keys and patterns of --skip
+	environments []string // the values of --environment
+	all          bool
+	base         string
+	changed      bool // the value of --affected
+	parallel     int
+	deployed     bool                   // also consider a directory that only its local state makes a stack
+	destroys     func(repo.Config) bool // reports whether the command destroys; may be nil
+	quiet        bool                   // show tool and policy output only for failed or refused stacks
 
 	ignoreDependents bool
 	unnamed          bool // the arguments only locate stacks, and do not lift the refusals that naming a stack lifts
@@ -44,6 +45,11 @@ func (c *stackSelection) addFlags(cmd *cobra.Command) {
 	flags.IntVar(&c.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
 	flags.BoolVar(&c.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
 	c.addSkipFlag(cmd)
+	c.addEnvironmentFlag(cmd)
+}
+
+func (c *stackSelection) addEnvironmentFlag(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&c.environments, "environment", nil, "select only the stacks of the environment `NAME` (repeatable)")
 }
 
 func (c *stackSelection) addSkipFlag(cmd *cobra.Command) {
@@ -59,6 +65,9 @@ func (c stackSelection) commandArgs() string {
 	args := quoteAll(c.args...)
 	if c.all {
 		args += " --all"
+	}
+	for _, name := range c.environments {
+		args += formatFlag("--environment", name)
 	}
 	for _, pattern := range c.skip {
 		args += formatFlag("--skip", pattern)
@@ -87,7 +96,7 @@ func (c *stackSelection) affectedFlags(cmd *cobra.Command) {
 // The rest of the repository is then not scanned.
 func (c stackSelection) isSingleStack() bool {
 	switch {
-	case c.all || c.changed || c.base != "" || len(c.args) > 1 || len(c.skip) > 0:
+	case c.all || c.changed || c.base != "" || len(c.args) > 1 || c.narrows():
 		return false
 	case len(c.args) == 1:
 		return c.args[0] != "" && (c.literal || !stack.IsPattern(c.args[0]))
@@ -156,6 +165,8 @@ func (c stackSelection) validate() error {
 // toPlan returns all stacks, the named ones, or the affected ones. The caller then filters them with [globals.narrow].
 func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack.Key, error) {
 	switch {
+	case len(c.environments) > 0 && !c.changed && c.base == "":
+		return c.inEnvironments(r)
 	case c.all:
 		for _, root := range r.Scan.Foreign {
 			r.Warnings = append(r.Warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not included")
@@ -191,6 +202,9 @@ func (c stackSelection) scopeWarning(cfg repo.Config, keys []stack.Key) string {
 
 // namedOrHere returns the named stacks, or those in the working directory.
 func (c stackSelection) namedOrHere(r *repo.Repository) ([]stack.Key, error) {
+	if len(c.environments) > 0 {
+		return c.inEnvironments(r)
+	}
 	if len(c.args) > 0 {
 		return r.Select(c.args)
 	}

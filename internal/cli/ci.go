@@ -46,6 +46,8 @@ type ciCommand struct {
 	applyCommand string // the command that applies the plans of this job
 	nextStep     string // the advice after a failure that neither a fix nor another pipeline would resolve
 
+	environments map[string]string // with --environment: the environment of each stack, by key
+
 	variables ci.Variables
 	withheld  secret.Catalog // values that the comment and the reports must omit
 }
@@ -66,6 +68,7 @@ func newCICmd(g *globals) *cobra.Command {
 func (c *ciCommand) addRolloutFlags(cmd *cobra.Command) {
 	c.addJobFlags(cmd)
 	c.choice.addSkipFlag(cmd)
+	c.choice.addEnvironmentFlag(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&c.choice.changed, "affected", false, "of the named stacks, select only those that have changed")
 	flags.IntVar(&c.choice.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
@@ -252,6 +255,9 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		}
 		if planned := slices.IndexFunc(r.Stacks, func(p v1.RolloutStack) bool { return p.Key == s.Key }); planned >= 0 {
 			s.Review = r.Stacks[planned].Review
+			s.Environment = r.Stacks[planned].Environment
+			s.EnvironmentOrder = r.Stacks[planned].EnvironmentOrder
+			s.PromotedFrom = r.Stacks[planned].PromotedFrom
 			r.Stacks[planned] = *s
 		} else {
 			r.Stacks = append(r.Stacks, *s)

@@ -95,6 +95,18 @@ func (c *ciApply) readPlans(ctx context.Context) (err error) {
 	if c.manifest, err = c.plans.Verify(&c.job); err != nil {
 		return err
 	}
+	if c.history, err = c.job.ReadHistory(ctx); err != nil {
+		return err
+	}
+	if len(c.choice.environments) > 0 {
+		r, err := repo.Open(ctx, c.choice.dir)
+		if err != nil {
+			return err
+		}
+		if err := c.assignEnvironments(ctx, r, nil, c.history.Record); err != nil {
+			return err
+		}
+	}
 	if c.manifest.LacksWork() {
 		r, err := repo.Open(ctx, c.choice.dir)
 		if err != nil {
@@ -107,8 +119,7 @@ func (c *ciApply) readPlans(ctx context.Context) (err error) {
 			WithRefusal("plan_artifact").
 			WithHint("give the plan job and the apply job the same selection")
 	}
-	c.history, err = c.job.ReadHistory(ctx)
-	return err
+	return nil
 }
 
 // recordStart writes the start of the apply to the branch's record. It runs before the first change, so that a later

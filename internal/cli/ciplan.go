@@ -40,7 +40,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 		Use:     "plan [STACK...]",
 		Short:   "Plan a pull request or a merge",
 		Long:    ciPlanHelp + "\n\n" + ciHelp,
-		Example: "  assize ci plan\n  assize ci plan --affected '**:dev'\n  assize ci plan --target main",
+		Example: "  assize ci plan\n  assize ci plan --environment dev\n  assize ci plan --target main",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.choice.args = args
 			c.applyCommand = ciApplyCommandLine(cmd, args)
@@ -78,7 +78,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 // their values.
 func ciApplyCommandLine(cmd *cobra.Command, stacks []string) string {
 	line := "assize ci apply" + quoteAll(stacks...)
-	line += repeatFlags(cmd, []string{"skip", "chdir", "out", "branch", "forge", "api-url", "repository"})
+	line += repeatFlags(cmd, []string{"environment", "skip", "chdir", "out", "branch", "forge", "api-url", "repository"})
 
 	var options []string
 	for _, name := range []string{"var", "var-file", "backend-config"} {
@@ -95,6 +95,9 @@ func ciApplyCommandLine(cmd *cobra.Command, stacks []string) string {
 func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	h, err := c.job.ReadHistory(ctx)
 	if err := cmp.Or(err, c.plans.CheckKey()); err != nil {
+		return err
+	}
+	if err := c.assignEnvironments(ctx, r.Repository, nil, h.Record); err != nil {
 		return err
 	}
 	s, err := c.selectStacks(r.Repository, h.Record.Keys(), h.Record)
@@ -140,6 +143,14 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	search := ci.NewSecretSearch(c.withheld)
 	r.overview.scanPlan = search.ScanPlan
 	planned, failure := c.planStacks(ctx, r, keys, planOptions{backUpMoves: true})
+	pending := slices.Concat(keys, awaited)
+	if len(s.named) > 0 { // a named stack does not wait for other jobs
+		pending = keys
+	}
+	c.describeEnvironments(r.Repository.Graph, pending)
+	if err := c.checkPlaced(r.Repository, awaited); err != nil {
+		c.addRisks(problem.Join(err.Error()+", so no job applies it", problem.Hint(err)))
+	}
 	c.addRisks(holds.Notes...)
 	c.addRisks(left...)
 	c.noteUnpreviewed(r.Repository.Graph, planned, awaited)

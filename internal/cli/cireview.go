@@ -59,6 +59,12 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 		return err
 	}
 	h, errHistory := c.job.ReadHistory(ctx)
+	if err := c.assignEnvironments(ctx, r.Repository, base, h.Record); err != nil {
+		return err
+	}
+	if err := c.checkPlaced(r.Repository, r.Repository.KeysOf(affected)); err != nil {
+		return err
+	}
 	s, err := c.selectStacks(r.Repository, keyNames(base.Keys()), h.Record)
 	if err != nil {
 		return err
@@ -83,6 +89,7 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 	var o planOptions
 	o.policies.Trusted = &base.Config
 	planned, err := c.planStacks(ctx, r, keys, o)
+	c.describeEnvironments(r.Repository.Graph, due)
 	c.noteUnpreviewed(r.Repository.Graph, planned, keysWhere(r.Repository.KeysOf(affected), func(k stack.Key) bool { return !slices.Contains(s.selected, k) }))
 
 	for _, k := range keys {

@@ -100,11 +100,11 @@ func isStack(r *repo.Repository, key string) bool {
 	return found
 }
 
-// selects reports whether the arguments, --skip and the working directory include a stack.
+// selects reports whether the arguments, --environment, --skip and the working directory include a stack.
 func (c *ciCommand) selects(key string) bool {
 	matches := func(pattern string) bool { return stack.Selects(path.Clean(pattern), key) }
 	switch dir, _, _ := strings.Cut(key, ":"); {
-	case slices.ContainsFunc(c.choice.skip, matches):
+	case !c.isInEnvironment(key), slices.ContainsFunc(c.choice.skip, matches):
 		return false
 	case len(c.choice.args) > 0:
 		return slices.ContainsFunc(c.choice.args, matches)
@@ -116,7 +116,7 @@ func (c *ciCommand) selects(key string) bool {
 // describeSelection returns the job's stack selection as text, which distinguishes its pull request comments from those
 // of other environments. It returns "" if the job selects all stacks.
 func (c *ciCommand) describeSelection() string {
-	text := stackSelection{args: c.choice.args, skip: c.choice.skip}.commandArgs()
+	text := stackSelection{args: c.choice.args, skip: c.choice.skip, environments: c.choice.environments}.commandArgs()
 	if c.folder != "." {
 		text += formatFlag("-C", c.folder)
 	}

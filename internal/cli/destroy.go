@@ -165,7 +165,7 @@ func scopeArgs(f plan.Flags) (args string) {
 
 // toDestroy returns the stacks to destroy.
 func (c stackSelection) toDestroy(r *repo.Repository) ([]stack.Key, error) {
-	if c.all {
+	if c.all && len(c.environments) == 0 {
 		return r.Keys(), nil
 	}
 	keys, err := c.namedOrHere(r)
@@ -181,7 +181,7 @@ func (c stackSelection) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 // checkDestroy refuses a destroy before it is planned. With --all, the only stacks left out are units
 // that Terragrunt skips too.
 func (r *rolloutCommand) checkDestroy(ctx context.Context, keys []stack.Key) error {
-	if err := r.CheckDestroy(ctx, keys); err != nil || r.choice.all || r.choice.ignoreDependents {
+	if err := r.CheckDestroy(ctx, keys); err != nil || r.choice.all && len(r.choice.environments) == 0 || r.choice.ignoreDependents {
 		return err
 	}
 	if err := r.Repository.CheckExcludedDependents(keys); err != nil {

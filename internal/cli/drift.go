@@ -50,7 +50,9 @@ func runDrift(ctx context.Context, g *globals, c stackSelection, json bool) erro
 		if err != nil {
 			return err
 		}
-		if len(keys) == 0 || c.all {
+		if len(c.environments) > 0 {
+			keys = r.selectUnits(keys)
+		} else if len(keys) == 0 || c.all {
 			keys = r.selectUnits(r.Repository.Keys())
 		}
 		if len(keys) == 0 {

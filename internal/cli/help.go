@@ -15,7 +15,7 @@ var flagGroups = []struct {
 	title string
 	names []string
 }{
-	{"Several stacks", []string{"ignore-dependents", "parallel", "skip"}},
+	{"Several stacks", []string{"environment", "ignore-dependents", "parallel", "skip"}},
 	{"Output", []string{"compact-warnings", "concise", "detailed-exitcode", "no-color", "quiet", "show-sensitive"}},
 	{"Tool", []string{"backend-config", "exclude", "exclude-file", "input", "lock", "lock-timeout", "minimal-refresh",
 		"parallelism", "reconfigure", "refresh", "refresh-only", "replace", "target-file", "upgrade"}},

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -15,6 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/convert/setup"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -31,7 +36,7 @@ func (f *pipelineFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.service, "ci", "", "write only the pipeline for `SERVICE`: github, ghes (GitHub Enterprise Server) or gitlab")
 	flags.BoolVar(&f.drift, "drift", false, "with --ci: add a scheduled drift check")
-	flags.StringArrayVar(&f.environments, "environment", nil, "with --ci: an environment as `NAME=PATTERNS`, in order (repeatable); the first is unattended, and the last takes the remaining stacks")
+	flags.StringArrayVar(&f.environments, "environment", nil, "with --ci: an environment as `NAME=PATTERNS`, in order (repeatable), to list in assize.yaml; the first is unattended, and the last may omit PATTERNS")
 	flags.StringVar(&f.source.URL, "install-from", "", "with --ci: install Assize from the release or the Git repository at `URL`")
 	flags.StringVar(&f.source.Commit, "install-commit", "", "with --install-from: build this `COMMIT` of the Git repository")
 }
@@ -57,6 +62,16 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 	if len(r.Scan.Terragrunt) > 0 { // warn first, because a stack pattern that names these units would fail below
 		g.printWarnings("the pipeline will not plan the Terragrunt units; " + stack.EnableUnits)
 	}
+	added, err := f.pipeline.declareEnvironments(r)
+	if err != nil {
+		return err
+	}
+	if added.list != "" {
+		cfg.Settings = added.root
+		if r, err = repo.Load(ctx, cfg); err != nil {
+			return err
+		}
+	}
 	p, err := f.pipeline.describePipeline(r, g.Version, checkout.DefaultBranch(ctx))
 	if err != nil {
 		return err
@@ -72,6 +87,9 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 	g.printWarnings(listPipelineWarnings(r, p, top)...)
 	g.printWarnings(p.DescribeWrongHost(checkout.Origin(ctx)))
 	if f.dryRun {
+		if added.list != "" {
+			fmt.Fprintf(g.Err, "This pipeline needs the following in %s:\n%s", repo.ConfigName, page.Disarm([]byte(added.list)))
+		}
 		_, err := g.Out.Write(content)
 		return err
 	}
@@ -85,8 +103,56 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 	if err := setup.Write(top, []setup.File{{Path: path, Data: content}}); err != nil {
 		return err
 	}
+	if added.list != "" {
+		if err := os.WriteFile(filepath.Join(cfg.Root, repo.ConfigName), added.text, 0o644); err != nil {
+			return err
+		}
+		fmt.Fprintf(g.Out, "Listed the environments in %s.\n", repo.ConfigName)
+	}
 	printPipelineSteps(g.Out, path, p, checkout.Repo(ctx))
 	return nil
+}
+
+// addedEnvironments are the environments of --environment as an addition to assize.yaml. It is zero if there is none.
+type addedEnvironments struct {
+	list string // the setting, as YAML
+	text []byte // assize.yaml with it
+	root *settings.Root
+}
+
+// declareEnvironments turns several values of --environment into a setting. If that would change the environment names
+// that the stacks already have, there is no addition, and the jobs select their stacks by the patterns.
+func (f pipelineFlags) declareEnvironments(r *repo.Repository) (added addedEnvironments, _ error) {
+	root := r.Config.Settings
+	if len(root.Stages) > 0 && len(f.environments) > 0 {
+		return added, problem.New(api.Invalid, "--environment cannot be used, because %s lists the environments", repo.ConfigName).WithHint("leave it out")
+	}
+	if len(f.environments) < 2 || len(root.Environments) > 0 {
+		return added, nil
+	}
+	given, err := workflow.ParseEnvironments(r, f.environments)
+	if err != nil {
+		return added, err
+	}
+	var proposed []setup.Environment
+	for _, e := range given {
+		proposed = append(proposed, setup.Environment{Name: e.Name, Patterns: e.Patterns(), Stacks: e.Stacks})
+	}
+	list := setup.DeclareEnvironments(r.Config, r.Scan.Stacks, proposed)
+
+	text, err := os.ReadFile(filepath.Join(r.Config.Root, repo.ConfigName))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return added, err
+	}
+	if len(text) > 0 {
+		text = append(bytes.TrimRight(text, "\n"), "\n\n"...)
+	}
+	text = append(text, list...)
+	// A file in YAML's flow style cannot be appended to.
+	if extended, err := settings.ParseRoot(repo.ConfigName, text); err == nil && len(extended.Stages) > 0 {
+		added = addedEnvironments{list: list, text: text, root: extended}
+	}
+	return added, nil
 }
 
 func (f pipelineFlags) describePipeline(r *repo.Repository, version, defaultBranch string) (p workflow.Pipeline, err error) {
@@ -103,7 +169,12 @@ func (f pipelineFlags) describePipeline(r *repo.Repository, version, defaultBran
 	if p.Source, err = f.source.Resolve(version); err != nil {
 		return p, err
 	}
-	if p.Environments, err = workflow.ParseEnvironments(r, f.environments); err != nil {
+	if len(root.Stages) > 0 {
+		p.Environments, err = workflow.ListEnvironments(r)
+	} else {
+		p.Environments, err = workflow.ParseEnvironments(r, f.environments)
+	}
+	if err != nil {
 		return p, err
 	}
 	p.Clouds, err = workflow.FindClouds(os.DirFS(r.Config.Root))
@@ -120,8 +191,10 @@ func listPipelineWarnings(r *repo.Repository, p workflow.Pipeline, top string) [
 	for _, k := range r.Keys() {
 		warnings = append(warnings, job.DescribeLocalState(r.Graph, k))
 	}
-	for _, e := range p.Environments[1:] {
-		if len(r.Graph.Ordered().Dependencies(e.Stacks...)) == 0 {
+	stages := r.Config.Settings.Stages
+	for i, e := range p.Environments[1:] {
+		besideShared := len(stages) > 0 && (stages[i].Shared || stages[i+1].Shared)
+		if !besideShared && len(r.Graph.Ordered().Dependencies(e.Stacks...)) == 0 {
 			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s; for that, give them an after setting (docs/guides/environments.md)", e.Previous, e.Name))
 		}
 	}

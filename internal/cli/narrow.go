@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -21,35 +23,126 @@ import (
 // filtersAffected reports whether the arguments only choose among the affected stacks.
 func (c stackSelection) filtersAffected() bool { return len(c.args) > 0 && (c.changed || c.base != "") }
 
-// narrow filters keys by --skip, and by the arguments if they choose among the affected stacks. It names the stacks
+// narrows reports whether --skip or --environment is given.
+func (c stackSelection) narrows() bool { return len(c.skip)+len(c.environments) > 0 }
+
+// newFilter returns a test for the keys that match --environment and one of only, if there is any, and not --skip.
+func (c stackSelection) newFilter(r *repo.Repository, only []string) (func(key string) bool, error) {
+	isInEnvironment, err := r.FilterEnvironments(c.environments)
+	if err != nil {
+		return nil, err
+	}
+	matches, err := r.Filter(only, c.skip)
+	return func(key string) bool { return isInEnvironment(key) && matches(key) }, err
+}
+
+// inEnvironments returns the stacks of --environment that the arguments match. Without arguments, in a stack's
+// directory, it returns only that directory's instances.
+func (c stackSelection) inEnvironments(r *repo.Repository) ([]stack.Key, error) {
+	keeps, err := stackSelection{environments: c.environments}.newFilter(r, c.args)
+	if err != nil {
+		return nil, err
+	}
+	keys := r.Keys()
+	if len(c.args) == 0 && !c.all && holdsConfiguration(c.dir) {
+		here, err := r.Config.RelativeDir(c.dir)
+		if err != nil {
+			return nil, err
+		}
+		keys = r.Graph.In(here)
+	}
+	keys = keysWhere(keys, func(k stack.Key) bool { return keeps(k.String()) })
+	if len(keys) == 0 {
+		return nil, problem.New(api.NotFound, "none of the selected stacks is in the environment %s", strings.Join(c.environments, " or ")).
+			WithHint("for all its stacks, use --all without stack arguments")
+	}
+	return keys, nil
+}
+
+// narrow filters keys by --skip and --environment, and by the arguments if they choose among the affected stacks. It names the stacks
 // that are left out, so that the user does not assume that the whole change has succeeded.
 func (g *globals) narrow(c stackSelection, r *repo.Repository, keys []stack.Key) ([]stack.Key, error) {
 	var only []string
 	if c.filtersAffected() {
 		only = c.args
 	}
-	kept, left, err := r.Narrow(keys, only, c.skip)
-	if len(left) > 0 {
-		report.Problem(g.Err, "note", "left out: "+stack.Abbreviate(keyNames(left), 20))
+	keeps, err := c.newFilter(r, only)
+	if err != nil {
+		return nil, err
 	}
-	return kept, err
+	return g.keepStacks(keys, keeps), nil
+}
+
+func (g *globals) keepStacks(keys []stack.Key, keeps func(key string) bool) []stack.Key {
+	if left := slices.DeleteFunc(keyNames(keys), keeps); len(left) > 0 {
+		report.Problem(g.Err, "note", "left out: "+stack.Abbreviate(left, 20))
+	}
+	return keysWhere(keys, func(k stack.Key) bool { return keeps(k.String()) })
 }
 
 // narrowApply refuses to skip a stack whose unapplied changes must precede those of another.
 func (r *rolloutCommand) narrowApply(keys []stack.Key) ([]stack.Key, error) {
-	kept, err := r.g.narrow(r.choice, r.Repository, keys)
+	kept := keys
+	if len(r.choice.environments) > 0 {
+		selected, err := r.choice.inEnvironments(r.Repository)
+		if err != nil {
+			return nil, err
+		}
+		names := keyNames(selected)
+		kept = r.g.keepStacks(keys, func(key string) bool { return slices.Contains(names, key) })
+		if len(kept) == 0 {
+			return nil, problem.New(api.NotFound, "the last rollout has no plan for the environment %s", strings.Join(r.choice.environments, " or ")).
+				WithRefusal("no_plan").
+				WithHint("plan it first: assize plan%s%s", r.choice.commandArgs(), inDir(r.choice.dir))
+		}
+	}
+	kept, err := r.g.narrow(r.choice, r.Repository, kept)
 	// A destroy needs no check here, because the rollout check already guards its order.
 	if err != nil || r.Repository.Config.Destroying {
 		return kept, err
 	}
 	unfinished := slices.DeleteFunc(slices.Clone(kept), func(k stack.Key) bool { return !r.Unfinished(k) })
 	for _, k := range r.Repository.Graph.Dependencies(unfinished...) {
+		if slices.Contains(keys, k) && r.Unfinished(k) && len(r.choice.environments) > 0 {
+			return nil, problem.New(api.Conflict, "%s is not selected, but must be applied before the stacks that depend on it", k).
+				WithHint("apply it first: assize apply%s", stackRef{r.choice.dir, k.String()}.commandArgs())
+		}
 		if slices.Contains(keys, k) && r.Unfinished(k) {
 			return nil, problem.New(api.Conflict, "%s is skipped, but must be applied before the stacks that depend on it", k).
 				WithHint("skip its dependents too, or apply them by name")
 		}
 	}
 	return kept, nil
+}
+
+// checkEarlierEnvironments guards a plan of only some environments, which replaces the last rollout and its order. It refuses if an
+// earlier counterpart has failed there, and warns if one is not applied. A hotfix names its stacks instead.
+func (r *rolloutCommand) checkEarlierEnvironments(keys []stack.Key) error {
+	if len(r.choice.environments) == 0 {
+		return nil
+	}
+	last, _ := checkout.LastRollout(r.Repository.Config) // without a last rollout, nothing is known to be unfinished
+	if last.Kind == api.RolloutDestroy {
+		return nil
+	}
+	unapplied := map[string]bool{}
+	for _, k := range keys {
+		for _, earlier := range r.Repository.Graph.EarlierCounterparts(k) {
+			switch result := rollout.Find(&last, earlier); {
+			case result.Status == "" || slices.Contains(keys, earlier):
+			case result.Status == api.StackFailed:
+				return problem.New(api.Refused, "%s comes after %s, which has failed in the last rollout", k, earlier).
+					WithRefusal("order").
+					WithHint("fix that, and plan its environment too; for a hotfix, name the stack without --environment: assize plan%s", stackRef{r.choice.dir, k.String()}.commandArgs())
+			case rollout.Unfinished(result):
+				unapplied[earlier.String()] = true
+			}
+		}
+	}
+	if len(unapplied) > 0 {
+		r.g.printWarnings("these plans do not wait for earlier environments, whose last plans are not applied: " + stack.Abbreviate(slices.Sorted(maps.Keys(unapplied)), 10))
+	}
+	return nil
 }
 
 // openSelected opens the stacks of a command that is no rollout, in dependency order.

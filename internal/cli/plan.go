@@ -80,6 +80,7 @@ func newPlanCmd(g *globals) *cobra.Command {
   assize plan --base main '**:dev' --skip infra/dns
   assize plan infra/network:prod 'infra/dns*'
   assize plan envs/dev
+  assize plan --environment staging
   assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -200,6 +201,8 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 			if err := r.checkDestroy(ctx, keys); err != nil {
 				return err
 			}
+		} else if err := r.checkEarlierEnvironments(keys); err != nil {
+			return err
 		}
 		r.printsNext = !o.json
 		planned, err := r.planStacks(ctx, keys, o)
@@ -266,7 +269,7 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 		return planned, r.finishEmpty("Nothing was planned, and the scan is incomplete.")
 	case len(r.Repository.Keys()) == 0:
 		return planned, r.finishWithoutStacks()
-	case len(r.choice.skip) > 0 || r.choice.filtersAffected():
+	case r.choice.narrows() || r.choice.filtersAffected():
 		return planned, r.finishEmpty("The selection leaves no stack; there is nothing to plan.")
 	case r.publish != nil:
 		return planned, r.finishEmpty("No stack is affected; there is nothing to plan.")

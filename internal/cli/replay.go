@@ -178,6 +178,7 @@ func readSide(engines []policy.Engine, flags *command.PolicyFlags, dir string, r
 		return nil, nil, err
 	}
 	loaded.Engines, run.Now = engines, now
+	loaded = loaded.WithRun(run)
 	for _, p := range loaded.Link(context.Background()).Policies {
 		if p.Err == nil {
 			p.Err = policy.Check(engines, p.Source)

@@ -67,7 +67,7 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 	cfg.Destroying = c.destroys != nil && c.destroys(cfg)
 	cfg.External.AddOptions(cfg.Root, g.tool)
 	// A reader of a destroyed stack may have been applied with a --var that this command does not have.
-	cfg.External.Defaults = cfg.Destroying && len(c.args)+len(c.skip) > 0
+	cfg.External.Defaults = cfg.Destroying && (len(c.args) > 0 || c.narrows())
 	repository, err := repo.Load(ctx, cfg)
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 
 const stacksHelp = `List each stack and its state address. By default, a stack is a directory with a
 backend, cloud block or lock file that no other stack calls as a module.
+If assize.yaml lists environments, the stacks are grouped by them, in order.
 
 If a file is invalid, the command lists the other stacks and exits with 1.`
 
@@ -40,7 +41,7 @@ func newStacksCmd(g *globals) *cobra.Command {
 			if e.PatternErr != nil { // only warn, because the list of stacks helps to correct the pattern
 				report.Problem(g.Err, "warning", e.PatternErr.Error())
 			}
-			keeps, err := e.Filter(args, c.skip)
+			keeps, err := c.newFilter(e, args)
 			if err != nil {
 				return err
 			}
@@ -54,6 +55,7 @@ func newStacksCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	cmd.Flags().StringVar(&format, "format", "text", "output format: text or json")
 	c.addSkipFlag(cmd)
+	c.addEnvironmentFlag(cmd)
 	return cmd
 }
 

@@ -35,6 +35,9 @@ func (r Run) subject() api.InputSubject {
 	return subject
 }
 
+// Environment returns the stack's environment as policies see it, or "" if it is not known.
+func (r Run) Environment() string { return r.subject().Metadata["environment"] }
+
 // describeStack returns a copy of the plan that tells engines its stack.
 func (r Run) describeStack(p *plan.Plan) *plan.Plan {
 	subject := r.subject()

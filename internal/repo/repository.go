@@ -99,7 +99,7 @@ func loadRepository(ctx context.Context, cfg Config, ref *string) (*Repository, 
 	if r.Scan, err = r.Config.Stacks(name); err != nil {
 		return nil, err
 	}
-	warnings, patternErr := CheckPatterns(r.PatternProblems())
+	warnings, patternErr := r.LintPatterns()
 	r.Scan.Warnings, r.PatternErr = append(r.Scan.Warnings, warnings...), patternErr
 	r.Graph, err = stack.Build(r.Scan.Scanned)
 	return r, err

@@ -130,12 +130,8 @@ func (r *Repository) Narrow(keys []stack.Key, only, skip []string) (kept, left [
 	return kept, left, nil
 }
 
-// NarrowAffected applies [Repository.Filter] to the affected stacks, and numbers their waves again.
-func (r *Repository) NarrowAffected(a api.Affected, only, skip []string) (api.Affected, error) {
-	keeps, err := r.Filter(only, skip)
-	if err != nil || len(only)+len(skip) == 0 {
-		return a, err
-	}
+// NarrowAffected keeps the affected stacks that pass a test, and numbers their waves again.
+func (r *Repository) NarrowAffected(a api.Affected, keeps func(key string) bool) api.Affected {
 	a.Stacks = slices.DeleteFunc(a.Stacks, func(s api.AffectedStack) bool { return !keeps(s.Key) })
 	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return !keeps(s.Key) })
 
@@ -150,5 +146,5 @@ func (r *Repository) NarrowAffected(a api.Affected, only, skip []string) (api.Af
 	for i, s := range a.Stacks {
 		a.Stacks[i].Wave = numbers[s.Key]
 	}
-	return a, nil
+	return a
 }

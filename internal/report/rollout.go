@@ -158,6 +158,7 @@ func RolloutHeading(r v1.Rollout) string {
 			fmt.Fprintf(&c, "**%s**\n\n", line)
 		}
 	}
+	c.WriteString(describeEnvironments(r.Stacks))
 	if len(r.ChangesRequestedBy) > 0 {
 		fmt.Fprintf(&c, "**Changes requested** by %s.\n\n", StackList(r.ChangesRequestedBy))
 	}

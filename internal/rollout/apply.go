@@ -137,12 +137,31 @@ func CheckOrder(g stack.Graph, r *api.Rollout, keys ...stack.Key) error {
 	}
 	for _, k := range earlier {
 		if left[k.String()] && !slices.Contains(dependencies, k) {
-			return problem.New(api.Refused, "an after setting puts %s first, and the rollout has not applied it", k).
-				WithRefusal("order").
-				WithHint("apply it first, or plan again with --skip %s", problem.ShellWord(k.String()))
+			return explainOrder(g, k, keys)
 		}
 	}
 	return nil
+}
+
+// explainOrder returns the refusal to apply keys before first.
+func explainOrder(g stack.Graph, first stack.Key, keys []stack.Key) error {
+	s, _ := g.Stack(first)
+	isInOtherStage := func(k stack.Key) bool {
+		other, _ := g.Stack(k)
+		return s.Stage.IsPromoted() && other.Stage.IsPromoted() && other.Stage.Position != s.Stage.Position
+	}
+	if !slices.ContainsFunc(keys, isInOtherStage) {
+		return problem.New(api.Refused, "an after setting puts %s first, and the rollout has not applied it", first).
+			WithRefusal("order").
+			WithHint("apply it first, or plan again with --skip %s", problem.ShellWord(first.String()))
+	}
+	var plan string
+	for _, k := range keys {
+		plan += " " + problem.ShellWord(k.String())
+	}
+	return problem.New(api.Refused, "the order of environments puts %s first, and the rollout has not applied it", first).
+		WithRefusal("order").
+		WithHint("apply the environment %s first; for a hotfix, plan only%s, and apply that", s.Environment, plan)
 }
 
 // Destroys reports whether a warrant is for a destroy plan.

@@ -10,6 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -80,6 +82,11 @@ func (e InputError) Unwrap() error { return e.error }
 // PlanAt is the sequence of every plan, in a checkout, in CI and on a server. The caller has run
 // the pre-plan hook. After a successful plan, it calls [Stack.FinishPlan].
 func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made PlanOutcome, err error) {
+	own := s.Work.Settings
+	if err := settings.CheckEnvironment(stack.Key{Path: own.Path, Instance: own.Instance}, own.Stage); err != nil {
+		return made, err
+	}
+
 	// Terragrunt comes first, because it chooses the directory and adds options.
 	if s.IsUnit() {
 		if err := s.enterUnit(ctx, site, r); err != nil {

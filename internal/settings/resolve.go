@@ -18,7 +18,7 @@ const fromInstance = "the instance's name"
 // DefaultEnvironment is the environment of a stack with no instance and no configured environment.
 const DefaultEnvironment = "default"
 
-// Resolve merges and renders one stack's settings. In increasing precedence, they come from the root's file, the
+// Resolve merges and renders one stack's settings. In increasing precedence, they come from the root's file, its entry for the stack's environment, the
 // directory's file and the instance's entry in that file (docs/reference/configuration.md#templates). dir has no
 // :instance suffix. The instance "default" means no instance, and it does not matter where the instance came from.
 // varFile is the file that from_var_files matched for the instance, or "". All problems are returned as one error, each
@@ -37,14 +37,14 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 		}
 	}
 	var c strict.Diagnostics
-	r := resolver{c: &c, key: stack.Key{Path: dir, Instance: instance}, layers: []Layer{root.Layer, d.Layer, override}}
+	r := resolver{c: &c, key: stack.Key{Path: dir, Instance: instance}, layers: []Layer{root.Layer, {}, d.Layer, override}}
 	r.e = Effective{Path: dir, Instance: instance, Origins: map[string][]string{}}
+	r.resolveEnvironment(root)
 	r.e.Tool = r.mostSpecific("tool", root.Tool, d.Tool)
 	r.e.ToolVersion = r.mostSpecific("tool_version", root.ToolVersion, d.ToolVersion)
 	r.e.ProviderHost = r.mostSpecific("provider_host", root.ProviderHost)
-	r.e.PlanOutput = r.mostSpecific("plan_output", root.PlanOutput, d.PlanOutput, override.PlanOutput)
+	r.e.PlanOutput = r.mostSpecific("plan_output", root.PlanOutput, r.layers[environmentLayer].PlanOutput, d.PlanOutput, override.PlanOutput)
 	r.e.Workspace = r.selectedWorkspace(d, override, varFile)
-	r.resolveEnvironment(root.environmentFor(dir, instance))
 	r.e.Requirements = inheritRequirements(r.layers)
 	r.resolveLists(root, varFile)
 	for _, layer := range r.layers {
@@ -64,11 +64,19 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	return r.e, nil
 }
 
+// The indexes of a resolver's layers, in increasing precedence.
+const (
+	rootLayer = iota
+	environmentLayer
+	directoryLayer
+	instanceLayer
+)
+
 // A resolver resolves the settings of one stack.
 type resolver struct {
 	c      *strict.Diagnostics
 	key    stack.Key
-	layers []Layer // root, directory, instance
+	layers []Layer
 	e      Effective
 }
 
@@ -137,28 +145,11 @@ func (r *resolver) selectedWorkspace(d *Directory, override Layer, varFile strin
 	return name
 }
 
-// resolveEnvironment picks the stack's environment. It takes the first non-empty value of: the instance's setting, the
-// directory's setting, the environments table, the instance's name, and "default".
-func (r *resolver) resolveEnvironment(table Text) {
-	for _, t := range []Text{r.layers[2].Environment, r.layers[1].Environment, table} {
-		if name := r.renderText("environment", t); name != "" {
-			r.e.Environment, r.e.EnvironmentConfigured = name, true
-			r.recordOrigin("environment", t.At)
-			return
-		}
-	}
-	r.e.Environment = DefaultEnvironment
-	if r.key.Instance != "" {
-		r.e.Environment = r.key.Instance
-		r.e.Origins["environment"] = []string{fromInstance}
-	}
-}
-
 // resolveLists concatenates list settings, except for teams, where the most specific one wins.
 func (r *resolver) resolveLists(root *Root, varFile string) {
-	var backend, depends, ignore, teams []Text
+	var backend, depends, ignore []Text
 	for i, layer := range r.layers {
-		if i == 2 && varFile != "" { // varFile is a file name, so it is not rendered as a template
+		if i == instanceLayer && varFile != "" { // varFile is a file name, so it is not rendered as a template
 			r.recordOrigin("var_files", root.Stacks.FromVarFiles.At)
 			r.e.VarFiles = append(r.e.VarFiles, varFile)
 		}
@@ -167,17 +158,23 @@ func (r *resolver) resolveLists(root *Root, varFile string) {
 		backend = append(backend, layer.BackendConfig...)
 		depends = append(depends, layer.DependsOn...)
 		ignore = append(ignore, layer.IgnoreInferred...)
-		if len(layer.AllowedTeams) > 0 {
-			teams = layer.AllowedTeams
-		}
 	}
 	r.e.BackendConfig = r.renderList("backend_config", backend, wrongBackendConfig)
 	r.e.DependsOn = r.renderList("depends_on", depends, wrongKey)
 	r.e.IgnoreInferred = r.renderList("ignore_inferred", ignore, wrongKey)
-	for _, t := range teams {
+	for _, t := range mostSpecificTeams(r.layers) {
 		r.recordOrigin("apply.allowed_teams", t.At)
 		r.e.AllowedTeams = append(r.e.AllowedTeams, t.Value)
 	}
+}
+
+func mostSpecificTeams(layers []Layer) (teams []Text) {
+	for _, layer := range layers {
+		if len(layer.AllowedTeams) > 0 {
+			teams = layer.AllowedTeams
+		}
+	}
+	return teams
 }
 
 func (r *resolver) renderList(name string, texts []Text, check func(string) string) []string {

@@ -16,8 +16,9 @@ type Root struct {
 	ToolVersion  Text
 	ProviderHost Text // the provider_host setting: auto, on or off
 	Stacks       Stacks
-	ModulePaths  []string // globs of directories that are never stacks
-	Environments []Environment
+	ModulePaths  []string      // globs of directories that are never stacks
+	Environments []Environment // the environments setting, if it is a map
+	Stages       []Stage       // the environments setting, if it is a list
 	Apply        ApplyPolicy
 	Branches     []Branch
 	TrustedBots  Positioned[[]string]
@@ -176,7 +177,7 @@ func (r *reader) readRoot() *Root {
 	r.readShared(&root.Layer)
 	root.Stacks = r.readStacks()
 	root.ModulePaths = r.childReader("modules", "paths").readGlobs("paths", "modules/**")
-	root.Environments = r.readEnvironments()
+	r.readEnvironments(root)
 	root.Apply = r.readApplyPolicy(&root.Layer)
 	root.ApprovalRules = r.readApprovalRules(root.Apply.Mode)
 	root.Branches = r.readBranches()

@@ -28,6 +28,7 @@ type Effective struct {
 	Path, Instance string
 	Workspace      string // "" selects none
 	Environment    string // the stack's deployment environment; never empty
+	Stage          stack.Stage
 	Tool           string // tofu or terraform; "" means auto-detect
 	ToolVersion    string
 	ProviderHost   string   // auto, on or off

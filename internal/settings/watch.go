@@ -38,7 +38,7 @@ func wrongWatch(entry string) string {
 func (r *resolver) resolveWatch() {
 	for i, layer := range r.layers {
 		dir := r.key.Path
-		if i == 0 {
+		if i == rootLayer || i == environmentLayer {
 			dir = "."
 		}
 		check := func(entry string) string {

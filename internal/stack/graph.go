@@ -34,11 +34,13 @@ type Graph struct {
 	components [][]int
 	cycles     map[int]string // for each node on a cycle, a description of that cycle
 
-	// ordered is the graph with the edges of the after settings added. It is nil if no stack has such a setting.
+	// ordered is the graph with the edges of the after settings and of promotion added. It is nil if there are none.
 	ordered  *Graph
-	follows  map[int][]int  // for each node, the stacks that its after setting names
+	follows  map[int][]int  // for each node, the stacks that its after setting names, and those in promotedFrom
 	cycleAt  map[int]string // for each node on a cycle, the position of a setting that is part of the cycle
 	dangling map[Key][]Reference
+
+	promotedFrom map[int][]int // for each node, its counterparts in earlier environments
 
 	loose []looseRead
 	// unordered lists, for each node, the stacks that probably read its state but get no edge, because the edge would
@@ -76,6 +78,7 @@ func Build(s Scanned) (Graph, error) {
 	b.addProbable()
 	b.connectEdges()
 	b.arrangeComponents()
+	b.addPromotions()
 	b.buildOrder()
 	b.describeGraph()
 	return b.Graph, nil

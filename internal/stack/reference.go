@@ -66,8 +66,8 @@ func (g Graph) InputSources(k Key) []string {
 	return sortedTexts(keys)
 }
 
-// Ordered returns the graph with an edge for each entry of the stacks' after settings. Those edges only order the
-// stacks.
+// Ordered returns the graph with an edge for each entry of the stacks' after settings, and for each counterpart in an earlier
+// environment. Those edges only order the stacks.
 func (g Graph) Ordered() Graph {
 	if g.ordered == nil {
 		return g
@@ -75,7 +75,7 @@ func (g Graph) Ordered() Graph {
 	return *g.ordered
 }
 
-// Follows returns the stacks that the after setting of k names.
+// Follows returns the stacks that the after setting of k names, and its counterparts in earlier environments.
 func (g Graph) Follows(k Key) []string {
 	i, ok := g.byKey[k.String()]
 	if !ok {

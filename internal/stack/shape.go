@@ -13,7 +13,11 @@ func (b *builder) describeGraph() {
 	absent := b.shape.Stacks
 	b.shape.Stacks = make([]api.Stack, 0, len(b.keys))
 	for i, s := range b.stacks {
-		b.shape.Stacks = append(b.shape.Stacks, s.toAPI(b.keys[i]))
+		described := s.toAPI(b.keys[i])
+		if earlier := b.promotedFrom[i]; len(earlier) > 0 {
+			described.PromotedFrom = b.nodeNames(earlier)
+		}
+		b.shape.Stacks = append(b.shape.Stacks, described)
 	}
 	b.shape.Stacks = append(b.shape.Stacks, absent...)
 	slices.SortFunc(b.shape.Stacks, func(x, y api.Stack) int { return strings.Compare(x.Key, y.Key) })
@@ -39,6 +43,7 @@ func (s Stack) toAPI(key string) api.Stack {
 		Key: key, Path: s.Key.Path, Instance: s.Key.Instance, Workspace: s.Workspace, Environment: s.Environment,
 		Tool: s.Tool, ToolVersion: s.ToolVersion, State: cmp.Or(s.Declared, s.State).toRef(), WatchPaths: s.watchPaths(), WatchGlobs: slices.Clone(s.WatchGlobs),
 		TreeHash: s.TreeHash, Position: s.Position, Terragrunt: s.Unit != "",
+		EnvironmentOrder: s.Stage.Position, Component: s.Stage.Component,
 	}
 }
 

@@ -10,6 +10,7 @@ type Stack struct {
 	Key         Key
 	Workspace   string // the tool's workspace; "" for none
 	Environment string
+	Stage       Stage
 	Tool        string // tofu or terraform
 	ToolVersion string
 	State       State // its state's location; zero if unknown

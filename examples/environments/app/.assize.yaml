@@ -4,5 +4,5 @@ inputs:
   zones: {stack: network}
 instances:
   dev:
-  staging: {after: ["**:dev"]}
-  prod: {after: ["**:staging"], var_files: [prod.tfvars]}
+  staging:
+  prod: {var_files: [prod.tfvars]}

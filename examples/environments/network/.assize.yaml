@@ -1,5 +1,2 @@
 backend_config: [backend.hcl, "key={{ .Path }}/{{ .Instance }}.tfstate"]
-instances:
-  dev:
-  staging: {after: ["**:dev"]}
-  prod: {after: ["**:staging"]}
+instances: [dev, staging, prod]

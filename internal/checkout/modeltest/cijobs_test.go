@@ -164,8 +164,8 @@ func (s *service) isPlainlyReviewed(made *plan) bool {
 }
 
 func (s *service) predecessors(key string) []string {
-	if key == "prod/net" {
-		return []string{"dev/net"}
+	if component, isPromoted := strings.CutPrefix(key, "prod/"); isPromoted {
+		return append([]string{"dev/" + component}, s.stacks[key].reads()...)
 	}
 	return s.stacks[key].reads()
 }

@@ -77,7 +77,7 @@ func (s *service) commitEdits(base map[string]*config, edits []string) commit {
 
 	origin := world{root: filepath.Join(s.root, "origin"), stacks: s.stacks, policy: s.policy, files: map[string]string{}}
 	origin.writeCheckout()
-	origin.updateFile("prod/net/.assize.yaml", s.stacks["prod/net"].settings()+"after: [dev/net]\n")
+	origin.updateFile("assize.yaml", rootSettings+"environments: [{name: dev, stacks: [dev]}, {name: prod, stacks: [prod]}]\n")
 	s.git("origin", "add", "--all")
 	s.git("origin", "commit", "--allow-empty", "-m", fmt.Sprint("Step ", len(s.history)))
 	return commit{id: s.git("origin", "rev-parse", "HEAD"), stacks: s.stacks}
@@ -129,7 +129,7 @@ func (s *service) runJob(at commit, environment string, args ...string) *command
 	s.stacks = at.stacks
 	c := s.parseCommand([]string{args[0], environment + "/**"})
 	s.running = c
-	common := []string{"--affected", environment + "/**", "--branch=main", "--forge=github", "--repository=a/b", "--api-url=" + s.forgeURL}
+	common := []string{"--environment", environment, "--branch=main", "--forge=github", "--repository=a/b", "--api-url=" + s.forgeURL}
 	c.output, c.exit = s.execute(slices.Concat([]string{"ci"}, args, common))
 	fmt.Fprintf(&s.transcript, "%s\n%sexit %d\n\n", s.history[len(s.history)-1], c.output, c.exit)
 	return c

@@ -42,6 +42,8 @@ type world struct {
 	violation  *violation // the first
 }
 
+const rootSettings = "tool: tofu\npolicies:\n  - path: rules.yaml\n"
+
 // newWorld deploys two environments. In each, app reads the output name of net.
 func newWorld(root string) *world {
 	w := &world{
@@ -113,7 +115,7 @@ func (w *world) step(line string) {
 }
 
 func (w *world) writeCheckout() {
-	w.updateFile("assize.yaml", "tool: tofu\npolicies:\n  - path: rules.yaml\n")
+	w.updateFile("assize.yaml", rootSettings)
 	w.updateFile("rules.yaml", fmt.Sprintf("- {id: %s, level: deny, message: not allowed, %s}\n", w.policy, policyRules[w.policy]))
 	for key, c := range w.stacks {
 		w.updateFile(key+"/main.tf", c.String())

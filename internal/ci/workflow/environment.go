@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci/login"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -27,6 +28,7 @@ type Environment struct {
 	Stacks     []stack.Key
 
 	only, skip []string // the patterns of the stacks to include and to skip
+	listed     bool     // assize.yaml lists the environment, so the jobs select it by name
 }
 
 // Names returns the names of the environment's variables and secrets.
@@ -34,6 +36,9 @@ func (e Environment) Names() login.Names { return login.NamesOf(e.Name) }
 
 // selection returns the arguments that select the environment's stacks.
 func (e Environment) selection() []string {
+	if e.listed {
+		return []string{"--environment", e.Name}
+	}
 	args := slices.Clone(e.only)
 	for _, pattern := range e.skip {
 		args = append(args, "--skip", pattern)
@@ -49,8 +54,45 @@ func CheckName(name string) error {
 	return nil
 }
 
+// ListEnvironments returns the environments that assize.yaml lists. The first one that others are promoted from is unattended.
+func ListEnvironments(r *repo.Repository) (environments []Environment, _ error) {
+	stages := r.Config.Settings.Stages
+	if len(stages) > environmentsMax {
+		return nil, problem.New(api.Invalid, "a pipeline can have at most %d environments, and %s lists %d", environmentsMax, repo.ConfigName, len(stages))
+	}
+	stacks := map[int][]stack.Key{} // by the position of their environment
+	for _, k := range r.Keys() {
+		s, _ := r.Graph.Stack(k)
+		if err := settings.CheckEnvironment(k, s.Stage); err != nil {
+			return nil, err
+		}
+		stacks[s.Stage.Position] = append(stacks[s.Stage.Position], k)
+	}
+
+	isPromoted := func(s settings.Stage) bool { return !s.Shared }
+	for i, s := range stages {
+		e := Environment{Name: s.Name.Value, Stacks: stacks[i+1], listed: true}
+		if err := CheckName(e.Name); err != nil {
+			return nil, err
+		}
+		needsReview := s.Requirements.Approvals.Value > 0
+		e.Unattended = i == slices.IndexFunc(stages, isPromoted) && slices.ContainsFunc(stages[i+1:], isPromoted) && !needsReview
+		for _, earlier := range environments {
+			if err := checkSequence(r.Graph, earlier, e); err != nil {
+				return nil, err
+			}
+			e.Previous = earlier.Name
+		}
+		environments = append(environments, e)
+	}
+	return environments, nil
+}
+
+// Patterns returns the patterns that --environment has given for the environment.
+func (e Environment) Patterns() []string { return e.only }
+
 // ParseEnvironments reads the values of --environment. A stack belongs to the first environment that
-// matches it, or else to the last, so that none is ever left out. The first of several is unattended.
+// matches it, or else to the last if that has no pattern. The first of several is unattended.
 func ParseEnvironments(r *repo.Repository, values []string) (environments []Environment, _ error) {
 	if len(values) == 0 {
 		return []Environment{{Name: "production", Stacks: r.Keys()}}, nil
@@ -109,7 +151,6 @@ func parseEnvironment(r *repo.Repository, value string, previous Environment, la
 		return e, problem.New(api.Invalid, "no environment has the stack %s", unmatched[0]).
 			WithHint("add a pattern for it, separated by a space; or give %s none, so that it takes all remaining stacks", name)
 	}
-	e.only = nil
 	return e, err
 }
 

@@ -45,7 +45,7 @@ var commandPointers = []pointer{
 	{"state unlock", breakLock},
 	{"state lock", "`assize stack lock STACK` locks a stack on a server"},
 	{"state replace-provider", "run `assize exec STACK -- state replace-provider FROM TO`"},
-	{"workspace|env new|create|add", "add the name under instances in the stack's .assize.yaml (`assize manual guides/environments`); on a server, run `assize stack create NAME`"},
+	{"workspace|env new|create|add", "add the name under instances in the stack's .assize.yaml (`assize manual guides/instances`); on a server, run `assize stack create NAME`"},
 	{"workspace|env select|use|switch", "name the instance in each command, as in `assize plan PATH:INSTANCE`; for a stack without instances, set TF_WORKSPACE"},
 	{"workspace|env|environment|instance|unit|stacks list|ls|get|show", listStacks},
 	{"workspace|env|environment|instance|unit", listStacks + "; a workspace is an instance of a stack, which you select as PATH:INSTANCE"},

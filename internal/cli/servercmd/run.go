@@ -59,7 +59,7 @@ func newRunListCmd(g *globals) *cobra.Command {
 			var s v1.Stack
 			var in string
 			if len(args) == 1 && flags.isGiven() {
-				return problem.New(api.Invalid, "--project, --tag and --pattern cannot be combined with a stack").WithHint("omit the stack, or the flags")
+				return problem.New(api.Invalid, "--environment, --project, --tag and --pattern cannot be combined with a stack").WithHint("omit the stack, or the flags")
 			}
 			if len(args) == 1 {
 				s, err = r.findStack(ctx, args[0])

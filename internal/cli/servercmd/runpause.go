@@ -20,7 +20,7 @@ stay in force, but this one replaces your own with the same --reason, and may
 replace your own without one.
 Flags add up: --except does not override the others.
 
---project, --tag and --pattern limit the pause to some stacks of the organisation.
+--environment, --project, --tag and --pattern limit the pause to some stacks.
 Stacks that match later are paused too, and a stack that stops matching stays
 paused. See docs/reference/selection.md#pauses.`
 

@@ -41,6 +41,9 @@ func (d *draft) checkResult() error {
 	}
 
 	d.result = found
+	if len(proposed.Environments) == 0 {
+		d.environments = d.proposeEnvironments(cfg, graph)
+	}
 	reasons, err := cfg.LeftOut(found, configurationDirs(os.DirFS(cfg.Root)))
 	if err != nil {
 		return err

@@ -194,6 +194,9 @@ func (d *draft) renderRoot() string {
 			Include []string `yaml:"include,omitempty"`
 			Exclude []string `yaml:"exclude,omitempty"`
 		}{d.include, d.exclude}, "stacks:\n  exclude: [\"examples/**\"]")
+	if !present["environments"] {
+		text += d.renderEnvironments()
+	}
 	section("policies", "Every plan is checked against these policies. With `enforcement: advisory`, an entry reports without blocking.",
 		d.policies, "policies:\n  - path: "+StarterDir+"  # written by `assize init --starter-pack`")
 	if len(d.checks) > 0 {

@@ -81,6 +81,7 @@ type draft struct {
 	unconverted   notes
 	leftOut       notes
 	review        notes
+	environments  string      // the proposed environments setting, as YAML
 	result        scan.Result // of the scan with the proposed settings
 
 	terragrunt                terragruntKeys

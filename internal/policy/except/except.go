@@ -29,6 +29,7 @@ type File struct {
 
 	// The stack that is being checked. Without Stack, entries that list stacks do not apply.
 	Stack, Instance string
+	Environment     string // without it, entries that list environments do not apply
 }
 
 // An Entry is one exception.
@@ -39,6 +40,8 @@ type Entry struct {
 	Policy  string   // path of the only policy it applies to; "" for any
 	Stacks  []string // globs of path or path:instance; nil is any
 	Files   []string // globs of the file in which a check has a result; nil is any
+
+	Environments []string // globs of environment names; nil is any
 
 	anyAddress bool      // the entry has Files instead of an address
 	until      time.Time // the first moment at which it has ended
@@ -101,6 +104,10 @@ func (e Entry) namesPolicy(policy string) bool {
 
 // selectsEntry reports whether an entry applies to the stack that is being checked.
 func (f File) selectsEntry(e Entry) bool {
+	isInEnvironment := func(glob string) bool { return f.Environment != "" && plan.NewGlob(glob).Match(f.Environment) }
+	if e.Environments != nil && !slices.ContainsFunc(e.Environments, isInEnvironment) {
+		return false
+	}
 	return e.Stacks == nil || f.Stack != "" && slices.ContainsFunc(e.Stacks, func(glob string) bool {
 		dir, instance, named := strings.Cut(glob, ":")
 		return doublestar.MatchUnvalidated(dir, f.Stack) && (!named || f.Instance != "" && doublestar.MatchUnvalidated(instance, f.Instance))

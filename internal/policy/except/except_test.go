@@ -41,7 +41,7 @@ func oneException(fields ...string) string {
 
 func TestLoadRefuses(t *testing.T) {
 	t.Parallel()
-	allowed := "; allowed: rule, address, reason, owner, expires, policy, stacks, files"
+	allowed := "; allowed: rule, address, reason, owner, expires, policy, stacks, environments, files"
 	for _, tc := range []struct{ name, text, want string }{
 		{"no rule", oneException("rule", "-"), `e.json:1:2: exception 1: rule is missing; the id of the rule to waive`},
 		{"no address", oneException("address", "-"), `e.json:1:2: exception 1: address is missing; a glob of addresses, or "" for findings about the whole plan`},

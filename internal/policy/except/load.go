@@ -16,7 +16,7 @@ import (
 
 // exceptionFields returns an exception's field names, in documentation order.
 func exceptionFields() []string {
-	return []string{"rule", "address", "reason", "owner", "expires", "policy", "stacks", "files"}
+	return []string{"rule", "address", "reason", "owner", "expires", "policy", "stacks", "environments", "files"}
 }
 
 // Load reads the exceptions of a file, JSON or YAML by its name: a list, or an object with
@@ -68,7 +68,21 @@ func (r *entryReader) readEntry() Entry {
 	if v, ok := r.Got["stacks"]; ok {
 		e.Stacks = r.readStacks(v)
 	}
+	if v, ok := r.Got["environments"]; ok {
+		e.Environments = r.readEnvironments(v)
+	}
 	return e
+}
+
+func (r *entryReader) readEnvironments(v strict.Node) (globs []string) {
+	if v.Kind != strict.List || len(v.Items) == 0 {
+		r.Fault(v, "environments must be a list of at least one name, such as [dev]")
+		return nil
+	}
+	for _, item := range v.Items {
+		globs = append(globs, r.Prose(item, "an entry of environments"))
+	}
+	return globs
 }
 
 func (r *entryReader) readStacks(v strict.Node) (globs []string) {

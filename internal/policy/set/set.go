@@ -54,9 +54,10 @@ type Input struct {
 	Err  error
 }
 
-// WithRun returns a copy of s whose policies see the given run.
+// WithRun returns a copy of s whose policies see the given run, and whose exceptions are matched against its environment.
 func (s Set) WithRun(run policy.Run) Set {
-	s.Policies, s.secrets = slices.Clone(s.Policies), run.From.Secrets
+	s = s.editExceptions(func(f *except.File) { f.Environment = run.Environment() })
+	s.secrets = run.From.Secrets
 	for i := range s.Policies {
 		s.Policies[i].Source.Run = run
 	}
@@ -66,10 +67,17 @@ func (s Set) WithRun(run policy.Run) Set {
 // WithInstance returns a copy of s for one instance of the stack. The copy has only the checks that cover the instance,
 // and its exception files are matched against that instance.
 func (s Set) WithInstance(instance string) Set {
+	s = s.editExceptions(func(f *except.File) { f.Instance = instance })
+	s.Checks = slices.DeleteFunc(s.Checks, func(c Policy) bool { return c.Covers != nil && !c.Covers(instance) })
+	return s
+}
+
+// editExceptions returns a copy of s, with its own policies and checks, in which each exceptions file is edited.
+func (s Set) editExceptions(edit func(*except.File)) Set {
 	bind := func(files []except.File) []except.File {
 		files = slices.Clone(files)
 		for i := range files {
-			files[i].Instance = instance
+			edit(&files[i])
 		}
 		return files
 	}
@@ -77,7 +85,7 @@ func (s Set) WithInstance(instance string) Set {
 	for i, p := range s.Policies {
 		s.Policies[i].Exceptions = bind(p.Exceptions)
 	}
-	s.Checks = slices.DeleteFunc(slices.Clone(s.Checks), func(c Policy) bool { return c.Covers != nil && !c.Covers(instance) })
+	s.Checks = slices.Clone(s.Checks)
 	for i, c := range s.Checks {
 		s.Checks[i].Exceptions = bind(c.Exceptions)
 	}

@@ -154,7 +154,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	t := s.resolveTarget(e)
 	st := stack.Stack{
 		Key:       stack.Key{Path: dir, Instance: e.Instance},
-		Workspace: e.Workspace, Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
+		Workspace: e.Workspace, Environment: e.Environment, Stage: e.Stage, Tool: tool, ToolVersion: e.ToolVersion,
 		DependsOn: e.DependsOn, Ignore: e.IgnoreInferred, OutputInputs: e.Inputs, After: e.After, Moved: e.Moved, Abandons: e.AbandonStates,
 		Calls: d.known, Position: d.stackPosition(),
 	}

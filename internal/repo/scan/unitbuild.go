@@ -69,7 +69,7 @@ func (s *scanner) buildUnitInstance(u *unit, b *stackBuild) {
 	tool := cmp.Or(e.Tool, s.Tool)
 	st := stack.Stack{
 		Key: stack.Key{Path: u.Dir, Instance: e.Instance}, Workspace: e.Workspace, Unit: u.Config, Position: quotePath(u.Config) + ":1",
-		Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
+		Environment: e.Environment, Stage: e.Stage, Tool: tool, ToolVersion: e.ToolVersion,
 		DependsOn: slices.Clone(e.DependsOn), Ignore: e.IgnoreInferred, OutputInputs: e.Inputs, After: e.After, Moved: e.Moved, Abandons: e.AbandonStates,
 	}
 	home := s.read[reading{u.overlayDir(), s.Tool}]

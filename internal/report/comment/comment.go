@@ -160,7 +160,11 @@ func stackRows(stacks []v1.RolloutStack) (rows []string) {
 			changes = describeChanges(s)
 		}
 		// A pipe ends a table cell even inside a code span.
-		rows = append(rows, fmt.Sprintf("| %d | %s | %s | %s |", s.Wave+1, report.Code(strings.ReplaceAll(s.Key, "|", `\x7c`)), status, changes))
+		name := report.Code(strings.ReplaceAll(s.Key, "|", `\x7c`))
+		if s.EnvironmentOrder > 0 {
+			name += " in " + report.Code(s.Environment)
+		}
+		rows = append(rows, fmt.Sprintf("| %d | %s | %s | %s |", s.Wave+1, name, status, changes))
 	}
 	return rows
 }

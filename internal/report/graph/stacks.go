@@ -3,11 +3,13 @@ package graph
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // Stacks lists stacks, one per line: the key, the workspace, and the state's location, if the code
@@ -19,7 +21,14 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 	for _, s := range stacks {
 		wide = max(wide, utf8.RuneCountInString(page.Visible(s.Key)))
 	}
-	for _, s := range stacks {
+	grouped := slices.ContainsFunc(stacks, func(s api.Stack) bool { return s.EnvironmentOrder > 0 })
+	stacks = slices.SortedStableFunc(slices.Values(stacks), func(a, b api.Stack) int { return a.EnvironmentOrder - b.EnvironmentOrder })
+	indent := 0
+	for i, s := range stacks {
+		if grouped && (i == 0 || s.EnvironmentOrder != stacks[i-1].EnvironmentOrder) {
+			p.Line(0, nameEnvironment(s)+":")
+			indent = 2
+		}
 		key := page.Visible(s.Key)
 		state := "state unknown"
 		if s.State != nil {
@@ -28,7 +37,10 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 		if s.Workspace != "" {
 			state += ", workspace " + page.Visible(s.Workspace)
 		}
-		p.Line(0, key+strings.Repeat(" ", wide-utf8.RuneCountInString(key))+"  "+p.Paint(page.Dim, state))
+		if len(s.PromotedFrom) > 0 {
+			state += ", after " + page.Visible(stack.Abbreviate(s.PromotedFrom, namesMax))
+		}
+		p.Line(indent, key+strings.Repeat(" ", wide-utf8.RuneCountInString(key))+"  "+p.Paint(page.Dim, state))
 	}
 	if len(stacks) == 0 {
 		p.Line(0, "No stacks found.")
@@ -38,6 +50,13 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 	}
 	_, err := p.WriteTo(w)
 	return err
+}
+
+func nameEnvironment(s api.Stack) string {
+	if s.EnvironmentOrder == 0 {
+		return "No environment"
+	}
+	return page.Visible(s.Environment)
 }
 
 // namesMax is how many directories a line names.

@@ -105,14 +105,14 @@ func (st *State) refuseSkippedApply(unknown []string) bool {
 	return true
 }
 
-// resolveExclusions replaces a command's patterns and its --skip flags with the keys of the stacks that
+// resolveExclusions replaces a command's patterns and its --skip and --environment flags with the keys of the stacks that
 // remain. It refuses the command and reports false if a pattern matches no stack, or if no stack remains.
 func (st *State) resolveExclusions(c *Command) bool {
-	if len(c.Except) == 0 {
+	if len(c.Except)+len(c.Environments) == 0 {
 		return true
 	}
 	candidates := cmp.Or(st.Rollout, &hosted.Rollout{}).Members.ApplicableKeys()
-	if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbDestroy {
+	if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbDestroy || c.Verb == hosted.VerbReset {
 		candidates = st.KnownKeys()
 	} else if c.Verb == hosted.VerbUnlock {
 		candidates = st.HeldStacks()
@@ -121,10 +121,18 @@ func (st *State) resolveExclusions(c *Command) bool {
 	}
 
 	keys, unknown := chooseKeys(candidates, c.Stacks)
-	left := st.chooseAliased(st.KnownKeys(), c.Except)
+	var left []string
+	if len(c.Except) > 0 { // no pattern would choose every stack
+		left = st.chooseAliased(st.KnownKeys(), c.Except)
+	}
 	_, misspelt := chooseKeys(st.KnownKeys(), c.Except)
 	if unknown = append(unknown, misspelt...); len(unknown) > 0 {
 		st.refuseCommand(*c, "no stack matches "+report.StackList(unknown)+suggestKey(unknown[0], st.KnownKeys())+".")
+		return false
+	}
+	keys, err := st.keepEnvironments(keys, c.Environments)
+	if err != nil {
+		st.refuseCommand(*c, explainError(err))
 		return false
 	}
 	if keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(left, key) }); len(keys) == 0 {
@@ -147,4 +155,27 @@ func (st *State) resolveExclusions(c *Command) bool {
 // suggestKey returns a Markdown suggestion of the key that is most similar to a misspelt name, or "" if no key is similar.
 func suggestKey(name string, keys []string) string {
 	return strings.TrimRight(" "+report.Prose(strict.Near(name, keys)), " ")
+}
+
+// keepEnvironments returns the keys of the rollout's stacks that are in one of the environments, or all keys if there are no names.
+func (st *State) keepEnvironments(keys, names []string) ([]string, error) {
+	if len(names) == 0 {
+		return keys, nil
+	}
+	var known, selected []string
+	for _, m := range cmp.Or(st.Rollout, &hosted.Rollout{}).Members {
+		if m.Environment != "" && !slices.Contains(known, m.Environment) {
+			known = append(known, m.Environment)
+		}
+		if slices.Contains(names, m.Environment) && slices.Contains(keys, m.Key) {
+			selected = append(selected, m.Key)
+		}
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return nil, problem.New(api.NotFound, "no stack of this pull request has the environment %.100q%s", name, strict.Near(name, known)).
+				WithHint("its environments are: %s; to add a stack, comment: assize plan STACK", cmp.Or(stack.Abbreviate(known, 10), "none yet"))
+		}
+	}
+	return selected, nil
 }

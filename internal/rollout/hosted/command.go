@@ -49,11 +49,12 @@ type Command struct {
 	// unknown command with Push for an apply.
 	Cancel *PushRequest `json:"cancel,omitempty"`
 
-	Project   Project       `json:"-"`
-	Except    []string      `json:"-"` // the values of --skip
-	Operation api.Operation `json:"-"`
-	Override  Override      `json:"-"`
-	KeepOpen  bool          `json:"-"` // leave the pull request open despite apply.auto_merge
+	Project      Project       `json:"-"`
+	Except       []string      `json:"-"` // the values of --skip
+	Environments []string      `json:"-"` // the values of --environment
+	Operation    api.Operation `json:"-"`
+	Override     Override      `json:"-"`
+	KeepOpen     bool          `json:"-"` // leave the pull request open despite apply.auto_merge
 
 	// Err says why the comment is not a valid command. If Err is set, Verb is [VerbHelp].
 	Err error `json:"-"`
@@ -195,7 +196,7 @@ func cleanStackName(name string) string {
 
 func (c *Command) validate() error {
 	named := c.Project != (Project{})
-	hasStacks := named || len(c.Stacks) > 0
+	hasStacks := named || len(c.Stacks)+len(c.Environments) > 0
 	hasSkipReason := strings.TrimSpace(c.Override.Reason) != "" && len(c.Override.Reason) <= skipReasonMax
 	switch {
 	case c.Verb == VerbApprove && hasStacks:
@@ -206,11 +207,11 @@ func (c *Command) validate() error {
 		return problem.New(api.Invalid, "a command names its stacks either as arguments or with -d, -p and -w")
 	case c.Project.Name != "" && c.Project.Directory+c.Project.Workspace != "":
 		return problem.New(api.Invalid, "-p cannot be combined with -d or -w")
-	case c.Operation.Destroy && !hasStacks:
+	case c.Operation.Destroy && (!hasStacks || len(c.Environments) > 0):
 		return problem.New(api.Invalid, "a destroy must name its stacks").WithHint("comment: assize destroy STACK")
 	case c.Verb == VerbSkip && (!hasStacks || !hasSkipReason):
 		return problem.New(api.Invalid, "a skip needs its stacks, and a reason of at most %d bytes", skipReasonMax).WithHint(`comment: assize skip STACK --reason "TEXT"`)
-	case c.Verb == VerbPlan && len(c.Except) > 0 && len(c.Stacks) == 0:
+	case c.Verb == VerbPlan && len(c.Except) > 0 && len(c.Stacks)+len(c.Environments) == 0:
 		return problem.New(api.Invalid, "every affected stack is planned").WithHint(`to merge without applying one, comment: assize skip STACK --reason "TEXT"`)
 	case c.Verb == VerbOverride && strings.TrimSpace(c.Override.Reason) == "":
 		return problem.New(api.Invalid, "an override needs a reason").WithHint(`comment: assize override STACK --reason "TEXT"`)

@@ -68,6 +68,7 @@ var commandFlags = map[string][]string{
 	"replace":             {VerbPlan},
 	"destroy":             {VerbPlan},
 	"auto-merge-disabled": {VerbApply},
+	"environment":         {VerbPlan, VerbApply, VerbUnlock, VerbOverride, VerbSkip, VerbReset},
 	"skip":                {VerbPlan, VerbApply, VerbDestroy, VerbUnlock, VerbOverride, VerbSkip},
 	"reason":              {VerbOverride, VerbSkip}, "justification": {VerbOverride}, "policy": {VerbOverride}, "for": {VerbOverride},
 }
@@ -147,6 +148,8 @@ func (c *Command) setFlag(name, value string) error {
 	switch name {
 	case "skip":
 		c.Except = append(c.Except, cleanStackName(value))
+	case "environment":
+		c.Environments = append(c.Environments, value)
 	case "target":
 		c.Operation.Targets = append(c.Operation.Targets, value)
 	case "replace":

@@ -207,6 +207,9 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 	if slices.ContainsFunc(needed, func(m *Member) bool { return len(m.Follows) > 0 }) {
 		message = "dependencies and the stacks of after settings must be applied first"
 	}
+	if slices.ContainsFunc(needed, func(m *Member) bool { return len(m.PromotedFrom) > 0 }) {
+		message = "dependencies and earlier environments must be applied first"
+	}
 	out.addForStacks(first, LayerPlan, message, "name them too")
 	return out
 }

@@ -12,7 +12,7 @@ import (
 
 // lastingFields are the public fields of a stack that a new run leaves alone.
 var lastingFields = strings.Fields(`
-	Key Stack StackName Wave Environment Reasons After Skip Linked Operation Behind LockedBy Overlaps Waiting
+	Key Stack StackName Wave Environment EnvironmentOrder PromotedFrom Reasons After Skip Linked Operation Behind LockedBy Overlaps Waiting
 	RunCancelled GateRefused
 
 	Moves Summary OutputChanges Changes ChangesOmitted Findings FindingLayout FindingsOmitted

@@ -48,6 +48,9 @@ func DescribeSelection(s v1.PauseSelection) string {
 	if s.Project != "" {
 		parts = append(parts, "in project "+cmp.Or(s.ProjectName, s.Project))
 	}
+	if s.Environment != "" {
+		parts = append(parts, "in the environment "+strconv.Quote(s.Environment))
+	}
 	for _, tag := range s.Tags {
 		parts = append(parts, "with the tag "+strconv.Quote(tag))
 	}

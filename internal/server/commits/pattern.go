@@ -16,7 +16,7 @@ func (r *selector) checkPatterns() error {
 	if r.Drift {
 		return nil
 	}
-	warnings, err := repo.CheckPatterns(r.head.PatternProblems())
+	warnings, err := r.head.LintPatterns()
 	if err != nil {
 		return err
 	}

@@ -113,7 +113,7 @@ func (r *selector) addPlanSettings(m *draft, defaultBranch *branchSettings, othe
 	}
 
 	m.Tool = api.Tool{Name: own.Tool, Version: own.ToolVersion}
-	m.Environment = trusted.Environment
+	r.addEnvironment(m, defaultBranch.config.Settings, trusted, own)
 	m.AppliedFrom = r.envBranchOf(m.Key)
 	m.Ties.SharesWith = trusted.SharesWith
 	m.Behind = slices.Contains(r.behind, k)
@@ -142,6 +142,21 @@ func (r *selector) addPlanSettings(m *draft, defaultBranch *branchSettings, othe
 		m.SummaryOnly = m.SummaryOnly || other.PlanOutput == "summary"
 	}
 	return nil
+}
+
+// addEnvironment gives a member its environment. A stack that enters another environment must meet the requirements of both.
+func (r *selector) addEnvironment(m *draft, defaultBranch *settings.Root, trusted, own settings.Effective) {
+	chosen := settings.ChooseEnvironment(trusted, own)
+	m.Environment = chosen.Environment
+	m.EnvironmentOrder = chosen.Stage.Position
+	if entered, listed := defaultBranch.InEnvironment(own.Environment); listed && (own.Environment != trusted.Environment || trusted.Stage.Fault != "") {
+		m.Requires = m.Requires.Strictest(require.From(defaultBranch, entered))
+	}
+	for _, k := range r.head.Graph.EarlierCounterparts(stack.Key{Path: own.Path, Instance: own.Instance}) {
+		if r.via[k.String()] != nil {
+			m.PromotedFrom = append(m.PromotedFrom, k.String())
+		}
+	}
 }
 
 // knowsInputs reports whether the server would notice a change to anything that a stack's plan reads.

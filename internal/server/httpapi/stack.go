@@ -42,7 +42,7 @@ func (s *server) listStacks(ctx context.Context, who identity.Principal, in v1.L
 	if err != nil {
 		return v1.Page[v1.Stack]{}, err
 	}
-	selection, err := parseSelection(v1.StackFilter{Project: in.Project, Tags: in.Tags, Pattern: in.Pattern})
+	selection, err := parseSelection(v1.StackFilter{Project: in.Project, Tags: in.Tags, Pattern: in.Pattern, Environment: in.Environment})
 	if err != nil {
 		return v1.Page[v1.Stack]{}, err
 	}

@@ -140,7 +140,7 @@ const sqlSelectedProject = `
 	SELECT coalesce((SELECT name FROM projects WHERE id = @project AND organisation = @organisation), '')`
 
 // resolvePauseSelection validates the selection of a new pause, and adds its project's name and its number of stacks.
-// It refuses tags and a pattern that match nothing, because a mistyped freeze would look as if it held.
+// It refuses tags, a pattern and an environment that match nothing, because a mistyped freeze would look as if it held.
 func (u *Update) resolvePauseSelection(ctx context.Context, l LaunchControls, in v1.PauseSelection) (s storedSelection, err error) {
 	switch {
 	case len(l.OnlyStacks)+len(l.Suspended) > 0:
@@ -164,7 +164,7 @@ func (u *Update) resolvePauseSelection(ctx context.Context, l LaunchControls, in
 	if err := u.tx.QueryRow(ctx, sqlCountSelected, planned, args).Scan(&s.Stacks); err != nil {
 		return s, err
 	}
-	if s.Stacks == 0 && (len(s.Tags) > 0 || s.Pattern != "") {
+	if s.Stacks == 0 && (len(s.Tags) > 0 || s.Pattern != "" || s.Environment != "") {
 		return s, problem.New(api.Invalid, "invalid pause: there is no stack %s", wait.DescribeSelection(s.PauseSelection)).
 			WithHint("check the spelling; assize stack list takes the same selection")
 	}

@@ -72,6 +72,7 @@ type RolloutQuery struct {
 	Status, Kind, Commit     string
 	Statuses                 []string // one must match
 	PullRequest              int
+	Open                     bool      // only the current rollouts of open pull requests
 	From, To                 time.Time // of its start; To is exclusive
 	Before                   int64     // selects rollouts whose number is below this one
 	Limit                    int
@@ -83,6 +84,7 @@ const sqlFindRollouts = `
 		AND @status IN ('', record->>'status') AND @kind IN ('', record->>'kind') AND @commit IN ('', record->>'commit')
 		AND (@statuses::text[] IS NULL OR record->>'status' = ANY (@statuses))
 		AND @pull_request::bigint IN (0, (record #>> '{pull_request,number}')::bigint)
+		AND (NOT @open::boolean OR NOT retired AND NOT merged)
 		AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (record->>'created')::timestamptz <@ tstzrange(@from, @to))
 	ORDER BY number DESC LIMIT @limit`
 
@@ -103,7 +105,7 @@ func (v *View) Rollouts(ctx context.Context, who identity.Principal, q RolloutQu
 		byID[repository.ID] = repository
 	}
 	rows, err := v.tx.Query(ctx, sqlFindRollouts, pgx.NamedArgs{"repositories": slices.Collect(maps.Keys(byID)), "before": q.Before, "status": q.Status, "kind": q.Kind,
-		"statuses": nilIfEmpty(q.Statuses), "commit": q.Commit, "pull_request": q.PullRequest, "from": nullTime(q.From), "to": nullTime(q.To), "limit": q.Limit})
+		"statuses": nilIfEmpty(q.Statuses), "commit": q.Commit, "pull_request": q.PullRequest, "open": q.Open, "from": nullTime(q.From), "to": nullTime(q.To), "limit": q.Limit})
 	if err != nil {
 		return nil, err
 	}

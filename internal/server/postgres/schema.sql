@@ -711,6 +711,7 @@ TABLE repository_graphs
   graph jsonb NOT NULL
   CONSTRAINT repository_graphs_pkey PRIMARY KEY (repository)
   CONSTRAINT repository_graphs_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CREATE TRIGGER index_environments AFTER INSERT OR UPDATE OF graph ON public.repository_graphs FOR EACH ROW EXECUTE FUNCTION index_environments()
 TABLE repository_stacks
   repository text NOT NULL
   key text NOT NULL
@@ -909,6 +910,15 @@ TABLE ssh_keys
   CONSTRAINT ssh_keys_pkey PRIMARY KEY (id)
   CONSTRAINT ssh_keys_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
   CREATE UNIQUE INDEX ssh_keys_name ON public.ssh_keys USING btree (organisation, lower(name))
+TABLE stack_environments
+  repository text NOT NULL
+  key text NOT NULL
+  environment text NOT NULL
+  position integer NOT NULL
+  component text NOT NULL
+  CONSTRAINT stack_environments_pkey PRIMARY KEY (repository, key)
+  CONSTRAINT stack_environments_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CREATE TRIGGER record_pause_members BEFORE INSERT OR DELETE OR UPDATE OF environment ON public.stack_environments FOR EACH ROW EXECUTE FUNCTION record_pause_members()
 TABLE stack_reservations
   stack text NOT NULL
   id text NOT NULL
@@ -1404,7 +1414,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 63, '[]') $function$
+AS $function$ SELECT int8range(46, 64, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
@@ -1422,6 +1432,17 @@ BEGIN
 	END IF;
 	RETURN NULL;
 END $function$
+
+CREATE OR REPLACE FUNCTION public.environment_of(stack_id text)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT coalesce(
+		(SELECT value FROM stack_tags WHERE stack = stack_id AND key = 'environment' AND value <> '' LIMIT 1),
+		(SELECT e.environment FROM repository_stacks l JOIN stack_environments e USING (repository, key) WHERE l.stack = stack_id),
+		(SELECT record #>> '{rollout,environment}' FROM runs WHERE stack = stack_id AND rollout IS NOT NULL ORDER BY position DESC LIMIT 1))
+$function$
 
 CREATE OR REPLACE FUNCTION public.explorer_delete_events()
  RETURNS trigger
@@ -1453,6 +1474,28 @@ BEGIN
 		INSERT INTO explorer_queue (stack, backlog) SELECT id, true FROM stacks WHERE organisation = NEW.organisation;
 	END IF;
 	RETURN NULL;
+END $function$
+
+CREATE OR REPLACE FUNCTION public.graph_environments(graph jsonb)
+ RETURNS TABLE(key text, environment text, "position" integer, component text)
+ LANGUAGE sql
+ IMMUTABLE
+AS $function$
+	SELECT DISTINCT ON (1) s->>'key', s->>'environment', coalesce((s->>'environment_order')::integer, 0), coalesce(s->>'component', '')
+	FROM jsonb_path_query(graph, '$.stacks[*]') s WHERE s->>'environment' <> '' AND s ? 'key'
+$function$
+
+CREATE OR REPLACE FUNCTION public.index_environments()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	DELETE FROM stack_environments WHERE repository = NEW.repository AND key IN (
+		SELECT key FROM stack_environments WHERE repository = NEW.repository EXCEPT SELECT key FROM graph_environments(NEW.graph));
+	INSERT INTO stack_environments
+	SELECT NEW.repository, * FROM graph_environments(NEW.graph) EXCEPT SELECT * FROM stack_environments WHERE repository = NEW.repository
+	ON CONFLICT (repository, key) DO UPDATE SET environment = excluded.environment, position = excluded.position, component = excluded.component;
+	RETURN NEW;
 END $function$
 
 CREATE OR REPLACE FUNCTION public.keep_former_stack_name()
@@ -1554,6 +1597,7 @@ AS $function$
 	WHERE s.organisation = selection->>'organisation'
 		AND (selection->>'project' IS NULL OR s.project = selection->>'project')
 		AND (selection->>'regexp' IS NULL OR s.name ~* (selection->>'regexp') OR s.key ~* (selection->>'regexp'))
+		AND (selection->>'environment' IS NULL OR environment_of(s.id) = selection->>'environment')
 		AND (selection->'tags' IS NULL OR EXISTS (SELECT FROM (
 			SELECT t.stack FROM selectable_tags t, jsonb_array_elements_text(selection->'tags') AS wanted
 			WHERE t.organisation = selection->>'organisation'

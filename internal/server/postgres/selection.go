@@ -37,6 +37,9 @@ func compileSelection(organisation string, s v1.StackSelection) (c storedSelecti
 			return c, problem.New(api.Invalid, "invalid tag %.40q: must be 1 to %d printable characters", tag, selectedTagMax).WithHint("write KEY or KEY=VALUE")
 		}
 	}
+	if !isPrintable(s.Environment, selectedPatternMax) {
+		return c, problem.New(api.Invalid, "invalid environment %.40q: must be at most %d printable characters", s.Environment, selectedPatternMax).WithHint("shorten it")
+	}
 	if s.Pattern == "" {
 		return c, nil
 	}

@@ -127,7 +127,7 @@ const sqlStacksByLabel = `
 // selectStacks returns the IDs of the stacks on a page, and the total. A list that is sorted by name and filtered at
 // most by project uses faster queries, which neither count nor sort every stack.
 func (v *View) selectStacks(ctx context.Context, q ListQuery, args pgx.NamedArgs) (ids []string, total int, err error) {
-	filtered := q.Repository != "" || q.Stack != "" || q.Pattern != "" || len(q.Search)+len(q.Statuses)+len(q.Tags) > 0 || !q.From.IsZero() || !q.To.IsZero()
+	filtered := q.Repository != "" || q.Stack != "" || q.Pattern != "" || q.Environment != "" || len(q.Search)+len(q.Statuses)+len(q.Tags) > 0 || !q.From.IsZero() || !q.To.IsZero()
 	if filtered || q.Sort != "name" {
 		err = v.tx.QueryRow(ctx, sqlListStacks, planned, args).Scan(&total, &ids)
 		return ids, total, err

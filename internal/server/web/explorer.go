@@ -95,7 +95,7 @@ func (s *server) explorerQuery(r *request, list string) (postgres.ExplorerQuery,
 	q := postgres.ExplorerQuery{Organisation: r.org.ID, Text: r.formField("q"), After: r.formField("after"), Limit: rowsPerPage + 1,
 		Kind: r.formField("kind"), Name: r.formField("name"), Version: r.formField("version"),
 		Address: r.formField("address"), Since: r.formField("since"), Until: r.formField("until")}
-	err := cmp.Or(r.checkFilterNames(strings.Fields(explorerFilters[list]+" project tag pattern")...), r.checkChoices("format", []string{"csv"}))
+	err := cmp.Or(r.checkFilterNames(strings.Fields(explorerFilters[list]+" project tag pattern environment")...), r.checkChoices("format", []string{"csv"}))
 	if err == nil {
 		q.Selection, err = s.readSelection(r)
 	}

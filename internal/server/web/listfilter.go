@@ -46,11 +46,11 @@ func (r *request) parseDay(name string) (time.Time, error) {
 	return day, nil
 }
 
-// scopeQuery returns a query with the URL's project, repository, tag, pattern and stack filters. more names the other
-// filters that the list accepts.
+// scopeQuery returns a query with the URL's project, repository, tag, pattern, environment and stack filters. more names
+// the other filters that the list accepts.
 func (s *server) scopeQuery(r *request, more ...string) (q postgres.ListQuery, err error) {
 	q = postgres.ListQuery{Organisation: r.org.ID}
-	if err := r.checkQuery(append([]string{"project", "repository", "tag", "pattern", "stack"}, more...)...); err != nil {
+	if err := r.checkQuery(append([]string{"project", "repository", "tag", "pattern", "environment", "stack"}, more...)...); err != nil {
 		return q, err
 	}
 	if q.StackSelection, err = s.readSelection(r); err != nil {
@@ -63,17 +63,17 @@ func (s *server) scopeQuery(r *request, more ...string) (q postgres.ListQuery, e
 	return q, err
 }
 
-// readSelection returns the stacks that the URL selects by project, tag and pattern.
+// readSelection returns the stacks that the URL selects by project, tag, pattern and environment.
 func (s *server) readSelection(r *request) (v1.StackSelection, error) {
 	project, err := s.readProjectFilter(r)
-	return v1.StackSelection{Project: project, Tags: r.queryValues("tag"), Pattern: r.queryValue("pattern")}, err
+	return v1.StackSelection{Project: project, Tags: r.queryValues("tag"), Pattern: r.queryValue("pattern"), Environment: r.queryValue("environment")}, err
 }
 
 // SelectionQuery returns "&" and the URL's selection, for a link that keeps it, or "".
 func (v view) SelectionQuery() template.URL {
 	query := v.r.currentFilters()
 	maps.DeleteFunc(query, func(name string, values []string) bool {
-		return len(values) == 0 || !slices.Contains([]string{"project", "tag", "pattern"}, name)
+		return len(values) == 0 || !slices.Contains([]string{"project", "tag", "pattern", "environment"}, name)
 	})
 	if len(query) == 0 {
 		return ""
@@ -139,7 +139,7 @@ func (s *server) listControls(r *request, kind listKind) (c listControls, err er
 
 // MoreFilters reports whether one of the folded filters is in use.
 func (c listControls) MoreFilters() bool {
-	return slices.ContainsFunc([]string{"project", "repository", "tag", "pattern", "from", "to"}, func(name string) bool { return c.r.queryValue(name) != "" })
+	return slices.ContainsFunc([]string{"project", "repository", "tag", "pattern", "environment", "from", "to"}, func(name string) bool { return c.r.queryValue(name) != "" })
 }
 
 // A sortHeader is a column's link, which sorts by it or reverses the order.

@@ -6,7 +6,10 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-const overviewMax = 200
+const (
+	overviewMax         = 200
+	openPullRequestsMax = 10
+)
 
 func (s *server) overviewRoutes() []route {
 	return []route{getRoute(orgRoute, s.showOverview), getRoute(orgRoute+"/runs", s.listRuns), getRoute(orgRoute+"/runs.csv", s.exportRuns),
@@ -23,6 +26,10 @@ func (s *server) showOverview(r *request) (err error) {
 		Rollouts     []v1.Rollout
 		Recent       []*postgres.Run
 		Stacks       []postgres.Stack
+		Estates      []estate
+		Commits      map[string]string // by stack ID
+		Open         []v1.Rollout
+		MoreOpen     bool
 	}{Limit: overviewMax}
 	if d.Overview, err = s.control.Overview(r.ctx, r.who, r.org.ID, overviewMax); err != nil {
 		return err
@@ -32,6 +39,15 @@ func (s *server) showOverview(r *request) (err error) {
 	if d.Rollouts, err = s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, Limit: 5}); err != nil {
 		return err
 	}
+	if d.Estates, d.Commits, err = s.readEstates(r); err != nil {
+		return err
+	}
+	open, err := s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, Kind: v1.RolloutPullRequest, Open: true, Limit: openPullRequestsMax + 1})
+	if err != nil {
+		return err
+	}
+	d.Open = open[:min(len(open), openPullRequestsMax)]
+	d.MoreOpen = len(open) > openPullRequestsMax
 	if d.Recent, _, err = control.List(r.ctx, s.control, r.who, (*postgres.View).RunList, postgres.ListQuery{Organisation: r.org.ID, Limit: 8}); err != nil {
 		return err
 	}

@@ -62,7 +62,12 @@ func (w *world) comment(p *pull, user, verb, key string) {
 	}
 	w.idle = false
 	w.requests = append(w.requests, r)
-	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", key, 1)})
+	operand := key
+	// An environment does not count as naming its stack, so only some of the applies use one, and the suggested ones still lead on.
+	if w.Environments && verb == "apply" && key != "" && len(w.requests)%2 == 0 {
+		operand = "--environment " + environmentOf(r.slot)
+	}
+	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", operand, 1)})
 	w.touchPull(p)
 }
 

@@ -64,6 +64,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	r := rand.New(rand.NewPCG(uint64(seed), 1))
 	var w *world
 	s := generateSetup(r)
+	s.Environments = seed%3 == 0
 	ruleChoices := addRule(seed, &s)
 	if seed%2 == 0 {
 		c := conditions[seed/2%len(conditions)]

@@ -352,6 +352,11 @@ func (s source) addMember(found *commits.Result, head *commit, members [slots]*h
 			break
 		}
 	}
+	if s.Environments {
+		m.Environment = environmentOf(slot)
+		m.EnvironmentOrder = slot + 1
+		m.PromotedFrom = m.Follows
+	}
 	for reader := range ext {
 		if s.upstreamOf(reader) == slot && head.has(reader) {
 			m.Ties.Dependents = append(m.Ties.Dependents, hosted.Dependent{Key: head.stacks[reader].key})

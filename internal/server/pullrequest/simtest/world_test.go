@@ -42,12 +42,17 @@ type setup struct {
 
 	MergeWhenReady bool `json:",omitzero"` // counts only with AutoMerge
 
+	// Each stack is in an environment of its own, by which comments name it. After then stands for promotion.
+	Environments bool `json:",omitzero"`
+
 	Routine routine `json:",omitzero"`
 }
 
 func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.Reads[slotNames[slot]]) }
 
 func (s *setup) leaderOf(slot int) int { return slices.Index(slotNames[:], s.After[slotNames[slot]]) }
+
+func environmentOf(slot int) string { return "stage-" + slotNames[slot] }
 
 func (s *setup) branchOf(slot int) string {
 	if s.EnvBranch && (slot == dns || (slot == job && s.EnvOnly)) {
