@@ -199,7 +199,7 @@ func (c *plantedCheckout) state(stack string) string {
 func (c *plantedCheckout) deleteFile() { c.check(os.Remove(filepath.Join(c.dir, "app/settings.txt"))) }
 
 func (a plantedAction) applyExit() int {
-	if a.repository.fails {
+	if a.repository.failsToApply() {
 		return 1
 	}
 	return 0

@@ -100,17 +100,21 @@ type plantedRepository struct {
 	epoch      int  // replaces the resources
 	file       bool // a file has the copies too, so that deleting it is drift
 	fails      bool // a provisioner quotes the secrets, and fails
+	blocked    bool // the apply fails before it changes a resource that has a secret
 	detached   bool // the resources no longer use the sources
 	removed    bool // the resources and their sources are gone
 }
 
 const plantedBackend = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"anchor\" {}\n"
 
+func (r plantedRepository) failsToApply() bool { return r.fails || r.blocked }
+
 // files returns the repository's files. An empty one is to be deleted.
 func (r plantedRepository) files() map[string]string {
 	files := map[string]string{"assize.yaml": "tool: tofu\n", ".gitignore": ".terraform*\n*.tfstate*\n.assize-ci\nsettings.txt\n"}
 	db := plantedBackend
 	app := plantedBackend
+	app += fmt.Sprintf("resource \"terraform_data\" \"migration\" {\n  triggers_replace = %[1]t\n  provisioner \"local-exec\" { command = \"! %[1]t\" }\n}\n", r.blocked)
 	variables := map[string]string{}
 	var secrets []string
 	reads := !r.detached && !r.removed
@@ -173,10 +177,12 @@ func (r plantedRepository) resources(c cell, document, secret string) string {
 	return fmt.Sprintf(`resource "terraform_data" "%[1]s" {
   triggers_replace = %[2]d
   input            = { document = %[3]s }
+  depends_on       = [terraform_data.migration]
 }
 resource "terraform_data" "%[1]s_copy" {
   triggers_replace = %[2]d
   input            = yamlencode({ host = %[4]q, setting = nonsensitive(sensitive(%[5]s)), tag = %[6]q })
+  depends_on       = [terraform_data.migration]
 }
 `, c.name(), r.epoch, document, c.host(), secret, c.tag(r.release))
 }
@@ -198,5 +204,7 @@ var plantedActions = []plantedAction{
 	{name: "failed-apply", repository: plantedRepository{release: 2, generation: 2, epoch: 1, fails: true}},
 	{name: "stop-reading", repository: plantedRepository{release: 3, generation: 2, epoch: 1, detached: true}, harmless: func(c cell) string { return c.tag(3) }},
 	{name: "create", repository: plantedRepository{release: 3, generation: 3, epoch: 2}},
-	{name: "remove", repository: plantedRepository{generation: 3, removed: true}, harmless: cell.host},
+	{name: "failed-apply", repository: plantedRepository{release: 3, generation: 4, epoch: 2, blocked: true}},
+	{name: "resume", repository: plantedRepository{release: 3, generation: 4, epoch: 2}},
+	{name: "remove", repository: plantedRepository{generation: 4, removed: true}, harmless: cell.host},
 }

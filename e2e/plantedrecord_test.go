@@ -39,7 +39,7 @@ func recordPlantedPlans(t *testing.T, file string) {
 		saved := filepath.Join(t.TempDir(), "plan")
 		r.Text = strings.ReplaceAll(tool("app", "plan", "-no-color", "-out="+saved), saved, "plan")
 		r.Plan = tool("app", "show", "-json", saved)
-		if out, err := c.newCommand(t.Context(), tofu.path, "-chdir=app", "apply", saved).CombinedOutput(); (err != nil) != a.repository.fails {
+		if out, err := c.newCommand(t.Context(), tofu.path, "-chdir=app", "apply", saved).CombinedOutput(); (err != nil) != a.repository.failsToApply() {
 			t.Fatalf("%s: %v\n%s", a.name, err, out)
 		}
 		state = c.state("app")

@@ -59,7 +59,7 @@ func (s *plantedServer) perform(a plantedAction) []plantedOutput {
 
 	s.repository.Comment(s.number, "author", "assize apply")
 	status, check := "applied", "success"
-	if a.repository.fails {
+	if a.repository.failsToApply() {
 		status = "failed"
 		check = "failure"
 	}
@@ -67,7 +67,7 @@ func (s *plantedServer) perform(a plantedAction) []plantedOutput {
 	s.await("the check of the apply", func() bool { return s.repository.Check(head, "assize/apply").State == check })
 	s.collectForge("the report of the apply", head)
 	s.collectRuns("apply", applied, false)
-	if a.repository.fails { // the next action mends the pull request
+	if a.repository.failsToApply() { // the next action mends the pull request
 		return s.outputs
 	}
 	s.check(s.repository.Merge(s.number, "author"))

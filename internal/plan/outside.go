@@ -4,7 +4,9 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
+	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
@@ -32,6 +34,7 @@ func (p *Plan) WithOutside(o Outside, declare Declarer) *Plan {
 	for i, r := range o.Readings {
 		o.Readings[i].Sensitive = r.Sensitive || r.Output && slices.Contains(declared.Sensitive, r.Name)
 	}
+	out.readsSecrets = len(declared.Sensitive) > 0 || slices.ContainsFunc(o.Readings, func(r secret.Reading) bool { return r.Output && r.Sensitive })
 	out.unmarked = out.collectUnmarked(declared)
 	if !maps.Equal(out.unmarked, p.unmarked) {
 		out.exemptClearText(p.collected, false)
@@ -61,6 +64,9 @@ func (p *Plan) collectUnmarked(declared secret.Declarations) secret.Collector {
 	readings := slices.Concat(p.readings, o.Readings)
 	found := secret.CollectReadings(readings, declared, secret.OutputNames(p.readings))
 	found.Merge(p.guessed)
+	if p.readsSecrets {
+		found.Merge(p.guessOutdated())
+	}
 
 	public := secret.PublicValues(readings, declared)
 	for _, name := range o.PublicVariables {
@@ -100,6 +106,29 @@ func (p *Plan) guessSecrets() secret.Collector {
 	}
 	return g.Found
 }
+
+// guessOutdated returns the generated words that the changes remove. An object can hold a dependency's secret for longer
+// than any state records it: under ignore_changes, or after an apply that has failed.
+func (p *Plan) guessOutdated() secret.Collector {
+	g := secret.NewGuesser()
+	for _, changes := range [][]Change{p.Changes, p.Deferred, p.Drifted} {
+		for i := range changes {
+			c := &changes[i]
+			attributes, _ := c.Before.(map[string]any)
+			for name, before := range attributes {
+				if after := objectField(c.After, name); c.Action != NoOp && !reflect.DeepEqual(before, after) {
+					g.SearchWords(name, before, func(word string) bool {
+						return planjson.AnyText(after, func(text string) bool { return strings.Contains(text, word) })
+					})
+				}
+			}
+		}
+	}
+	return g.Found
+}
+
+// ReadsSecrets reports whether a present or former dependency has a sensitive output. Only [Plan.WithOutside] finds that out.
+func (p *Plan) ReadsSecrets() bool { return p.readsSecrets }
 
 // WithoutGuesses returns a copy of p that does not take a value for a secret only because it looks like one. Policies,
 // rules and comparisons use it, so that a wrong guess changes no decision.

@@ -61,3 +61,16 @@ func TestStoredReadingsStayMasked(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// After a failed apply or under ignore_changes, no state says any longer that the old value was a secret.
+func TestOutdatedSecretIsGuessed(t *testing.T) {
+	t.Parallel()
+	p := decodeUpdate(t, `{"script":"add_user shop BeRutLJ4jhj72YfU4RW8"}`, `{"script":"none"}`)
+	if p.HasSecret("BeRutLJ4jhj72YfU4RW8") {
+		t.Error("a stack that reads no secret masks the word")
+	}
+	p = p.WithOutside(plan.Outside{Readings: []secret.Reading{{Name: "login", Value: "the-new-one", Output: true, Sensitive: true}}}, nil)
+	if got := p.Redact("add_user shop BeRutLJ4jhj72YfU4RW8"); got != "add_user shop (sensitive)" {
+		t.Errorf("got %q", got)
+	}
+}

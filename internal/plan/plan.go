@@ -42,14 +42,15 @@ type Plan struct {
 	config    planjson.Module
 	addresses map[string]bool // every address in the plan
 
-	given      secret.Catalog
-	collected  secret.Collector
-	readings   []secret.Reading // the outputs that the plan reads from other states
-	guessed    secret.Collector // the plan's values that only look like secrets
-	unmarked   secret.Collector // the secrets among the readings, and the guessed ones; masked only in output
-	allSecrets secret.Set       // all collected secrets; they are removed from a policy's input
-	clear      map[string]bool  // the collected secrets that the configuration also has in clear text
-	secrets    secret.Set       // the secrets that output masks: those not in the configuration in clear text
+	given        secret.Catalog
+	collected    secret.Collector
+	readings     []secret.Reading // the outputs that the plan reads from other states
+	guessed      secret.Collector // the plan's values that only look like secrets
+	unmarked     secret.Collector // the secrets among the readings, and the guessed ones; masked only in output
+	readsSecrets bool             // see [Plan.ReadsSecrets]
+	allSecrets   secret.Set       // all collected secrets; they are removed from a policy's input
+	clear        map[string]bool  // the collected secrets that the configuration also has in clear text
+	secrets      secret.Set       // the secrets that output masks: those not in the configuration in clear text
 }
 
 // Flags are a plan's command-line flags, as far as the caller knows. OpenTofu's JSON does not show

@@ -148,6 +148,8 @@ var (
 	lineSetting = lazy.Regexp(`(?m)^[ \t]*(?:export +|- )?"?([A-Za-z_][\w.-]*)"?[ \t]*(?:=|: )[ \t]*(` + quotedText + `|[^\r\n]*)`)
 	// inlineSetting matches one of several settings in a line, as in a connection string, a query or a command.
 	inlineSetting = lazy.Regexp(`[\s;&?,]-{0,2}([A-Za-z_][\w.-]*)=(` + quotedText + `|[^\s;&"']+)`)
+	// spacedSetting matches a setting that ends only at a space, as a password with & or ; does in a command.
+	spacedSetting = lazy.Regexp(`\s-{0,2}([A-Za-z_][\w.-]*)=([^\s"']+)`)
 	// nextSetting matches the start of a further setting or a comment in a line.
 	nextSetting = lazy.Regexp(`[\s;&][A-Za-z_][\w. -]*=|\s#|;$`)
 )
@@ -175,6 +177,11 @@ func parseSettings(text string) map[string]any {
 	}
 	for _, match := range inlineSetting().FindAllStringSubmatch(text, -1) {
 		add(match[1], match[2])
+	}
+	for _, match := range spacedSetting().FindAllStringSubmatch(text, -1) {
+		if namesCredential(match[1]) {
+			add(match[1], match[2])
+		}
 	}
 	if len(settings) == 0 {
 		return nil

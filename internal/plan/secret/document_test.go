@@ -2,6 +2,8 @@ package secret
 
 import (
 	"encoding/base64"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -56,6 +58,7 @@ func TestMembersOfTexts(t *testing.T) {
 		{name: "properties", text: "db.host=db.example.com\ndb.pw=swordfish\n", hidden: []string{"swordfish"}, shown: []string{host}},
 		{name: "a connection string", text: "Server=db.example.com;Pwd=swordfish;Port=5432", hidden: []string{"swordfish"}, shown: []string{host}},
 		{name: "keywords of libpq", text: "host=db.example.com password=swordfish", hidden: []string{"swordfish"}, shown: []string{host}},
+		{name: "keywords with punctuation", text: "host=db.example.com password=sw&rd;fish port=1", hidden: []string{"sw&rd;fish"}},
 		{name: "a URL", text: "postgres://app:p%40ss-word@db.example.com/app", hidden: []string{"p%40ss-word", "p@ss-word"}, shown: []string{host}},
 		{name: "a URL's query", text: "https://db.example.com/x?region=eu-west-1&signature=swordfish", hidden: []string{"swordfish"}, shown: []string{"eu-west-1"}},
 		{name: "a token as a URL's user", text: "https://7c6d5e4f3a2b1c0d9e8f7a6b@db.example.com/7", hidden: []string{"7c6d5e4f3a2b1c0d9e8f7a6b"}},
@@ -146,6 +149,22 @@ func TestGuesser(t *testing.T) {
 	}
 }
 
+func TestGeneratedWords(t *testing.T) {
+	t.Parallel()
+	g := NewGuesser()
+	g.SearchWords("", map[string]any{
+		"script": "add_user shop BeRutLJ4jhj72YfU4RW8\nmysql -pKq7ZxVb1LwRt5Yh3JnPc\npsql 'password=4U!OSZz}pn<XDu&Fr?1a'\necho " + testSSHKey + "\n" +
+			"aws s3 cp s3://Shop-Assets/App.tar.gz /opt/MyApp --profile ReadOnlyAccess 2026-01-02T03:04:05Z\n" + testCertificate,
+		"encoded":          base64.StdEncoding.EncodeToString([]byte("#!/bin/sh\nlogin Zp0aYw3JtVn8sRb1cEfA\n")),
+		"source_code_hash": "Qm7xK2pLw9ZrT4vB8nQm7xK2pLw9Zr",
+		"kept":             "Hs5dG8kTq2WxYb7NcV3m",
+	}, func(word string) bool { return word == "Hs5dG8kTq2WxYb7NcV3m" })
+	want := []string{"4U!OSZz}pn<XDu&Fr?1a", "BeRutLJ4jhj72YfU4RW8", "Kq7ZxVb1LwRt5Yh3JnPc", "Zp0aYw3JtVn8sRb1cEfA"}
+	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(g.Found))); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestReadings(t *testing.T) {
 	t.Parallel()
 	const generated = "Qm7xK2pLw9ZrT4vB8n"
@@ -160,6 +179,7 @@ func TestReadings(t *testing.T) {
 		{name: "ordinary", output: "login"},
 		{name: "named like a credential", output: "db_password", want: credential},
 		{name: "sensitive = false", output: "db_password", declared: Declarations{Public: []string{"db_password"}}},
+		{name: "passed on from further upstream", output: "login", declared: Declarations{Sensitive: []string{"other"}}, want: guess},
 		{name: "gone", output: "login", gone: true, want: guess},
 		{name: "an ID that is gone", output: "zone_id", gone: true},
 	} {
@@ -197,6 +217,7 @@ func FuzzText(f *testing.F) {
 			t.Errorf("the marked %q is not hidden", text)
 		}
 		NewGuesser().Search("v", text)
+		NewGuesser().SearchWords("v", text, func(string) bool { return false })
 	})
 }
 

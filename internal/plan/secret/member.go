@@ -119,7 +119,7 @@ func (p position) matchMember(text string) plainness {
 		return notPlain
 	case suspect: // the name suggests both a secret and a setting, as secret_name and auth_user do
 		return plainIf(isOrdinaryValue(text), plainSetting)
-	case identifierName().MatchString(name) && !p.inStore && identifier().MatchString(text):
+	case identifierName().MatchString(name) && identifier().MatchString(text):
 		return plainSetting
 	case identityName().MatchString(name):
 		return plainIf(uuid().MatchString(text) || isSettingValue(text), plainSetting)

@@ -59,6 +59,7 @@ func PublicValues(readings []Reading, declared Declarations) (values []any) {
 // is nil if they are not known yet.
 func CollectReadings(readings []Reading, declared Declarations, present map[string]bool) Collector {
 	found := Collector{}
+	passed := NewGuesser()
 	for _, r := range readings {
 		switch {
 		case !r.Output:
@@ -68,8 +69,13 @@ func CollectReadings(readings []Reading, declared Declarations, present map[stri
 		case slices.Contains(declared.Public, r.Name):
 		default:
 			found.addUndeclared(r, present != nil && !present[r.Name])
+			// The dependency may pass on a secret that it has read without its mark.
+			if len(declared.Sensitive) > 0 {
+				passed.SearchWords(r.Name, r.Value, func(string) bool { return false })
+			}
 		}
 	}
+	found.Merge(passed.Found)
 	return found
 }
 

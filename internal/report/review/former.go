@@ -40,6 +40,12 @@ func (b builder) withFormerSecrets() builder {
 	return b
 }
 
+// WithFormerSecrets returns a copy of p that masks what a diff of p would: also the old values that it replaces with secrets.
+func WithFormerSecrets(p *plan.Plan) *plan.Plan {
+	b := builder{plans: []*plan.Plan{p}, blocks: p.Configuration()}.withFormerSecrets()
+	return b.plans[len(b.plans)-1]
+}
+
 // replacedTexts returns the strings and keys in the old value that the new value replaces with a secret.
 func (b builder) replacedTexts(before, after side) (texts []string) {
 	if !before.exists || !after.exists || before.isSensitive() || sameValue(before.value, after.value) {
