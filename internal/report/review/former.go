@@ -42,6 +42,10 @@ func (b builder) withFormerSecrets() builder {
 
 // WithFormerSecrets returns a copy of p that masks what a diff of p would: also the old values that it replaces with secrets.
 func WithFormerSecrets(p *plan.Plan) *plan.Plan {
+	// The search is slow, and a state keeps the marks of all former secrets but those of dependencies.
+	if !p.ReadsSecrets() {
+		return p
+	}
 	b := builder{plans: []*plan.Plan{p}, blocks: p.Configuration()}.withFormerSecrets()
 	return b.plans[len(b.plans)-1]
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -91,7 +92,9 @@ func (s *Secrets) Outside() plan.Outside {
 }
 
 // Complete returns a copy of p that also masks the secrets which the run knows from elsewhere.
-func (s *Secrets) Complete(p *plan.Plan) *plan.Plan { return p.WithOutside(s.Outside(), s.Declare) }
+func (s *Secrets) Complete(p *plan.Plan) *plan.Plan {
+	return review.WithFormerSecrets(p.WithOutside(s.Outside(), s.Declare))
+}
 
 // Known returns every secret that the run has met so far, apart from those of [Secrets.Given]: the values that the
 // variables, the states, the dependencies or the plan mark as sensitive.

@@ -11,7 +11,6 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
-	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/state/statediff"
@@ -170,10 +169,6 @@ func (s *Secrets) SetFromDependencies(texts []string) {
 func (s *Secrets) NotePlan(p *plan.Plan, marks unitmarks.Uses) {
 	s.plan = p
 	s.found = p.Secrets()
-	// The search is slow, and the state keeps the marks of all other former secrets.
-	if p.ReadsSecrets() {
-		s.found = review.WithFormerSecrets(p).Secrets()
-	}
 	s.secretOutputs = marks.Outputs
 	s.maskMarked()
 }
@@ -182,7 +177,7 @@ func (s *Secrets) NotePlan(p *plan.Plan, marks unitmarks.Uses) {
 // error may quote the value of an ephemeral resource, the errors' text is withheld from [Secrets.MaskLog].
 func (s *Secrets) NoteApply(p *plan.Plan, state *statediff.Contents) {
 	s.plan = p
-	s.found = s.found.With(p.Secrets()).With(state.Secrets().Distinctive())
+	s.found = p.Secrets().With(state.Secrets().Distinctive())
 	s.maskMarked()
 	r := s.work.Session().Recorder()
 	if r != nil && r.SecretCommandFailed && rootmodule.MayHaveEphemeralResources(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name) {

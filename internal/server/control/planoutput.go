@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/redact/hclmask"
 )
@@ -96,7 +97,8 @@ type planScrubber func(string) string
 
 // newClientScrubber removes a run's sensitive variables, and the copies of its plan's secrets.
 func newClientScrubber(secrets secret.Catalog, p *plan.Plan) planScrubber {
-	variables, marked := plan.Scrubber(secrets, p), p.Secrets().Distinctive().ForMessage()
+	variables := plan.Scrubber(secrets, p)
+	marked := review.WithFormerSecrets(p).Secrets().Distinctive().ForMessage()
 	return func(text string) string { return marked(variables(text)) }
 }
 
