@@ -36,6 +36,7 @@ func TestGeneratedWorkflowsPassLint(t *testing.T) {
 
 	for name, p := range map[string]workflow.Pipeline{
 		"the smallest":      {Service: workflow.GitHub, Environments: one},
+		"shared first":      {Service: workflow.GitHub, Environments: []workflow.Environment{{Name: "shared"}, {Name: "dev", Previous: "shared", Unattended: true}}},
 		"a commit":          {Service: workflow.GitHub, Environments: one, Source: commit, Submodules: true},
 		"everything":        {Service: workflow.GitHub, Environments: three, Source: release, Clouds: clouds, Terragrunt: "1.0.6", Drift: true, Submodules: true},
 		"Enterprise Server": {Service: workflow.GitHubEnterpriseServer, Environments: three, Source: release, Clouds: clouds},

@@ -37,6 +37,9 @@ const sqlDeployments = `
 
 // Deployments returns the deployments whose runs who may read, sorted by repository, component and environment.
 func (v *View) Deployments(ctx context.Context, who identity.Principal, organisation string) ([]Deployment, error) {
+	if _, err := v.HomeOf(ctx, who, organisation); err != nil {
+		return nil, err
+	}
 	args, err := v.listArgs(ctx, who, ListQuery{Organisation: organisation})
 	if err != nil {
 		return nil, err
@@ -55,6 +58,9 @@ const sqlAppliedCommits = `
 
 // AppliedCommits returns the commit of each stack's last applied run, by the stack's ID. It is "" for a run without a commit.
 func (v *View) AppliedCommits(ctx context.Context, who identity.Principal, organisation string, stacks []string) (commits map[string]string, _ error) {
+	if _, err := v.HomeOf(ctx, who, organisation); err != nil {
+		return nil, err
+	}
 	args, err := v.listArgs(ctx, who, ListQuery{Organisation: organisation})
 	if err != nil {
 		return nil, err

@@ -308,7 +308,9 @@ func TestUpdatesScanNoTable(t *testing.T) {
 	w := newWorld(t, store)
 	undone := errors.New("it is enough to have seen it")
 	calls := w.guardedCalls(t.Context(), w.owner)
-	delete(calls, "Overview") // runs only in views, which take no predicate locks
+	for _, name := range []string{"Overview", "Deployments", "AppliedCommits"} { // these run only in views, which take no predicate locks
+		delete(calls, name)
+	}
 	for name, do := range calls {
 		err := store.Update(t.Context(), func(u *postgres.Update) error {
 			_ = do(u) // some fail without an earlier call

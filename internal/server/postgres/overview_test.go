@@ -14,6 +14,11 @@ import (
 func (w world) overviewCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	list := postgres.ListQuery{Organisation: w.org.Organisation, Limit: 1}
 	return map[string]func(*postgres.Update) error{
+		"Deployments": func(u *postgres.Update) error { _, err := u.Deployments(ctx, who, w.org.Organisation); return err },
+		"AppliedCommits": func(u *postgres.Update) error {
+			_, err := u.AppliedCommits(ctx, who, w.org.Organisation, []string{w.stack.ID})
+			return err
+		},
 		"Overview":   func(u *postgres.Update) error { _, err := u.Overview(ctx, who, w.org.Organisation, 1); return err },
 		"VCSLinks":   func(u *postgres.Update) error { _, err := u.VCSLinks(ctx, who, w.org.Organisation, ""); return err },
 		"ForgeNames": func(u *postgres.Update) error { _, err := u.ForgeNames(ctx, who, w.org.Organisation); return err },
