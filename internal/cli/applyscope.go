@@ -67,6 +67,7 @@ func (r *rolloutCommand) chooseScope(ctx context.Context, keys []stack.Key, yes 
 		if k, err := stack.ParseKey(scope.Stack); err == nil && scope.Pending && scope.CanJoin {
 			keys = append(keys, k)
 		}
+		r.warnUnsavedPlan(scope, keys)
 		return keys, "", nil
 	}
 	return nil, "", r.refuseOlderPlans(scope)
@@ -141,6 +142,14 @@ func (r *rolloutCommand) refuseOlderPlans(s checkout.ApplyScope) error {
 	return problem.New(api.Refused, "nothing was applied: %s, but the last rollout still has the earlier plans of %s", describeLastPlan(s), abbreviateOlder(s)).
 		WithRefusal("ambiguous_apply").
 		WithHint("%s", hint)
+}
+
+// warnUnsavedPlan says that an apply of keys leaves out the stack of the last plan, if that plan was not saved for it.
+func (r *rolloutCommand) warnUnsavedPlan(s checkout.ApplyScope, keys []stack.Key) {
+	if s.Stack == "" || s.Saved || r.choice.narrows() || slices.Contains(keyNames(keys), s.Stack) {
+		return
+	}
+	r.g.printWarnings(s.Stack + " is not applied, because its last plan saved nothing for this command; run assize plan" + stackRef{r.choice.dir, s.Stack}.commandArgs())
 }
 
 // warnLeftPlans names the work that an apply of only the last plan leaves.
