@@ -69,6 +69,7 @@ func (st *State) SettleRuns() {
 		if slices.ContainsFunc(r.Members.Needed(r.Selected), func(m *hosted.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
 			outdate(st.Rollout, baseChanged)
 		}
+		r.HoldAfterFailures()
 		st.haltApply(r.StackRefusals())
 	}
 	st.noteUndoneApplies()
@@ -131,7 +132,7 @@ func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditio
 }
 
 // A Stop tells the caller to end a run that the rollout no longer needs. With KeepPlan, the caller only withdraws the
-// run's queued apply, because the rollout's apply was stopped.
+// run's queued apply, because the rollout's apply was stopped, or now holds the stack.
 type Stop struct {
 	hosted.RunProgress
 	KeepPlan bool
@@ -146,9 +147,11 @@ type Stop struct {
 func (st *State) SelectStops(runs []hosted.RunProgress) (stops []Stop) {
 	r := st.Rollout
 	current := map[string]bool{}
+	selected := map[string]bool{}
 	cancelledBy := map[string]string{}
 	for _, m := range slices.Concat(r.Members, r.DestroyPreview.Members) {
 		current[m.Run] = !r.Stale
+		selected[m.Run] = slices.Contains(r.Selected, m.Key)
 		cancelledBy[m.Run] = m.CancelledBy
 	}
 	for _, id := range slices.Concat(r.Reserved, r.ListOffered()) {
@@ -161,7 +164,7 @@ func (st *State) SelectStops(runs []hosted.RunProgress) (stops []Stop) {
 		case cancelledBy[x.ID] != "" && (applying || current[x.ID]):
 			stops = append(stops, Stop{RunProgress: x, CancelledBy: cancelledBy[x.ID]})
 		case applying:
-		case !current[x.ID] || (x.Released && r.Selected == nil):
+		case !current[x.ID] || (x.Released && !selected[x.ID]):
 			stops = append(stops, Stop{RunProgress: x, KeepPlan: current[x.ID]})
 		}
 	}

@@ -187,7 +187,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 }
 
 // NextApplies returns the stacks to plan again and to apply, once their dependencies are done.
-// Nothing starts after a failure, or after a replan has exceeded its preview.
+// Nothing starts after a failure that [Rollout.HoldAfterFailures] has not set aside, or after a replan has exceeded its preview.
 func (r *Rollout) NextApplies() (replan, apply []*Member) {
 	steps := r.applySteps()
 	due, running := r.dueStacks(steps)
@@ -213,6 +213,7 @@ func (r *Rollout) Unapplied() []string {
 
 // Settle ends an apply that has nothing left to do, and derives the rollout's status, blockers and verdict.
 func (r *Rollout) Settle() {
+	r.HoldAfterFailures()
 	if due, running := r.dueStacks(r.applySteps()); len(due)+running == 0 {
 		r.Selected = nil
 	}

@@ -84,7 +84,8 @@ type Rollout struct {
 	// runs has been kept or ended.
 	Previous string `json:"previous,omitempty"`
 
-	// Selected are the keys of the stacks that the apply in progress selects. It is nil if no apply is in progress.
+	// Selected are the keys of the stacks that the apply in progress selects, and that no failure holds. It is nil if no
+	// apply is in progress.
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // the number of completed applies
 	// Stale means that a new rollout replaces this one once its applies have ended.

@@ -36,7 +36,7 @@ var outcomes = []string{
 	"applied before the merge", "applied after the merge", "applied from a branch", "linked stack applied", "destroyed", "deleted stack destroyed",
 	"applied with an override", "apply succeeded", "apply failed", "apply uncertain", "plan failed", "preview", "secrets withheld",
 	"merged automatically", "merged without an apply", "closing comment", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip", "plan kept", "object copied", "object released",
-	"permitted and applied", "unrelated change", "overridden by a policy owner",
+	"permitted and applied", "unrelated change", "overridden by a policy owner", "applied beside a failure",
 	"apply canceled", "plans cancelled", "apply cancelled in time",
 	"approved by a rule", "applied by a rule", "merged by a rule",
 }

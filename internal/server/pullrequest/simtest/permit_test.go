@@ -63,6 +63,7 @@ func (w *world) expectApply(p *pull, user string) {
 		return
 	}
 
+	w.expectRestApplied(p, stacks, isLeft)
 	excuse, excused := w.findExcuse(p, stacks)
 	w.expected = append(w.expected, func() {
 		if !slices.ContainsFunc(stacks, isLeft) {
