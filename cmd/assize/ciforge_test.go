@@ -26,14 +26,14 @@ func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 	var mu sync.Mutex
 	comments := map[string][]comment{}
 	work := ts.Getenv("WORK")
-	user := map[string]string{"login": "pipeline"}
+	user := map[string]string{"login": "pipeline", "username": "pipeline"}
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("/user", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(user) })
 	for _, pattern := range []string{"/repos/a/b/pulls/{n}", "/projects/{project}/merge_requests/{n}"} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			head, _ := os.ReadFile(filepath.Join(work, "head-"+r.PathValue("n")))
-			fmt.Fprintf(w, `{"sha": %q}`, strings.TrimSpace(string(head)))
+			fmt.Fprintf(w, `{"sha": %q, "head": {"sha": %[1]q}}`, strings.TrimSpace(string(head)))
 		})
 	}
 	for _, pattern := range []string{"/repos/a/b/issues/{n}/comments", "/projects/{project}/merge_requests/{n}/notes", "/projects/{project}/merge_requests/{n}/notes/{id}"} {
@@ -45,7 +45,7 @@ func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 				_ = json.NewEncoder(w).Encode(comments[n])
 				return
 			}
-			sent := comment{ID: len(comments[n]) + 1, User: user}
+			sent := comment{ID: len(comments[n]) + 1, User: user, Author: user}
 			_ = json.NewDecoder(r.Body).Decode(&sent)
 			if id, err := strconv.Atoi(r.PathValue("id")); err == nil {
 				comments[n][id-1].Body = sent.Body
@@ -64,6 +64,7 @@ func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 		}
 		fmt.Fprintf(w, `[{"iid": %s, "state": "merged"}]`, number)
 	})
+	mux.Handle("/api/v4/", http.StripPrefix("/api/v4", mux))
 	server := httptest.NewServer(mux)
 	ts.Defer(server.Close)
 	ts.Setenv("FORGE", server.URL)

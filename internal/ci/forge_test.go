@@ -10,7 +10,17 @@ import (
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
 )
+
+func connectForge(t *testing.T, kind, address string) Forge {
+	t.Helper()
+	f := Forge{Kind: kind, API: address, Repository: "a/b", Token: "token"}
+	if err := f.connect(); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
 
 func TestComments(t *testing.T) {
 	const marker = `"body":"<!-- assize:ci %3A. -->\nold"`
@@ -18,12 +28,12 @@ func TestComments(t *testing.T) {
 		responses    map[string]string
 		edit, create string
 	}{
-		gitHub: {map[string]string{
+		forge.GitHub: {map[string]string{
 			"/repos/a/b/pulls/7":           `{"head":{"sha":"new"}}`,
 			"/repos/a/b/issues/7/comments": `[{"id":1,"user":{"login":"other"},` + marker + `},{"id":2,"user":{"login":"github-actions[bot]"},` + marker + `}]`,
 			"/repos/a/b/commits/m/pulls":   `[{"number":7,"merged_at":"2026-01-01T00:00:00Z"},{"number":8,"merged_at":null}]`,
 		}, "PATCH /repos/a/b/issues/comments/2", "POST /repos/a/b/issues/7/comments"},
-		gitLab: {map[string]string{
+		forge.GitLab: {map[string]string{
 			"/user":                                  `{"username":"bot"}`,
 			"/projects/a%2Fb/merge_requests/7":       `{"sha":"new"}`,
 			"/projects/a%2Fb/merge_requests/7/notes": `[{"id":1,"author":{"username":"other"},` + marker + `},{"id":2,"author":{"username":"bot"},` + marker + `}]`,
@@ -32,10 +42,11 @@ func TestComments(t *testing.T) {
 	} {
 		var writes []string
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			var sent note
-			response, known := c.responses[r.URL.EscapedPath()]
+			var sent struct{ Body string }
+			path := strings.TrimPrefix(r.URL.EscapedPath(), "/api/v4")
+			response, known := c.responses[path]
 			if json.NewDecoder(r.Body).Decode(&sent) == nil && strings.Contains(sent.Body, "`app`") {
-				writes, response = append(writes, r.Method+" "+r.URL.EscapedPath()), "{}"
+				writes, response = append(writes, r.Method+" "+path), "{}"
 			} else if !known || r.Header.Get("Authorization") != "Bearer token" {
 				w.WriteHeader(http.StatusForbidden)
 			}
@@ -43,7 +54,7 @@ func TestComments(t *testing.T) {
 		}))
 
 		for _, j := range []Job{{PullRequest: 7, Head: "old"}, {PullRequest: 7, Head: "new"}, {Branch: "main", Commit: "m"}} {
-			j.Dir, j.Forge = ".", Forge{Kind: kind, API: server.URL, Repository: "a/b", Token: "token"}
+			j.Dir, j.Forge = ".", connectForge(t, kind, server.URL)
 			if err := j.Comment(t.Context(), Report{Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); err != nil {
 				t.Errorf("%s: %v", kind, err)
 			}
@@ -52,6 +63,52 @@ func TestComments(t *testing.T) {
 		if want := []string{c.edit, c.create}; !slices.Equal(writes, want) {
 			t.Errorf("%s: got %q, want %q", kind, writes, want)
 		}
+	}
+}
+
+func TestCommentSurvivesOneFailure(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name        string
+		method      string // of the request that fails
+		status      int
+		retryAfter  string
+		takesEffect bool
+		want        int // comments
+	}{
+		{name: "a limited read", method: "GET", status: 429, retryAfter: "1", want: 1},
+		{name: "a limited write", method: "POST", status: 429, retryAfter: "0", want: 1},
+		{name: "a failed write", method: "POST", status: 502, want: 1},
+		{name: "a lost response", method: "POST", status: 504, takesEffect: true, want: 1},
+		{name: "an hourly limit", method: "GET", status: 429, retryAfter: "3000"},
+		{name: "a missing permission", method: "POST", status: 403},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			var comments []map[string]any
+			var failed bool
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				fails := !failed && r.Method == c.method
+				if r.Method == http.MethodPost && (!fails || c.takesEffect) {
+					comments = append(comments, map[string]any{"id": 1, "body": "marker", "user": map[string]string{"login": "ci"}})
+				}
+				switch {
+				case fails:
+					failed = true
+					w.Header().Set("Retry-After", c.retryAfter)
+					w.WriteHeader(c.status)
+				case r.Method == http.MethodGet && r.URL.Path != "/user":
+					_ = json.NewEncoder(w).Encode(comments) // the client reports a failure
+				default:
+					fmt.Fprint(w, `{"login":"ci"}`)
+				}
+			}))
+			err := connectForge(t, forge.GitHub, server.URL).saveComment(t.Context(), 7, "marker", "text", true)
+			server.Close()
+			if len(comments) != c.want || (err == nil) != (c.want > 0) {
+				t.Errorf("got %d comments (%v), want %d", len(comments), err, c.want)
+			}
+		})
 	}
 }
 

@@ -5,15 +5,14 @@ package ci
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
-	"github.com/assize-iac/assize/internal/support/loopback"
 	"github.com/assize-iac/assize/internal/support/manual"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -97,11 +96,11 @@ func (j *Job) Detect(getenv func(string) string) error {
 	}
 
 	f, link := detectForge(getenv)
-	j.disposable = f.Kind == gitHub && getenv("RUNNER_ENVIRONMENT") == "github-hosted" || f.Kind == gitLab && getenv("CI_DISPOSABLE_ENVIRONMENT") == "true"
+	j.disposable = f.Kind == forge.GitHub && getenv("RUNNER_ENVIRONMENT") == "github-hosted" || f.Kind == forge.GitLab && getenv("CI_DISPOSABLE_ENVIRONMENT") == "true"
 	j.URL = cmp.Or(j.URL, link)
 	j.Forge = Forge{Kind: cmp.Or(j.Forge.Kind, f.Kind), API: strings.TrimRight(cmp.Or(j.Forge.API, f.API), "/"),
 		Repository: cmp.Or(j.Forge.Repository, f.Repository), Token: strings.TrimSpace(getenv(TokenVariable))}
-	return j.Forge.validate()
+	return j.Forge.connect()
 }
 
 // InKnownService reports whether the process is a job of a CI service that Assize detects.
@@ -114,29 +113,14 @@ func detectForge(getenv func(string) string) (f Forge, jobURL string) {
 	server, name := getenv("GITHUB_SERVER_URL"), getenv("GITHUB_REPOSITORY")
 	switch {
 	case getenv("GITEA_ACTIONS") == "true":
-		return Forge{Kind: gitea, API: server + "/api/v1", Repository: name}, server + "/" + name + "/actions"
+		return Forge{Kind: forge.Gitea, API: server + "/api/v1", Repository: name}, server + "/" + name + "/actions"
 	case getenv("GITHUB_ACTIONS") == "true":
-		return Forge{Kind: gitHub, API: getenv("GITHUB_API_URL"), Repository: name}, server + "/" + name + "/actions/runs/" + getenv("GITHUB_RUN_ID")
+		return Forge{Kind: forge.GitHub, API: getenv("GITHUB_API_URL"), Repository: name}, server + "/" + name + "/actions/runs/" + getenv("GITHUB_RUN_ID")
 	case getenv("GITLAB_CI") != "":
 		project := cmp.Or(getenv("CI_MERGE_REQUEST_PROJECT_PATH"), getenv("CI_PROJECT_PATH"))
-		return Forge{Kind: gitLab, API: getenv("CI_API_V4_URL"), Repository: project}, getenv("CI_JOB_URL")
+		return Forge{Kind: forge.GitLab, API: getenv("CI_API_V4_URL"), Repository: project}, getenv("CI_JOB_URL")
 	}
 	return Forge{}, ""
-}
-
-func (f Forge) validate() error {
-	if f.Token == "" {
-		return nil
-	}
-
-	if _, known := dialects[f.Kind]; !known || f.Repository == "" || f.API == "" {
-		return problem.New(api.Invalid, "%s is set, but the forge is unknown", TokenVariable).
-			WithHint("pass --forge github, gitlab or gitea, with --api-url and --repository")
-	}
-	if address, err := url.Parse(f.API); err != nil || !loopback.Secure(address) {
-		return problem.New(api.Invalid, "the forge's API must have an https:// URL").WithHint("pass --api-url, or unset %s", TokenVariable)
-	}
-	return nil
 }
 
 // Fetch opens the checkout that holds dir, and fetches the job's branch with its history.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -104,7 +105,7 @@ func (j *Job) UpdateRecord(ctx context.Context, h *History, next func() (rollout
 // pusher returns the checkout with the credentials for a push. On GitLab, a job's own token cannot push by default.
 func (j *Job) pusher() *git.Checkout {
 	f := j.Forge
-	if f.Kind != gitLab || f.Token == "" {
+	if f.Kind != forge.GitLab || f.Token == "" {
 		return j.Checkout
 	}
 	return j.Checkout.WithHeader(strings.TrimSuffix(f.API, "api/v4"), "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte("oauth2:"+f.Token)))

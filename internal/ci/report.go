@@ -121,20 +121,20 @@ func (j *Job) Comment(ctx context.Context, r Report) error {
 // commentOnProposal keeps one comment on the open pull request up to date. The comment includes a hidden record of the
 // changes that it shows.
 func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
-	p, err := j.Forge.readPull(ctx, j.PullRequest)
+	p, err := readPatiently(ctx, j.Forge.client.PullRequest, j.PullRequest)
 	// Do not comment on a merged pull request, because a plan made after the merge was not reviewed.
-	if err != nil || p.isMerged() {
+	if err != nil || p.Merged {
 		return err
 	}
-	current := p.head() == j.Head
+	current := p.Head == j.Head
 	if j.Head == "" {
-		current, err = j.Checkout.Contains(ctx, j.Commit, p.head())
+		current, err = j.Checkout.Contains(ctx, j.Commit, p.Head)
 	}
 	if !current { // the pull request has a newer commit, whose job writes the comment
 		return err
 	}
 
-	record, whole := shown.Record{Head: p.head(), Base: j.Tip, Target: j.Target, Dir: j.Dir, Stacks: r.Shown, Variables: r.Variables}.Encode()
+	record, whole := shown.Record{Head: p.Head, Base: j.Tip, Target: j.Target, Dir: j.Dir, Stacks: r.Shown, Variables: r.Variables}.Encode()
 	if !whole {
 		r.Warnings = append(r.Warnings, "there are too many changes to record them all, so some will count as unreviewed after the merge")
 	}
@@ -148,7 +148,7 @@ func (j *Job) commentOnMerges(ctx context.Context, r Report) error {
 	if err != nil {
 		return err
 	}
-	numbers, err := j.Forge.MergedBy(ctx, commits)
+	numbers, err := j.Forge.findMerges(ctx, commits)
 	if len(numbers) > 1 {
 		r.Verdict += fmt.Sprintf(" (%d merges together)", len(numbers))
 	}
@@ -163,7 +163,7 @@ func (j *Job) saveComment(ctx context.Context, number int, commit, record string
 	text := record + comment.PullRequestWithin(r.Rollout, comment.PullRequestMax-len(marker)-len(record))
 	text = j.Manual.LinkMarkdown(text, comment.LinkedMax-len(marker))
 	hasNews := r.HasNotices || len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed)+len(r.Diagnostics) > 0
-	return j.Forge.SaveComment(ctx, number, marker, text, hasNews)
+	return j.Forge.saveComment(ctx, number, marker, text, hasNews)
 }
 
 // commitsSince returns the branch's newest commits after base, or without a base only the newest.

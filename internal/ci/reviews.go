@@ -121,7 +121,7 @@ func (r *Reviews) readCommit(ctx context.Context, commit string) error {
 	if _, read := r.byCommit[commit]; read {
 		return nil
 	}
-	numbers, err := r.job.Forge.MergedBy(ctx, []string{commit})
+	numbers, err := r.job.Forge.findMerges(ctx, []string{commit})
 	if err != nil {
 		return err
 	}
@@ -153,28 +153,28 @@ func (r *Reviews) readPullRequest(ctx context.Context, number int) (_ []shown.Re
 
 // readRecords returns the records in the job's own comments on a merged or queued pull request.
 func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Record, _ error) {
-	p, err := j.Forge.readPull(ctx, number)
+	p, err := readPatiently(ctx, j.Forge.client.PullRequest, number)
 	if err != nil {
 		return nil, err
 	}
-	notes, self, err := j.Forge.listComments(ctx, number)
+	comments, err := readPatiently(ctx, j.Forge.client.Comments, number)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, n := range notes {
+	for _, n := range comments {
 		// Read only the comment's first two lines, the marker and the record, because later lines hold text that users
 		// control.
 		marker, rest, _ := strings.Cut(n.Body, "\n")
 		line, _, _ := strings.Cut(rest, "\n")
-		if n.author() != self || !strings.HasPrefix(marker, markerStart) {
+		if !n.Own || !strings.HasPrefix(marker, markerStart) {
 			continue
 		}
 		record, found, err := shown.Decode(line)
 		if err != nil {
 			return nil, fmt.Errorf("the record in comment %d is damaged: %w", n.ID, err)
 		}
-		if record.Head != p.head() || record.Target != cmp.Or(j.Branch, j.Target) {
+		if record.Head != p.Head || record.Target != cmp.Or(j.Branch, j.Target) {
 			// Ignore the record's contents, because it is for another commit or target branch than the merge.
 			record.Stacks, record.Variables = nil, shown.Variables{}
 		}

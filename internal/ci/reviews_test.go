@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -37,12 +38,12 @@ func TestOnlyTheJobsOwnRecordCounts(t *testing.T) {
 			case "/repos/a/b/pulls/7":
 				fmt.Fprint(w, `{"head":{"sha":"merged"}}`)
 			case "/repos/a/b/issues/7/comments":
-				_ = json.NewEncoder(w).Encode([]note{{Body: c.body, User: user{Login: c.author}}}) // the client reports a failure
+				_ = json.NewEncoder(w).Encode([]map[string]any{{"body": c.body, "user": map[string]string{"login": c.author}}}) // the client reports a failure
 			default:
 				w.WriteHeader(http.StatusForbidden)
 			}
 		}))
-		j := Job{Branch: "main", Dir: ".", Forge: Forge{Kind: gitHub, API: server.URL, Repository: "a/b", Token: "token"}}
+		j := Job{Branch: "main", Dir: ".", Forge: connectForge(t, forge.GitHub, server.URL)}
 		records, err := j.readRecords(t.Context(), 7)
 		server.Close()
 		if counts := len(records) > 0 && len(records[0].Stacks) > 0; err != nil || counts != c.counts {

@@ -164,6 +164,7 @@ type Comment struct {
 	Created time.Time
 
 	AuthorID int64 // the account ID with which Author signs in; it survives a rename
+	MayBeOwn bool  `json:"-"` // written by a bot, and the forge does not say which bot has this client's token
 }
 
 // A CheckState is the result of a check. There is no neutral state, because GitHub

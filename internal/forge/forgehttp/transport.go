@@ -21,7 +21,7 @@ const (
 
 // A Transport serves one quota, such as a GitHub App installation's. It spaces writes,
 // revalidates reads by ETag, and sends nothing while the forge has asked it to wait.
-// It never repeats a request, because a failed write may have taken effect.
+// It never repeats a request, because a failed write may have taken effect; see [Retry].
 type Transport struct {
 	Next http.RoundTripper
 	Pace time.Duration // the minimum interval between writes
@@ -89,7 +89,7 @@ func (t *Transport) admitRequest(r *http.Request) (known cached, wait time.Durat
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Now().Before(t.blocked) {
-		return known, 0, rateLimitError(t.blocked)
+		return known, 0, rateLimitError{t.blocked}
 	}
 	if r.Method == http.MethodGet {
 		return t.cache[r.URL.String()], 0, nil
@@ -98,7 +98,7 @@ func (t *Transport) admitRequest(r *http.Request) (known cached, wait time.Durat
 		return known, 0, nil
 	}
 	if wait = max(time.Until(t.nextWrite), 0); wait > waitMax {
-		return known, 0, rateLimitError(t.nextWrite)
+		return known, 0, rateLimitError{t.nextWrite}
 	}
 	t.nextWrite = time.Now().Add(wait + t.Pace)
 	return known, wait, nil
@@ -109,17 +109,13 @@ func isQuery(r *http.Request) bool {
 	return r.URL.Path == "/graphql" || r.URL.Path == "/api/graphql"
 }
 
-func rateLimitError(until time.Time) error {
-	return fmt.Errorf("rate limit reached; requests resume at %s UTC", until.UTC().Format(time.TimeOnly))
-}
-
 func (t *Transport) recordResponse(r *http.Request, res *http.Response, body []byte) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if res.StatusCode == http.StatusTooManyRequests || res.StatusCode == http.StatusForbidden && bytes.Contains(body, []byte("rate limit")) {
 		t.blocked = time.Now().Add(min(backoffDelay(res.Header, t.refusals), time.Hour))
 		t.refusals++
-		return rateLimitError(t.blocked)
+		return rateLimitError{t.blocked}
 	}
 	if isQuery(r) {
 		return nil

@@ -88,11 +88,15 @@ func (b bearer) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func newAPI(web string, b bearer) *gh.Client {
 	address, _ := apiURL(web)
-	client, err := gh.NewClient(gh.WithHTTPClient(forgehttp.Client(b)), gh.WithURLs(&address, nil), gh.WithUserAgent("assize"), gh.WithDisableRateLimitCheck())
+	client, err := newAPIAt(address, b)
 	if err != nil {
 		panic(err) // the URL was validated before it was stored
 	}
 	return client
+}
+
+func newAPIAt(address string, b bearer) (*gh.Client, error) {
+	return gh.NewClient(gh.WithHTTPClient(forgehttp.Client(b)), gh.WithURLs(&address, nil), gh.WithUserAgent("assize"), gh.WithDisableRateLimitCheck())
 }
 
 // The minimum remaining lifetime for reusing a cached token. ETags are valid for only one token, so a token for the API
