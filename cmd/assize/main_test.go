@@ -132,7 +132,7 @@ func runScripts(t *testing.T, scripts []string) {
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		UpdateScripts:       testkit.IsUpdating(),
-		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "quiet": cmdQuiet, "page": cmdPage, "server": cmdServer, "fetch": cmdFetch, "forge": cmdForge, "deployed": cmdDeployed},
+		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "quiet": cmdQuiet, "page": cmdPage, "server": cmdServer, "fetch": cmdFetch, "forge": cmdForge, "hosted": cmdHosted, "deployed": cmdDeployed},
 		Setup: func(e *testscript.Env) error {
 			if name := strings.TrimPrefix(filepath.Base(e.WorkDir), "script-"); isToolFree(name) {
 				e.Setenv("PATH", tooltest.Forbid(t, "script "+name)+string(os.PathListSeparator)+e.Getenv("PATH"))
@@ -149,6 +149,7 @@ func runScripts(t *testing.T, scripts []string) {
 				return err
 			}
 			e.Setenv("XDG_CACHE_HOME", cache)
+			e.Values[hostedKey{}] = &hostedForge{}
 			running := servers{}
 			e.Values[serversKey{}] = running
 			e.Defer(func() {

@@ -20,6 +20,11 @@ func (j *Job) readBranches(ctx context.Context) (err error) {
 		if j.defaultBranch, err = j.Checkout.RemoteHead(ctx); err != nil {
 			return err
 		}
+		if j.awaitsDefault {
+			if err := j.chooseWork(); err != nil {
+				return err
+			}
+		}
 		j.defaultBranch = cmp.Or(j.defaultBranch, j.Branch, j.Target)
 	}
 	if j.Tip, err = j.Checkout.FetchBranch(ctx, j.defaultBranch); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/repo/git"
 )
 
 func connectForge(t *testing.T, kind, address string) Forge {
@@ -55,6 +56,7 @@ func TestComments(t *testing.T) {
 
 		for _, j := range []Job{{PullRequest: 7, Head: "old"}, {PullRequest: 7, Head: "new"}, {Branch: "main", Commit: "m"}} {
 			j.Dir, j.Forge = ".", connectForge(t, kind, server.URL)
+			j.Checkout = git.At(t.TempDir())
 			if err := j.Comment(t.Context(), Report{Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); err != nil {
 				t.Errorf("%s: %v", kind, err)
 			}
@@ -112,6 +114,15 @@ func TestCommentSurvivesOneFailure(t *testing.T) {
 	}
 }
 
+// lookUpIn returns the getenv of NAME=VALUE words.
+func lookUpIn(environ string) func(string) string {
+	return func(name string) string {
+		_, rest, _ := strings.Cut(" "+environ, " "+name+"=")
+		value, _, _ := strings.Cut(rest, " ")
+		return value
+	}
+}
+
 func TestOnlyTheAppliedBranchApplies(t *testing.T) {
 	const gitLabJob = "GITLAB_CI=true CI_PIPELINE_SOURCE=push CI_DEFAULT_BRANCH=main "
 	commit := strings.Repeat("a", 40)
@@ -127,11 +138,7 @@ func TestOnlyTheAppliedBranchApplies(t *testing.T) {
 		{"CI=true", "", "", ""},
 	} {
 		j := Job{Branch: c.flag}
-		err := j.Detect(func(name string) string {
-			_, rest, _ := strings.Cut(" "+c.environ, " "+name+"=")
-			value, _, _ := strings.Cut(rest, " ")
-			return value
-		})
+		err := j.Detect(lookUpIn(c.environ))
 		if j.Branch != c.branch || j.Target != c.target || (err != nil) != (c.branch+c.target == "") {
 			t.Errorf("%+v: applies %q, targets %q (%v)", c, j.Branch, j.Target, err)
 		}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
@@ -32,13 +31,14 @@ const (
 // queuedBranch matches a branch of GitHub's merge queue, and captures its target and its pull request.
 var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-(\d+)-\w+$`)
 
-// A Job is what a CI job works on. After [Job.Detect], exactly one of Branch and Target is set.
+// A Job is what a CI job works on. After [Job.Fetch], exactly one of Branch and Target is set.
 type Job struct {
 	Branch  string // the branch that the job applies
 	Target  string // the branch into which the job's change is to be merged
 	Stacked bool   // the pull request targets another branch than the one that pipelines apply
 
-	ByHand bool // a person started the job's pipeline
+	ByHand         bool // a person started the job's pipeline
+	RecordInBranch bool // a new branch record is an ordinary branch
 
 	PullRequest int
 	Queued      []int  // in a merge queue or train: the pull requests that are planned together
@@ -54,6 +54,8 @@ type Job struct {
 	Dir      string // the directory of assize.yaml in the checkout
 	Top      string // the top directory of the checkout
 
+	event         git.Event
+	awaitsDefault bool // the job's work depends on the default branch, which the service does not name
 	disposable    bool // the runner is known to end with the job
 	defaultBranch string
 	pushed        string // the pushed branch, which the job applies only if the branches setting lists it
@@ -61,20 +63,47 @@ type Job struct {
 }
 
 // Detect fills in the job's fields that flags have not set, from the CI service's environment.
-func (j *Job) Detect(getenv func(string) string) error {
-	e, err := git.ReadEvent(getenv)
-	if err != nil {
+func (j *Job) Detect(getenv func(string) string) (err error) {
+	if j.event, err = git.ReadEvent(getenv); err != nil {
 		return err
 	}
-	j.PullRequest, j.Head = cmp.Or(j.PullRequest, e.PullRequest), e.Head
-	j.defaultBranch = e.DefaultBranch
-	j.ByHand = getenv("GITHUB_EVENT_NAME") == "workflow_dispatch" || getenv("CI_PIPELINE_SOURCE") == "web"
-	queued := queuedBranch().FindStringSubmatch(e.Branch)
+	j.Branch = strings.TrimPrefix(j.Branch, branchPrefix)
+	j.Target = strings.TrimPrefix(j.Target, branchPrefix)
+	s := detectService(getenv)
+	// These services can build another repository than the one that their variables describe, so --branch wins over a push.
+	if s.event.Name == pullEvent || s.event.Name != "" && j.Branch == "" {
+		j.event = s.event
+		j.awaitsDefault = j.Branch == "" && j.Target == ""
+	}
+	j.PullRequest = cmp.Or(j.PullRequest, j.event.PullRequest)
+	j.Head = j.event.Head
+	j.defaultBranch = j.event.DefaultBranch
+	j.ByHand = s.byHand
+	j.disposable = s.disposable
+	j.URL = cmp.Or(j.URL, s.jobURL)
+	if !j.awaitsDefault {
+		if err := j.chooseWork(); err != nil {
+			return err
+		}
+	}
 
-	switch applies := cmp.Or(j.Branch, e.DefaultBranch); {
+	j.Forge = Forge{
+		Kind:       cmp.Or(j.Forge.Kind, s.forge.Kind),
+		API:        strings.TrimRight(cmp.Or(j.Forge.API, s.forge.API), "/"),
+		Repository: cmp.Or(j.Forge.Repository, s.forge.Repository),
+		Token:      strings.TrimSpace(getenv(TokenVariable)),
+	}
+	return j.Forge.connect()
+}
+
+// chooseWork decides whether the job applies a branch or plans a change to one.
+func (j *Job) chooseWork() error {
+	e := j.event
+	queued := queuedBranch().FindStringSubmatch(e.Branch)
+	switch applies := cmp.Or(j.Branch, j.defaultBranch); {
 	case j.Target != "":
 		j.Branch = ""
-	case j.PullRequest != 0:
+	case j.PullRequest != 0 || e.Name == pullEvent:
 		j.Branch, j.Target = "", cmp.Or(e.Branch, applies)
 		j.Stacked = j.Target != applies
 	case e.Name == "" || e.Branch == applies:
@@ -94,33 +123,7 @@ func (j *Job) Detect(getenv func(string) string) error {
 		return problem.New(api.Invalid, "cannot tell what this job is for").
 			WithHint("pass --branch BRANCH after a merge; a pull request is only planned, with assize ci plan --target BRANCH")
 	}
-
-	f, link := detectForge(getenv)
-	j.disposable = f.Kind == forge.GitHub && getenv("RUNNER_ENVIRONMENT") == "github-hosted" || f.Kind == forge.GitLab && getenv("CI_DISPOSABLE_ENVIRONMENT") == "true"
-	j.URL = cmp.Or(j.URL, link)
-	j.Forge = Forge{Kind: cmp.Or(j.Forge.Kind, f.Kind), API: strings.TrimRight(cmp.Or(j.Forge.API, f.API), "/"),
-		Repository: cmp.Or(j.Forge.Repository, f.Repository), Token: strings.TrimSpace(getenv(TokenVariable))}
-	return j.Forge.connect()
-}
-
-// InKnownService reports whether the process is a job of a CI service that Assize detects.
-func InKnownService(getenv func(string) string) bool {
-	f, _ := detectForge(getenv)
-	return f.Kind != ""
-}
-
-func detectForge(getenv func(string) string) (f Forge, jobURL string) {
-	server, name := getenv("GITHUB_SERVER_URL"), getenv("GITHUB_REPOSITORY")
-	switch {
-	case getenv("GITEA_ACTIONS") == "true":
-		return Forge{Kind: forge.Gitea, API: server + "/api/v1", Repository: name}, server + "/" + name + "/actions"
-	case getenv("GITHUB_ACTIONS") == "true":
-		return Forge{Kind: forge.GitHub, API: getenv("GITHUB_API_URL"), Repository: name}, server + "/" + name + "/actions/runs/" + getenv("GITHUB_RUN_ID")
-	case getenv("GITLAB_CI") != "":
-		project := cmp.Or(getenv("CI_MERGE_REQUEST_PROJECT_PATH"), getenv("CI_PROJECT_PATH"))
-		return Forge{Kind: forge.GitLab, API: getenv("CI_API_V4_URL"), Repository: project}, getenv("CI_JOB_URL")
-	}
-	return Forge{}, ""
+	return nil
 }
 
 // Fetch opens the checkout that holds dir, and fetches the job's branch with its history.
@@ -136,6 +139,7 @@ func (j *Job) Fetch(ctx context.Context, dir string) error {
 	if j.Commit, err = j.Checkout.Head(ctx); err != nil {
 		return err
 	}
+	j.Head = j.Checkout.ExpandCommit(ctx, j.Head)
 	if err := j.readBranches(ctx); err != nil {
 		return err
 	}

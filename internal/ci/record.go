@@ -20,30 +20,54 @@ import (
 // pushAttempts allows for the jobs of other environments, which write the same record.
 const pushAttempts = 5
 
-// recordRef returns the Git ref that stores which commits the branch has applied. The branch and directory are escaped
-// into one path segment, so that no two refs conflict.
-func (j *Job) recordRef() string {
+// The prefixes of a job's refs on origin. Some hosts accept no refs other than branches and tags.
+const (
+	hiddenRefs = "refs/assize/"
+	branchRefs = "refs/heads/assize-records/"
+)
+
+// recordRef returns the Git ref below a prefix that stores which commits the branch has applied. The branch and
+// directory are escaped into one path segment, so that no two refs conflict.
+func (j *Job) recordRef(prefix string) string {
 	name := cmp.Or(j.Branch, j.Target)
 	if j.Dir != "." {
 		name += ":" + j.Dir
 	}
-	return "refs/assize/ci/" + strings.NewReplacer(".", "%2E", "~", "%7E").Replace(url.QueryEscape(name))
+	return prefix + "ci/" + strings.NewReplacer(".", "%2E", "~", "%7E").Replace(url.QueryEscape(name))
 }
 
 // A History is the branch's record as a job has read it.
 type History struct {
 	rollout.PipelineFacts
 	version string
+	refs    string // the prefix of the record's ref, and of those of its unsaved states
+}
+
+// findRecord reads the record from wherever it is, so that all jobs and clones agree on it whatever their settings.
+// If there is none, h.refs says where to create it.
+func (j *Job) findRecord(ctx context.Context, h *History) (text string, err error) {
+	for _, h.refs = range []string{hiddenRefs, branchRefs} {
+		if h.version, text, err = j.Checkout.ReadRecord(ctx, j.recordRef(h.refs)); err != nil {
+			return "", err
+		}
+		if h.version != "" {
+			return text, nil
+		}
+	}
+	if !j.RecordInBranch && j.Forge.Kind != forge.Azure && j.Forge.Kind != forge.Bitbucket {
+		h.refs = hiddenRefs
+	}
+	return "", nil
 }
 
 // ReadHistory reads the branch's record, and relates the job's commit to it.
 func (j *Job) ReadHistory(ctx context.Context) (h History, err error) {
-	version, text, err := j.Checkout.ReadRecord(ctx, j.recordRef())
-	if err == nil && version != "" {
+	text, err := j.findRecord(ctx, &h)
+	if err == nil && h.version != "" {
 		err = json.Unmarshal([]byte(text), &h.Record)
 	}
 	if err != nil {
-		return h, problem.New(api.Unavailable, "cannot read the record of applied commits (%s): %w", j.recordRef(), err).
+		return h, problem.New(api.Unavailable, "cannot read the record of applied commits (%s): %w", j.recordRef(h.refs), err).
 			WithHint("run the job again; if the record is damaged, delete that ref, and every stack is planned")
 	}
 
@@ -57,7 +81,7 @@ func (j *Job) ReadHistory(ctx context.Context) (h History, err error) {
 		err = errors.Join(err, failure)
 		return found
 	}
-	h.version, h.Commit, h.OnBranch = version, j.Commit, contains(tip, j.Commit)
+	h.Commit, h.OnBranch = j.Commit, contains(tip, j.Commit)
 	h.Positions = map[string]rollout.CommitPosition{}
 	for _, commit := range h.Record.Commits() {
 		if contains(j.Commit, commit) {
@@ -87,19 +111,30 @@ func (j *Job) UpdateRecord(ctx context.Context, h *History, next func() (rollout
 			return err
 		}
 
-		version, err := j.pusher().AppendRecord(ctx, j.recordRef(), h.version, string(text))
+		version, err := j.pusher().AppendRecord(ctx, j.recordRef(h.refs), h.version, string(text))
 		if err == nil {
 			h.version, h.Record = version, record
 			return nil
 		}
 		if attempt == pushAttempts {
-			return problem.New(api.Unavailable, "cannot write the record of applied commits (%s): %w", j.recordRef(), err).
-				WithHint("let the job push to origin (contents: write, or %s on GitLab)", TokenVariable)
+			return problem.New(api.Unavailable, "cannot write the record of applied commits (%s): %w", j.recordRef(h.refs), err).
+				WithHint("%s", j.adviseOnPush(*h))
 		}
 		if current, err := j.ReadHistory(ctx); err == nil { // if the record cannot be reread, the next push fails too
 			*h = current
 		}
 	}
+}
+
+func (j *Job) adviseOnPush(h History) string {
+	advice := "let the job push to origin (contents: write, or " + TokenVariable + " on GitLab)"
+	switch {
+	case h.refs == branchRefs:
+		return "let the job create and push the branches below " + strings.TrimPrefix(branchRefs, branchPrefix) + " on origin"
+	case h.version == "":
+		return advice + "; if origin accepts only branches and tags, pass --record-in-branch"
+	}
+	return advice
 }
 
 // pusher returns the checkout with the credentials for a push. On GitLab, a job's own token cannot push by default.

@@ -126,6 +126,7 @@ func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 	if err != nil || p.Merged {
 		return err
 	}
+	p.Head = j.Checkout.ExpandCommit(ctx, p.Head)
 	current := p.Head == j.Head
 	if j.Head == "" {
 		current, err = j.Checkout.Contains(ctx, j.Commit, p.Head)

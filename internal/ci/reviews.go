@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -174,7 +175,7 @@ func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Reco
 		if err != nil {
 			return nil, fmt.Errorf("the record in comment %d is damaged: %w", n.ID, err)
 		}
-		if record.Head != p.Head || record.Target != cmp.Or(j.Branch, j.Target) {
+		if !forge.IsCommit(record.Head, p.Head) || record.Target != cmp.Or(j.Branch, j.Target) {
 			// Ignore the record's contents, because it is for another commit or target branch than the merge.
 			record.Stacks, record.Variables = nil, shown.Variables{}
 		}

@@ -26,7 +26,7 @@ type UnsavedStates struct {
 	Dir     string // the directory for a second copy of each state, in case the push fails
 }
 
-func unsavedRef(id string) string { return "refs/assize/unsaved/" + id }
+func (u UnsavedStates) ref(id string) string { return u.History.refs + "unsaved/" + id }
 
 func (u UnsavedStates) copyPath(id string) string {
 	return filepath.Join(u.Dir, "unsaved-"+filepath.Base(id)+".age")
@@ -71,7 +71,7 @@ func (u UnsavedStates) store(ctx context.Context, id, file string) error {
 
 	copied := os.WriteFile(u.copyPath(id), encrypted.Bytes(), 0o644)
 	for range pushAttempts {
-		if err = u.Job.pusher().PushFile(ctx, unsavedRef(id), encrypted.Bytes()); err == nil {
+		if err = u.Job.pusher().PushFile(ctx, u.ref(id), encrypted.Bytes()); err == nil {
 			return nil
 		}
 	}
@@ -84,7 +84,7 @@ func (u UnsavedStates) Read(ctx context.Context, key string) (map[string][]byte,
 	for _, id := range u.History.Record.Of(key).Unsaved {
 		encrypted, err := os.ReadFile(u.copyPath(id))
 		if err != nil {
-			encrypted, err = u.Job.Checkout.FetchFile(ctx, unsavedRef(id))
+			encrypted, err = u.Job.Checkout.FetchFile(ctx, u.ref(id))
 		}
 		if err != nil {
 			return nil, problem.New(api.Unavailable, "cannot fetch the unsaved state: %w", err).WithHint("take %s from the artifacts of the failed job", u.copyPath(id))
@@ -141,7 +141,7 @@ func (u UnsavedStates) Release(ctx context.Context, key, restored string) error 
 	})
 	for _, id := range ids {
 		if err == nil && len(u.holders(id)) == 0 {
-			err = u.Job.pusher().DeleteRef(ctx, unsavedRef(id))
+			err = u.Job.pusher().DeleteRef(ctx, u.ref(id))
 		}
 	}
 	return err

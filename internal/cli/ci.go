@@ -24,8 +24,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-const ciHelp = `GitHub Actions, GitLab CI and Gitea Actions are detected. Elsewhere, flags
-name the branch. With $` + ci.TokenVariable + `, the job comments on the pull request.
+const ciHelp = `GitHub Actions, GitLab CI, Gitea Actions, Azure Pipelines, Bitbucket Pipelines
+and Jenkins are detected. Elsewhere, flags name the branch.
+With $` + ci.TokenVariable + `, the job comments on the pull request.
 $` + ci.KeyVariable + ` encrypts the plans between the jobs.`
 
 const rerunHint = "run the whole pipeline again, which makes a new plan"
@@ -82,7 +83,7 @@ func (c *ciCommand) addJobFlags(cmd *cobra.Command) {
 	flags.StringVarP(&c.choice.dir, "chdir", "C", ".", "run in `DIR`; without arguments, only the stacks in and below it are selected")
 	flags.StringVar(&c.out, "out", ci.OutputDir, "keep the reports and the encrypted plans in `DIR`")
 	flags.StringVar(&j.Branch, "branch", "", "the `BRANCH` that is applied, if it is not the default branch")
-	flags.StringVar(&j.Forge.Kind, "forge", "", "`KIND` of the forge to comment on: github, gitlab or gitea")
+	flags.StringVar(&j.Forge.Kind, "forge", "", "`KIND` of the forge to comment on: github, gitlab, gitea, azure or bitbucket")
 	flags.StringVar(&j.Forge.API, "api-url", "", "`URL` of the forge's API")
 	flags.StringVar(&j.Forge.Repository, "repository", "", "`PATH` of the repository on the forge")
 }

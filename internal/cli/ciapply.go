@@ -47,6 +47,7 @@ func newCIApplyCmd(g *globals) *cobra.Command {
 		},
 	}
 	c.addRolloutFlags(cmd)
+	cmd.Flags().BoolVar(&c.job.RecordInBranch, "record-in-branch", false, "create the record of applied commits as a branch, for a host that accepts no other refs")
 	return cmd
 }
 

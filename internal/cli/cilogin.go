@@ -25,8 +25,8 @@ const ciLoginHelp = `Export an environment's variables and one of its two logins
 For dev, it reads DEV_VARIABLES, DEV_SECRETS, and the variables that start with
 DEV_SECRET_ and with DEV_PLAN_ or DEV_APPLY_. It sets up the OIDC logins that they name.
 
-In GitHub Actions it writes to $GITHUB_ENV, and keeps renewing the token for AWS until
-the job ends. Elsewhere it prints shell commands for eval, which contain no secret.`
+In GitHub Actions it writes to $GITHUB_ENV. Elsewhere it prints shell commands for eval,
+which contain no secret. A token that would expire is renewed until the job ends.`
 
 const (
 	renewalCommand = "renew-token"
@@ -68,7 +68,7 @@ func logInJob(ctx context.Context, g *globals, environment string, purpose login
 	}
 
 	stored := l.Describe()
-	expiring, err := l.ConnectClouds(ctx, actions.RequestToken)
+	expiring, err := l.ConnectClouds(ctx, chooseTokenSource())
 	if err != nil {
 		return err
 	}
@@ -76,6 +76,17 @@ func logInJob(ctx context.Context, g *globals, environment string, purpose login
 	l.Set(ci.MaskedVariable, l.SecretInputs())
 	fmt.Fprintf(g.Err, "Variables of %s: %s\n", environment, page.Visible(stored))
 
+	if err := exportLogin(g, l); err != nil {
+		return err
+	}
+	if expiring == nil {
+		return nil
+	}
+	return startRenewal(expiring.Path)
+}
+
+// exportLogin passes the login's variables to the later commands of the job.
+func exportLogin(g *globals, l *login.Login) error {
 	if !l.OnGitHub() {
 		commands, err := l.ShellCommands()
 		fmt.Fprint(g.Out, commands)
@@ -84,10 +95,14 @@ func logInJob(ctx context.Context, g *globals, environment string, purpose login
 	if os.Getenv(ci.StartedVariable) == "" { // GitHub does not tell a job when it has started
 		l.Set(ci.StartedVariable, g.Now().UTC().Format(time.RFC3339))
 	}
-	if err := appendStepFile(envFileName, "%s", l.EnvFile()); err != nil || expiring == nil {
-		return err
+	return appendStepFile(envFileName, "%s", l.EnvFile())
+}
+
+func chooseTokenSource() login.TokenSource {
+	if login.InAzurePipelines(os.Getenv) {
+		return login.AzurePipelinesTokens(os.Getenv)
 	}
-	return startRenewal(expiring.Path)
+	return actions.RequestToken
 }
 
 // startRenewal leaves a process that renews a token for all later steps. The runner ends it with the job.
@@ -112,7 +127,7 @@ func newCIRenewalCmd() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		Run: func(cmd *cobra.Command, args []string) {
-			login.TokenFile{Path: args[0], Request: actions.RequestToken}.KeepRenewing(cmd.Context(), time.Tick(time.Second))
+			login.TokenFile{Path: args[0], Request: chooseTokenSource()}.KeepRenewing(cmd.Context(), time.Tick(time.Second))
 		},
 	}
 }

@@ -17,6 +17,7 @@ var layers = []struct{ name, packages string }{
 	{name: "reading a checkout", packages: "convert/setup repo"},
 	{name: "run pipeline", packages: "checkout preview runner spec tofu"},
 	{name: "clients and executors", packages: `api/client ci convert/origin support/egress support/httpbind support/kms support/s3 worker
+		forge/azure forge/bitbucket forge/jobtest
 		forge/forgehttp forge/gitea forge/github forge/githubtest forge/gitlab forge/gitlabtest forge/kinds forge/lfs`},
 	{name: "server", packages: "server"},
 	{name: "entry points", packages: "cli cmd convert/migrate docs support/guidetest tools"},

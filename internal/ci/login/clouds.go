@@ -20,13 +20,16 @@ const (
 	googleToken = "GOOGLE_ID_TOKEN"
 )
 
+// bitbucketToken holds the one OIDC token of a step in Bitbucket Pipelines.
+const bitbucketToken = "BITBUCKET_STEP_OIDC_TOKEN"
+
 // renewalInterval allows for several failed requests, because a token of GitHub lasts five minutes.
 const renewalInterval = time.Minute
 
-// A TokenSource requests a new OIDC token of a GitHub job.
+// A TokenSource requests a new OIDC token of a job in GitHub Actions or Azure Pipelines.
 type TokenSource func(ctx context.Context, audience string) (string, error)
 
-// A TokenFile holds the OIDC token with which an AWS SDK renews its credentials.
+// A TokenFile holds the OIDC token with which a cloud's SDK renews its credentials.
 type TokenFile struct {
 	Path    string
 	Request TokenSource
@@ -35,41 +38,43 @@ type TokenFile struct {
 // ConnectClouds adds the variables and files with which the SDKs log in, and renew their own
 // credentials. It returns the file that the caller must keep renewing, or nil.
 func (l *Login) ConnectClouds(ctx context.Context, request TokenSource) (*TokenFile, error) {
-	if err := cmp.Or(l.connectAzure(), l.connectGoogle()); err != nil {
+	if err := cmp.Or(l.connectAzure(), l.connectGoogle(), l.connectAWS()); err != nil {
 		return nil, err
 	}
-	return l.connectAWS(ctx, request)
+	if l.requestedPath == "" {
+		return nil, nil
+	}
+	file := &TokenFile{Path: l.requestedPath, Request: request}
+	return file, file.renew(ctx)
 }
 
-func (l *Login) connectAWS(ctx context.Context, request TokenSource) (*TokenFile, error) {
+func (l *Login) connectAWS() error {
 	if l.exported["AWS_ROLE_ARN"].Value == "" {
-		return nil, nil
+		return nil
 	}
 	// Clear any access keys, because the AWS SDKs would use them instead of the OIDC role.
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"} {
 		l.Set(name, "")
 	}
-	if !l.onGitHub {
-		path, err := l.saveJobToken(awsToken)
-		l.Set("AWS_WEB_IDENTITY_TOKEN_FILE", path)
-		return nil, err
+	if l.onGitHub {
+		region := cmp.Or(l.exported["AWS_REGION"].Value, l.exported["AWS_DEFAULT_REGION"].Value, l.environ["AWS_REGION"])
+		l.Set("AWS_REGION", region)
+		l.Set("AWS_DEFAULT_REGION", region)
+		l.Set("AWS_ROLE_SESSION_NAME", cmp.Or(l.lookUp("AWS_ROLE_SESSION_NAME"), "GitHubActions"))
 	}
-
-	region := cmp.Or(l.exported["AWS_REGION"].Value, l.exported["AWS_DEFAULT_REGION"].Value, l.environ["AWS_REGION"])
-	l.Set("AWS_REGION", region)
-	l.Set("AWS_DEFAULT_REGION", region)
-	l.Set("AWS_ROLE_SESSION_NAME", cmp.Or(l.lookUp("AWS_ROLE_SESSION_NAME"), "GitHubActions"))
-	path, err := l.saveFile(awsToken, nil)
-	if err != nil {
-		return nil, err
-	}
+	path, err := l.saveJobToken(awsToken)
 	l.Set("AWS_WEB_IDENTITY_TOKEN_FILE", path)
-	file := &TokenFile{Path: path, Request: request}
-	return file, file.renew(ctx)
+	return err
 }
 
 func (l *Login) connectAzure() error {
-	if l.exported["ARM_CLIENT_ID"].Value == "" || l.hasOtherAzureLogin() {
+	if l.hasOtherAzureLogin() {
+		return nil
+	}
+	if connection := l.findServiceConnection(); connection != "" {
+		return l.useServiceConnection(connection)
+	}
+	if l.exported["ARM_CLIENT_ID"].Value == "" {
 		return nil
 	}
 	l.Set("ARM_USE_OIDC", "true")
@@ -113,15 +118,33 @@ func (l *Login) connectGoogle() error {
 	return err
 }
 
+// readJobToken returns the token that the service has given the job for a cloud.
 func (l *Login) readJobToken(name string) (string, error) {
-	if l.environ[name] == "" {
-		return "", problem.New(api.Invalid, "the login needs an OIDC token in %s", name).
-			WithHint("add it to the job's id_tokens, with the cloud's audience (docs/guides/ci.md#add-credentials)")
+	if l.environ[name] != "" {
+		return l.environ[name], nil
 	}
-	return l.environ[name], nil
+	hint := "add it to the job's id_tokens, with the cloud's audience (docs/guides/ci.md#add-credentials)"
+	switch onBitbucket := l.environ["BITBUCKET_BUILD_NUMBER"] != ""; {
+	case InAzurePipelines(l.lookUp):
+		hint = "run the step as a task AzureCLI with a service connection (docs/guides/azure-pipelines.md#add-credentials)"
+	case onBitbucket && name == azureToken:
+		hint = "Azure cannot trust Bitbucket's subjects, which differ for each step, so add ARM_CLIENT_SECRET to the login"
+	case onBitbucket && l.environ[bitbucketToken] != "":
+		return l.environ[bitbucketToken], nil
+	case onBitbucket:
+		hint = "set oidc: true on the step (docs/guides/bitbucket-pipelines.md#add-credentials)"
+	}
+	return "", problem.New(api.Invalid, "the login needs an OIDC token in %s", name).WithHint("%s", hint)
 }
 
-func (l *Login) saveJobToken(name string) (path string, _ error) {
+// saveJobToken returns the file with the job's token for a cloud. If the job must request its tokens, the file is still empty.
+func (l *Login) saveJobToken(name string) (path string, err error) {
+	if l.onGitHub || InAzurePipelines(l.lookUp) && l.environ[name] == "" {
+		if l.requestedPath == "" {
+			l.requestedPath, err = l.saveFile(name, nil)
+		}
+		return l.requestedPath, err
+	}
 	token, err := l.readJobToken(name)
 	if err != nil {
 		return "", err
@@ -129,9 +152,9 @@ func (l *Login) saveJobToken(name string) (path string, _ error) {
 	return l.saveFile(name, []byte(token))
 }
 
-// saveFile writes a private file outside the checkout. GitHub's runner deletes it with the job.
+// saveFile writes a private file outside the checkout. The runners of GitHub and Azure delete it with the job.
 func (l *Login) saveFile(name string, content []byte) (path string, _ error) {
-	dir, err := os.MkdirTemp(l.environ["RUNNER_TEMP"], "assize-login-")
+	dir, err := os.MkdirTemp(cmp.Or(l.environ["RUNNER_TEMP"], l.environ["AGENT_TEMPDIRECTORY"]), "assize-login-")
 	if err != nil {
 		return "", err
 	}

@@ -72,6 +72,8 @@ type Login struct {
 	inputs   []string // the names of the TF_VAR_ variables that are stored as secrets
 	unusual  []string // variable names, parsed from a secret, that may really be part of a secret value; see [usualName]
 
+	requestedPath string // the file for the OIDC token that the job requests, or ""
+
 	Warnings []string // the warnings never show any part of a secret
 }
 

@@ -2,7 +2,6 @@
 package gitea
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,7 +17,7 @@ type host struct {
 	forgehttp.Hub
 	connection forge.Connection
 	secrets    forge.Credentials
-	http       *http.Client
+	api        forgehttp.JSONAPI
 	oauth      forgehttp.OAuth
 }
 
@@ -28,7 +27,9 @@ func New(c forge.Connection, secrets forge.Credentials, transport http.RoundTrip
 }
 
 func newHost(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) *host {
-	return &host{connection: c, secrets: secrets, http: forgehttp.Client(&forgehttp.Transport{Next: transport}),
+	header := http.Header{"Authorization": {"token " + secrets.Token}}
+	api := forgehttp.JSONAPI{Product: "Gitea", HTTP: forgehttp.Client(&forgehttp.Transport{Next: transport}), Header: header, Token: secrets.Token}
+	return &host{connection: c, secrets: secrets, api: api,
 		Hub: forgehttp.Hub{WebhookSecret: secrets.WebhookSecret}, oauth: forgehttp.HubOAuth(c, secrets, transport, "read:user")}
 }
 
@@ -50,34 +51,7 @@ func (h *host) callAPI(ctx context.Context, method, path string, in object, out 
 
 // exchange is [host.callAPI], and also returns the response's header.
 func (h *host) exchange(ctx context.Context, method, path string, in object, out any) (http.Header, error) {
-	var body bytes.Buffer
-	if in != nil {
-		if err := json.NewEncoder(&body).Encode(in); err != nil {
-			return nil, err
-		}
-	}
-	r, err := http.NewRequestWithContext(ctx, method, h.connection.URL+"/api/v1"+path, &body)
-	if err != nil {
-		return nil, err
-	}
-	r.Header = http.Header{"Authorization": {"token " + h.secrets.Token}, "Content-Type": {"application/json"}, "User-Agent": {"assize"}}
-	res, err := h.http.Do(r)
-	if err != nil {
-		return nil, forgehttp.Unreachable("Gitea", err)
-	}
-	defer res.Body.Close()
-	if res.StatusCode >= http.StatusMultipleChoices {
-		var failure struct{ Message string }
-		_ = json.NewDecoder(res.Body).Decode(&failure) // a proxy's error page is not JSON
-		return nil, forgehttp.Refusal("Gitea", r, res.StatusCode, strings.ReplaceAll(failure.Message, h.secrets.Token, "(token)"))
-	}
-	if out == nil {
-		return res.Header, nil
-	}
-	if err := json.NewDecoder(res.Body).Decode(&out); err != nil && res.StatusCode != http.StatusNoContent {
-		return nil, forgehttp.Unreachable("Gitea", fmt.Errorf("invalid response: %w", err))
-	}
-	return res.Header, nil
+	return h.api.Call(ctx, method, h.connection.URL+"/api/v1"+path, in, out)
 }
 
 const pageSize = 50

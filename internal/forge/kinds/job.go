@@ -8,6 +8,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/azure"
+	"github.com/assize-iac/assize/internal/forge/bitbucket"
 	"github.com/assize-iac/assize/internal/forge/gitea"
 	"github.com/assize-iac/assize/internal/forge/github"
 	"github.com/assize-iac/assize/internal/forge/gitlab"
@@ -15,9 +17,11 @@ import (
 )
 
 var jobClients = map[string]func(forge.JobAccess, http.RoundTripper) (forge.JobClient, error){
-	forge.Gitea:  gitea.NewJobClient,
-	forge.GitHub: github.NewJobClient,
-	forge.GitLab: gitlab.NewJobClient,
+	forge.Azure:     azure.NewJobClient,
+	forge.Bitbucket: bitbucket.NewJobClient,
+	forge.Gitea:     gitea.NewJobClient,
+	forge.GitHub:    github.NewJobClient,
+	forge.GitLab:    gitlab.NewJobClient,
 }
 
 // JobNames lists the kinds of forge that a CI job can use.

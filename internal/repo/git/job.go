@@ -68,6 +68,19 @@ func (c *Checkout) Contains(ctx context.Context, tip, commit string) (bool, erro
 	return err == nil, err
 }
 
+// ExpandCommit returns the whole ID for an abbreviated one. It returns any other text unchanged, including the ID of a
+// commit that the clone lacks.
+func (c *Checkout) ExpandCommit(ctx context.Context, id string) string {
+	if id == "" || isCommit(id) {
+		return id
+	}
+	whole, err := c.gitLine(ctx, "rev-parse", "--verify", "--quiet", "--end-of-options", id+"^{commit}")
+	if err != nil || !strings.HasPrefix(whole, id) {
+		return id
+	}
+	return whole
+}
+
 // ListRemoteRefs returns the commits of origin's refs that match a pattern, by the ref's name.
 func (c *Checkout) ListRemoteRefs(ctx context.Context, patterns ...string) (map[string]string, error) {
 	out, err := c.runGit(ctx, append([]string{"ls-remote", "--refs", "origin"}, patterns...)...)

@@ -10,7 +10,7 @@ import (
 var knownPages = map[string]string{
 	"concepts":    `differences execution guarantees policy preview provider-host review scan stacks warrant`,
 	"get-started": `comparison first-pull-request install tutorial`,
-	"guides": `adopt-a-monorepo adopt-terragrunt azure checks ci cloud-credentials drift environments forges google-cloud inputs kubernetes
+	"guides": `adopt-a-monorepo adopt-terragrunt azure azure-pipelines bitbucket-pipelines checks ci cloud-credentials drift environments forges google-cloud inputs kubernetes
 		move-from-atlantis move-from-conftest move-from-terraform-cloud move-resources policy-sets pull-requests rename-or-remove
 		rollouts runs secrets spec state troubleshoot web write-policies`,
 	"operations": `agents alerts artifacts audit aws backup canary database daytona docker evidence github-actions identity kubernetes leave
