@@ -9563,6 +9563,12 @@ components:
         commit:
           description: of the default branch, from which the rule was read
           type: string
+        hold:
+          description: 'why the rule does not start the apply: checks_pending, checks_failed, unmergeable or apply_failed'
+          type: string
+        hold_reason:
+          description: the hold in words
+          type: string
         outcome:
           description: approved or needs_review; a replay also has not_covered and undecided
           type: string

@@ -8,6 +8,14 @@ const (
 	RuleUndecided   = "undecided"   // a plan is missing
 )
 
+// The holds of a [RuleDecision].
+const (
+	HoldChecksPending = "checks_pending" // checks that the forge requires have not finished
+	HoldChecksFailed  = "checks_failed"
+	HoldUnmergeable   = "unmergeable"  // the automatic merge could not follow the apply
+	HoldApplyFailed   = "apply_failed" // an apply of the same edits has failed, so a person must start the next
+)
+
 // A RuleDecision says whether an approval rule approves the plans of a pull request.
 type RuleDecision struct {
 	Outcome   string `json:"outcome" doc:"approved or needs_review; a replay also has not_covered and undecided"`
@@ -16,12 +24,20 @@ type RuleDecision struct {
 	Stack     string `json:"stack,omitempty" doc:"key of the stack that the reason is about"`
 	Reason    string `json:"reason,omitempty" doc:"the first thing that needs a person"`
 	AutoApply bool   `json:"auto_apply,omitempty" doc:"the rule starts the apply once nothing blocks it"`
+
+	Hold       string `json:"hold,omitempty" doc:"why the rule does not start the apply: checks_pending, checks_failed, unmergeable or apply_failed"`
+	HoldReason string `json:"hold_reason,omitempty" doc:"the hold in words"`
 }
 
 // Describe returns a rollout's decision as one line of plain text.
 func (d RuleDecision) Describe() string {
-	if d.Outcome == RuleApproved {
+	switch {
+	case d.Outcome == RuleApproved && d.Hold != "":
+		return "Approved by the rule " + d.Rule + ", but not applied: " + d.HoldReason
+	case d.Outcome == RuleApproved:
 		return "Approved by the rule " + d.Rule
+	case d.Hold == HoldApplyFailed:
+		return "The apply that the rule " + d.Rule + " started has failed, and the rule does not repeat it"
 	}
 	return "The rule " + d.Rule + " does not approve this: " + d.Reason
 }

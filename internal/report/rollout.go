@@ -162,10 +162,8 @@ func RolloutHeading(r v1.Rollout) string {
 	if len(r.ChangesRequestedBy) > 0 {
 		fmt.Fprintf(&c, "**Changes requested** by %s.\n\n", StackList(r.ChangesRequestedBy))
 	}
-	if d := r.ApprovalRule; d != nil && d.Outcome == v1.RuleApproved {
-		fmt.Fprintf(&c, "**Approved** by the rule %s.\n\n", Code(d.Rule))
-	} else if d != nil {
-		fmt.Fprintf(&c, "The rule %s does not approve this: %s.\n\n", Code(d.Rule), Prose(page.Clip(d.Reason, 500)))
+	if text := DescribeRule(r.ApprovalRule); text != "" {
+		c.WriteString(text + "\n\n")
 	}
 	if r.NextStep != "" {
 		fmt.Fprintf(&c, "**Next:** %s\n\n", r.NextStep)

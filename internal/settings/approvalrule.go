@@ -25,6 +25,9 @@ type ApprovalRule struct {
 	Allow      []Allowance         `json:"allow"`
 	MaxChanges int                 `json:"max_changes"`
 	AutoApply  bool                `json:"auto_apply,omitempty"`
+
+	ForgeReview bool     `json:"forge_review,omitempty"` // Assize's account gives one approval that the forge requires
+	Notify      []string `json:"notify,omitempty"`       // the logins and teams that a failed automatic apply mentions
 }
 
 // An Allowance is one kind of change that an [ApprovalRule] allows. Its selectors are those of a policy rule.
@@ -39,17 +42,17 @@ type Allowance struct {
 
 var ruleID = lazy.Regexp(`^[A-Za-z0-9][\w.-]{0,63}$`)
 
-func (r *reader) readApprovalRules(mode Text) (all Positioned[[]ApprovalRule]) {
+func (r *reader) readApprovalRules(apply ApplyPolicy) (all Positioned[[]ApprovalRule]) {
 	const key = "approval_rules"
 	if r.shape != nil {
 		e := r.withShape(key)
-		e.readApprovalRule(mode)
+		e.readApprovalRule(apply)
 		e.shape.Schema["required"] = []string{"id", "authors", "allow"}
 		r.shape.Set(key, map[string]any{"type": "array", "maxItems": entriesMax, "items": e.shape.Schema})
 	}
 	for i, item := range r.readBoundedItems(key) {
-		entry := r.entryReader(key, i, item, "id", "authors", "stack", "allow", "max_changes", "auto_apply")
-		rule := entry.readApprovalRule(mode)
+		entry := r.entryReader(key, i, item, "id", "authors", "stack", "allow", "max_changes", "auto_apply", "forge_review", "notify")
+		rule := entry.readApprovalRule(apply)
 		entry.requireKeys("id", "authors", "allow")
 		if rule.ID != "" && slices.ContainsFunc(all.Value, func(other ApprovalRule) bool { return other.ID == rule.ID }) {
 			entry.Fault(entry.Got["id"], "duplicate id %q", rule.ID)
@@ -60,7 +63,7 @@ func (r *reader) readApprovalRules(mode Text) (all Positioned[[]ApprovalRule]) {
 	return all
 }
 
-func (r *reader) readApprovalRule(mode Text) ApprovalRule {
+func (r *reader) readApprovalRule(apply ApplyPolicy) ApprovalRule {
 	rule := ApprovalRule{ID: r.readOptional("id").Value}
 	if v := r.Got["id"]; v.Kind == strict.Text && !ruleID().MatchString(rule.ID) {
 		r.Fault(v, "invalid id %q: must have 1 to 64 letters, digits, dots, dashes and underscores", strict.Cut(rule.ID))
@@ -94,10 +97,29 @@ func (r *reader) readApprovalRule(mode Text) ApprovalRule {
 		r.Fault(r.Got["max_changes"], "max_changes is %d; the limit is %d", rule.MaxChanges, RuleChangesMax)
 	}
 	rule.AutoApply = r.readFlag("auto_apply", false).Value
-	if rule.AutoApply && mode.Value == "on_merge" {
+	if rule.AutoApply && apply.Mode.Value == "on_merge" {
 		r.Fault(r.Got["auto_apply"], "auto_apply cannot be combined with apply.mode: on_merge, where the merge starts the apply; remove one")
 	}
+	rule.ForgeReview = r.readFlag("forge_review", false).Value
+	if rule.ForgeReview && apply.AutoMerge.Value == "off" {
+		r.Fault(r.Got["forge_review"], "forge_review approves just before the automatic merge, so it needs apply.auto_merge; set that, or remove forge_review")
+	}
+	rule.Notify = r.readContacts(rule.AutoApply)
 	return rule
+}
+
+func (r *reader) readContacts(autoApply bool) (names []string) {
+	for _, v := range r.readSelector("notify") {
+		name := strings.TrimPrefix(v.Text, "@")
+		if !forgeTeam().MatchString(name) {
+			r.Fault(v, "notify: invalid entry %q: must be a login, or a team such as acme/platform", strict.Cut(v.Text))
+		}
+		names = append(names, name)
+	}
+	if len(names) > 0 && !autoApply {
+		r.Fault(r.Got["notify"], "notify is for failures of automatic applies, so it needs auto_apply: true")
+	}
+	return names
 }
 
 func (r *reader) readAllowances() (all []Allowance) {

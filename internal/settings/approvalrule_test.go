@@ -24,6 +24,9 @@ func TestInvalidApprovalRules(t *testing.T) {
 		"[{id: a, authors: bot, stack: {key: null}, allow: [{type: t}]}]":                        "key has no value",
 		`[{id: a, authors: bot, allow: [{type: "t*", actions: replace}]}]`:                       "named in full",
 		"[{id: a, authors: bot, allow: [{type: t, actions: delete, path: a}]}]":                  "cannot limit a delete",
+		"[{id: a, authors: bot, forge_review: true, allow: [{type: t}]}]":                        "needs apply.auto_merge",
+		"[{id: a, authors: bot, notify: ann, allow: [{type: t}]}]":                               "needs auto_apply",
+		"[{id: a, authors: bot, auto_apply: true, notify: a b, allow: [{type: t}]}]":             "must be a login",
 		"[{id: a, authors: bot, max_changes: 1001, allow: [{type: t}]}]":                         "the limit is 1000",
 		"[{id: a, authors: bot, auto_apply: true, allow: [{type: t}]}]\napply: {mode: on_merge}": "cannot be combined",
 	} {

@@ -179,7 +179,7 @@ func (r *reader) readRoot() *Root {
 	root.ModulePaths = r.childReader("modules", "paths").readGlobs("paths", "modules/**")
 	r.readEnvironments(root)
 	root.Apply = r.readApplyPolicy(&root.Layer)
-	root.ApprovalRules = r.readApprovalRules(root.Apply.Mode)
+	root.ApprovalRules = r.readApprovalRules(root.Apply)
 	root.Branches = r.readBranches()
 	root.TrustedBots = r.trustedBots()
 	root.PolicyOwners = r.readPolicyOwners()

@@ -153,6 +153,8 @@ var meanings = map[string]string{
 	"approval_rules.stack.environment":  "Globs of environment names.",
 	"approval_rules.max_changes":        "Most resources that may change in all stacks together, up to 1,000.",
 	"approval_rules.auto_apply":         "Start the apply too. With `apply.auto_merge`, the pull request is then merged.",
+	"approval_rules.forge_review":       "Give one approval that the forge requires, from Assize's account, just before the automatic merge.",
+	"approval_rules.notify":             "Logins and teams to mention if an automatic apply fails. Defaults to the required code owners, or else to `policy_owners`.",
 	"approval_rules.allow":              "Allowed changes. Any other change needs a review.",
 	"approval_rules.allow.type":         "Globs of resource types. A `replace` or `delete` needs full names.",
 	"approval_rules.allow.except_type":  "Globs of resource types to leave out.",

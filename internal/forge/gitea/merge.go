@@ -3,7 +3,6 @@ package gitea
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -35,6 +34,12 @@ type protection struct {
 	BlockOnRequests bool     `json:"block_on_official_review_requests"`
 	BlockOnOutdated bool     `json:"block_on_outdated_branch"`
 	BlockOnOwners   bool     `json:"block_on_codeowner_reviews"`
+
+	DismissStale   bool     `json:"dismiss_stale_approvals"`
+	ListsApprovers bool     `json:"enable_approvals_whitelist"`
+	Approvers      []string `json:"approvals_whitelist_username"`
+	ApproverTeams  []string `json:"approvals_whitelist_teams"`
+	ProtectedFiles string   `json:"protected_file_patterns"` // globs, separated by semicolons
 
 	unknown []string // the enabled block_on_* settings that Assize does not know
 }
@@ -149,7 +154,7 @@ func (c client) unmetReviewRules(ctx context.Context, pr forge.PullRequest, rule
 		}
 	}
 	if count["APPROVED"] < rule.Approvals {
-		unmet = append(unmet, fmt.Sprintf("more approving reviews (%d of %d)", count["APPROVED"], rule.Approvals))
+		unmet = append(unmet, describeMissingApprovals(count["APPROVED"], rule.Approvals))
 	}
 	if rule.BlockOnRejected && count["REQUEST_CHANGES"] > 0 {
 		unmet = append(unmet, "no review that requests changes")

@@ -34,10 +34,6 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 	if err != nil {
 		return status, describeError(err)
 	}
-	state := current.GetMergeableState()
-	if state == "clean" || state == "unstable" || state == "has_hooks" {
-		return status, nil
-	}
 	rules, err := c.readProtection(ctx, client, pr.Base)
 	if err != nil {
 		return status, err
@@ -52,14 +48,19 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 	for i, app := range apps {
 		status.Checks[i].Required = status.Checks[i].Required || rules.allRuns && app != 0
 	}
+	// GitHub may call a pull request clean because the App can bypass the rules, which says nothing about the checks.
+	state := current.GetMergeableState()
+	if state == "clean" || state == "unstable" || state == "has_hooks" {
+		return status, nil
+	}
 	if status.Unmet, err = c.unmetReviewRules(ctx, client, current, rules); err != nil || pr.Merged {
 		return status, err
 	}
 	explained := len(status.Unmet) > 0 || slices.ContainsFunc(status.Checks, func(k forge.CheckResult) bool { return k.Required && k.State != forge.Success })
 	if state == "behind" {
-		status.Unmet = append(status.Unmet, "a branch that is up to date")
+		status.Unmet = append(status.Unmet, upToDate)
 	} else if state == "blocked" && !explained {
-		status.Unmet = append(status.Unmet, "a rule that GitHub does not name; see the pull request's merge box")
+		status.Unmet = append(status.Unmet, unnamedRule)
 	}
 	return status, nil
 }
@@ -115,6 +116,7 @@ type protection struct {
 	approvals int  // the approvals that rulesets require, which GitHub's review decision can leave out
 	resolved  bool // conversations must be resolved
 	reviews   []reviewRule
+	rules     []branchRule // all rules of the rulesets
 }
 
 // readProtection returns a branch's protection rule and rulesets. It avoids GitHub's branch protection endpoint, which
@@ -158,12 +160,14 @@ func (c *Client) getJSON(ctx context.Context, client *gh.Client, path string, in
 type branchRule struct {
 	Type       string
 	Parameters json.RawMessage
+	Ruleset    int64 `json:"ruleset_id"`
 }
 
 func (p *protection) addRule(rule branchRule) error {
 	if rule.Parameters == nil {
 		rule.Parameters = []byte("{}")
 	}
+	p.rules = append(p.rules, rule)
 	switch rule.Type {
 	case "workflows", "code_scanning":
 		p.allRuns = true
@@ -192,7 +196,7 @@ func (p *protection) addRule(rule branchRule) error {
 const reviewQuery = `query($owner: String!, $name: String!, $number: Int!, $after: String) {
 	repository(owner: $owner, name: $name) { pullRequest(number: $number) {
 		reviewDecision
-		baseRef { refUpdateRule { requiresCodeOwnerReviews requiresConversationResolution } }
+		baseRef { refUpdateRule { requiredApprovingReviewCount requiresCodeOwnerReviews requiresConversationResolution } }
 		latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state author { login } commit { oid } } }
 		reviewThreads(first: 100, after: $after) { nodes { isResolved } pageInfo { hasNextPage endCursor } }
 	} }
@@ -201,7 +205,10 @@ const reviewQuery = `query($owner: String!, $name: String!, $number: Int!, $afte
 type reviewState struct {
 	ReviewDecision string
 	BaseRef        struct {
-		RefUpdateRule struct{ RequiresCodeOwnerReviews, RequiresConversationResolution bool }
+		RefUpdateRule struct {
+			RequiresCodeOwnerReviews, RequiresConversationResolution bool
+			RequiredApprovingReviewCount                             int
+		}
 	}
 	LatestOpinionatedReviews struct{ Nodes []latestReview }
 	ReviewThreads            struct {
@@ -245,7 +252,7 @@ func (c *Client) unmetReviewRules(ctx context.Context, client *gh.Client, pr *gh
 	if state.ReviewDecision == "CHANGES_REQUESTED" || state.ReviewDecision == "" && objected {
 		unmet = append(unmet, "no review that requests changes")
 	} else if state.ReviewDecision != "" && state.ReviewDecision != "APPROVED" || len(approvals) < rules.approvals {
-		unmet = append(unmet, "more approving reviews")
+		unmet = append(unmet, moreApprovals)
 	}
 	if (rules.resolved || state.BaseRef.RefUpdateRule.RequiresConversationResolution) && slices.Contains(threads, reviewThread{IsResolved: false}) {
 		unmet = append(unmet, "resolved conversations")

@@ -119,6 +119,6 @@ func (r *Repository) reviewData(p *Issue) object {
 	for _, review := range p.latestReviews() {
 		reviews = append(reviews, object{"state": review["state"], "author": object{"login": stringField(review["user"], "login")}, "commit": object{"oid": review["commit_id"]}})
 	}
-	return object{"reviewDecision": r.reviewDecision(p), "baseRef": object{"refUpdateRule": nil},
+	return object{"reviewDecision": r.reviewDecision(p), "baseRef": object{"refUpdateRule": r.updateRule()},
 		"latestOpinionatedReviews": object{"nodes": reviews}, "reviewThreads": object{"nodes": p.threads, "pageInfo": object{"hasNextPage": false}}}
 }

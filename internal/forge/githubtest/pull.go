@@ -110,7 +110,10 @@ func (r *Repository) mergePull(p *Issue, by, method string) error {
 	if p.Closed {
 		return errors.New("the pull request is closed")
 	}
-	if err := errors.Join(r.checkMergeable(p), r.checkConflict(p)); err != nil {
+	if err := r.checkMergeable(p); err != nil && (by != Bot || !r.exemptsApp) {
+		return err
+	}
+	if err := r.checkConflict(p); err != nil {
 		return err
 	}
 	p.Closed, p.mergeable, p.mergedBy, p.mergeCommit = true, nil, by, r.CreateMerge(p.base, p.head)

@@ -24,6 +24,7 @@ type Repository struct {
 	lagging  bool
 
 	reviewRules []object
+	exemptsApp  bool
 }
 
 // Repository creates an empty repository and installs the App on its owner.

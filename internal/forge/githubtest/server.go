@@ -72,6 +72,7 @@ func Start(t T) *Server {
 	s.checkRoutes()
 	s.protectionRoutes()
 	s.reviewerRoutes()
+	s.autoMergeRoutes()
 	s.browserRoutes()
 	s.Mux.HandleFunc("POST /api/graphql", s.serveGraphQL)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -38,6 +38,9 @@ func (p *Project) openRequest(author, source, target, title string) *mergeReques
 
 func (p *Project) addVersion(m *mergeRequest) {
 	m.SHA = p.RunGit("rev-parse", m.SourceBranch)
+	if p.ResetApprovals {
+		m.approvals = nil
+	}
 	p.RunGit("update-ref", m.headRef(), m.SHA)
 	m.versions = slices.Insert(m.versions, 0, gl.MergeRequestDiffVersion{ID: p.server.newID(), HeadCommitSHA: m.SHA, CreatedAt: p.server.now()})
 	p.touchRequest(m)
@@ -60,7 +63,7 @@ func (p *Project) describeRequest(m *mergeRequest) *gl.MergeRequest {
 		m.DetailedMergeStatus = "not_open"
 	case m.blocked != "":
 		m.DetailedMergeStatus = m.blocked
-	case p.ApprovalPolicy && isRunning(current):
+	case p.ApprovalPolicy && isRunning(current), len(m.approvals) < p.RequiredApprovals:
 		m.DetailedMergeStatus = "not_approved"
 	case m.Draft:
 		m.DetailedMergeStatus = "draft_status"
@@ -206,10 +209,16 @@ func (s *Server) addMergeRequestRoutes() {
 	s.handleRequest("PUT", "/merge", Developer, func(c *call, m *mergeRequest) any { return c.project.mergeRequest(m, c.user.Username, c.param("sha")) })
 	s.handleRequest("GET", "/versions", Reporter, func(c *call, m *mergeRequest) any { return selectPage(c, m.versions) })
 	s.handleRequest("GET", "/reviewers", Reporter, func(c *call, m *mergeRequest) any { return selectPage(c, m.reviewers) })
-	s.handleRequest("GET", "/approvals", Reporter, func(_ *call, m *mergeRequest) any {
-		// The fake has no approval rules, so none is unmet.
-		return gl.MergeRequestApprovals{Approved: true, ApprovedBy: m.approvals}
+	s.handleRequest("GET", "/approvals", Reporter, func(c *call, m *mergeRequest) any {
+		left := max(c.project.RequiredApprovals-len(m.approvals), 0)
+		return gl.MergeRequestApprovals{Approved: left == 0, ApprovalsLeft: int64(left), ApprovedBy: m.approvals, UserCanApprove: c.user.Username != m.Author.Username}
 	})
-	s.handleRequest("POST", "/approve", Developer, func(c *call, m *mergeRequest) any { return c.project.setApproval(m, c.user.Username, true) })
+	s.handle("GET /projects/{project}/approvals", Reporter, func(c *call) any { return gl.ProjectApprovals{ResetApprovalsOnPush: c.project.ResetApprovals} })
+	s.handleRequest("POST", "/approve", Developer, func(c *call, m *mergeRequest) any {
+		if sha := c.param("sha"); sha != "" && sha != m.SHA {
+			return failure{http.StatusConflict, "SHA does not match HEAD of source branch: " + m.SHA}
+		}
+		return c.project.setApproval(m, c.user.Username, true)
+	})
 	s.handleRequest("POST", "/unapprove", Developer, func(c *call, m *mergeRequest) any { return c.project.setApproval(m, c.user.Username, false) })
 }

@@ -19,6 +19,9 @@ type Project struct {
 
 	// ApprovalPolicy requires an approval until the pipeline ends, as a security policy of the Ultimate edition does.
 	ApprovalPolicy bool
+	// RequiredApprovals and ResetApprovals are approval settings of the Premium edition.
+	RequiredApprovals int
+	ResetApprovals    bool
 
 	server    *Server
 	hooks     []hook

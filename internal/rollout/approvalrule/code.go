@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
@@ -29,6 +30,8 @@ type Code struct {
 	Obstacle string   `json:"obstacle,omitempty"` // why no rule approves these edits
 	Files    []string `json:"files,omitempty"`
 	Edits    []Edit   `json:"edits,omitempty"`
+	// Digest identifies the edits by the lines that they add and remove, so that a rebase does not change it.
+	Digest string `json:"digest,omitempty"`
 }
 
 // An Edit is a changed argument, named as in [tfconfig.Edit].
@@ -56,7 +59,7 @@ func ReadCode(files []File) Code {
 	if len(files) > FilesMax {
 		return Code{Obstacle: "the pull request changes too many files"}
 	}
-	var code Code
+	code := Code{Digest: digestEdits(files)}
 	for _, f := range files {
 		edits, obstacle := readFile(f)
 		if obstacle != "" {
@@ -69,6 +72,40 @@ func ReadCode(files []File) Code {
 		return Code{Obstacle: "the pull request edits too many arguments"}
 	}
 	return code
+}
+
+// digestEdits returns the [Code.Digest] of the files. The old value of an edited line is left out if there is a new one,
+// because a rebase can change it.
+func digestEdits(files []File) string {
+	var edited []string
+	for _, f := range files {
+		lines := subtractLines(f.After, f.Before)
+		if len(lines) == 0 {
+			lines = subtractLines(f.Before, f.After)
+		}
+		if len(lines) > 0 {
+			edited = append(edited, f.Name+"\n"+strings.Join(lines, "\n"))
+		}
+	}
+	slices.Sort(edited)
+	return rollout.ShortDigest(edited)
+}
+
+// subtractLines returns the lines that text has more often than other, without spaces and without comment lines.
+func subtractLines(text, other []byte) (lines []string) {
+	normalise := func(line string) string { return strings.Join(strings.Fields(line), "") }
+	counts := map[string]int{}
+	for line := range strings.Lines(string(other)) {
+		counts[normalise(line)]++
+	}
+	for line := range strings.Lines(string(text)) {
+		line = normalise(line)
+		counts[line]--
+		if counts[line] < 0 && line != "" && !strings.HasPrefix(line, "#") {
+			lines = append(lines, line)
+		}
+	}
+	return lines
 }
 
 func readFile(f File) (edits []Edit, obstacle string) {

@@ -2,7 +2,6 @@ package flow
 
 import (
 	"slices"
-	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/approval"
@@ -10,10 +9,9 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file lets the approval rules of the default branch stand in for reviewers, and start applies
+// This file lets the approval rules of the default branch stand in for reviewers
 // (docs/reference/approval-rules.md). Unlike a review, an approval by rule is decided anew in every pass.
 
 // A ruleApproval is the last approval that a rule has given to an open pull request. After the merge, the pull
@@ -24,13 +22,6 @@ type ruleApproval struct {
 	AuthorIsWriter bool                 `json:"author_is_writer,omitempty"`
 	Pushers        approvalrule.Pushers `json:"pushers,omitzero"`
 	View           approval.View        `json:"view,omitzero"`
-}
-
-// A ruleWait records since when an approval rule has been waiting, in one rollout, for a fact that no webhook
-// announces.
-type ruleWait struct {
-	Rollout string    `json:"rollout"`
-	Since   time.Time `json:"since"`
 }
 
 // MayConcernRule reports whether any approval rule could apply to an open pull request. It makes no request to the
@@ -86,11 +77,7 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	var shown *v1.RuleDecision
 	if d.Approves() || d.Outcome == v1.RuleNeedsReview {
 		shown = new(d.Document(commit))
-		// After a user's cancel, an approval rule may not start an apply even for a later push, because bots rebase
-		// their branches without being asked.
-		isHeld := st.RuleHeld == r.Head || st.KeptOpen
-		mayStart := st.PullRequest.Open && r.Appliable() && !r.Rules.OnMerge && !isHeld
-		shown.AutoApply = d.Approves() && d.Rule.AutoApply && mayStart && r.AuthorMayApply(users)
+		st.describeRuleApply(shown, d, users)
 	}
 	r.ObserveRuleDecision(shown)
 	st.ruleWaits = d.Waits
@@ -108,6 +95,20 @@ func (st *State) decideOpen(users People) approvalrule.Decision {
 		return approvalrule.Decision{Outcome: v1.RuleUndecided, Waits: !st.ReadsForRule && !r.Busy()}
 	}
 
+	c := st.describeOpenChange(users)
+	d := approvalrule.Decide(r.Rules.Approval, c)
+	switch {
+	case d.Approves():
+		view, _ := describeView(r)
+		st.Reviews.recordRule(&ruleApproval{ID: d.Rule.ID, AuthorIsWriter: c.AuthorIsWriter, Pushers: c.Pushers, View: approval.View{Head: r.Head, Runs: view.Runs}})
+	case d.Outcome != v1.RuleUndecided && !d.Waits:
+		st.Reviews.recordRule(nil)
+	}
+	return d
+}
+
+func (st *State) describeOpenChange(users People) approvalrule.Change {
+	r := st.Rollout
 	c := r.DescribeChange()
 	c.AuthorIsWriter = st.isAuthorWriter(users)
 	c.Fork = st.PullRequest.Fork
@@ -119,16 +120,7 @@ func (st *State) decideOpen(users People) approvalrule.Decision {
 			c.Stacks[i].Obstacle = approvalrule.Pending
 		}
 	}
-
-	d := approvalrule.Decide(r.Rules.Approval, c)
-	switch {
-	case d.Approves():
-		view, _ := describeView(r)
-		st.Reviews.recordRule(&ruleApproval{ID: d.Rule.ID, AuthorIsWriter: c.AuthorIsWriter, Pushers: c.Pushers, View: approval.View{Head: r.Head, Runs: view.Runs}})
-	case d.Outcome != v1.RuleUndecided && !d.Waits:
-		st.Reviews.recordRule(nil)
-	}
-	return d
+	return c
 }
 
 func (st *State) decideMerged(tipRules []settings.ApprovalRule) approvalrule.Decision {
@@ -159,70 +151,6 @@ func (rv *Reviews) observeRule(d approvalrule.Decision, commit string) {
 	if d.Approves() {
 		rv.counted.approvers.Rule = &run.RuleApproval{ID: d.Rule.ID, Commit: commit}
 	}
-}
-
-// requesterRefusals returns the reasons why the user or approval rule that started the apply in progress may no longer
-// continue it.
-func (st *State) requesterRefusals(users People) []problem.Notice {
-	r := st.Rollout
-	if r.AppliedByRule == "" {
-		return r.RequesterRefusals(users, r.AppliedBy, r.Selected)
-	}
-	if r.ApprovalRule != nil && r.ApprovalRule.AutoApply {
-		return nil
-	}
-	return []problem.Notice{{What: hosted.LayerRequester, Message: "the rule " + r.AppliedByRule + " no longer applies these plans", Hint: "review them, then comment `assize apply`"}}
-}
-
-// DecideRuleApply returns the apply that a rule starts, or nil. It never replies, because the sticky comment lists the blockers.
-// Call it after the pass has answered its commands.
-func (st *State) DecideRuleApply(users People) (*Apply, error) {
-	r := st.Rollout
-	waits := st.ruleWaits
-	defer func() { st.Gate.noteRuleWait(r.ID, st.Now, waits) }()
-	if r.ApprovalRule == nil || !r.ApprovalRule.AutoApply || r.Status == v1.RolloutFailed || r.Busy() || st.Waiting != nil {
-		return nil, nil
-	}
-	if len(r.Unapplied()) == 0 {
-		st.Gate.resumeRuleMerge(r)
-		return nil, nil
-	}
-
-	selected := r.Members.ApplicableKeys()
-	lacksStatus := r.NeedsMergeStatus() && st.counted.Status == nil
-	waits = lacksStatus || st.PullRequest.Mergeable == nil || st.UnreadRename != 0 || st.Diverged || len(st.reviewRefusals(users, selected)) > 0
-	blocked := len(slices.Concat(r.ReaderRefusals(selected, nil), r.StartRefusals(selected), r.StackRefusalsFor(selected))) > 0
-	if waits || blocked || users.Err() != nil {
-		return nil, users.Err()
-	}
-	waits = true // schedule another pass, in case another pull request or branch locks the stacks first
-	return &Apply{Selected: selected, rule: r.ApprovalRule.Rule, keepOpen: st.KeptOpen}, nil
-}
-
-// resumeRuleMerge requests the automatic merge of the pull request's new head commit, if an approval rule has applied
-// an earlier head. Bots rebase their branches, which leaves the new head with nothing to apply.
-func (g *Gate) resumeRuleMerge(r *hosted.Rollout) {
-	if g.RuleApplied && r.Rules.AutoMerge != "" && !g.KeptOpen && g.Merge.Head != r.Head {
-		g.Merge = pendingMerge{Head: r.Head}
-	}
-}
-
-// holdRule keeps rules from starting an apply until the next push, because a person has intervened or must intervene.
-func (g *Gate) holdRule(head string) { g.RuleHeld = head }
-
-func (g *Gate) noteRuleWait(rollout string, now time.Time, waits bool) {
-	if !waits {
-		g.RuleWait = ruleWait{}
-	} else if g.RuleWait.Rollout != rollout {
-		g.RuleWait = ruleWait{Rollout: rollout, Since: now}
-	}
-}
-
-// ruleInterval returns how long to wait before reading the pull request again for an undecided approval rule, and
-// whether to wait at all. The delay doubles up to the poll interval.
-func (st *State) ruleInterval() (_ time.Duration, waits bool) {
-	waited := st.Read.Sub(st.RuleWait.Since)
-	return min(max(waited, time.Second), st.Poll), st.RuleWait.Rollout != "" && waited < checksPollTime && st.PullRequest.Open
 }
 
 // ListRuleSources returns the stacks of a branch's rollout whose merged pull request was approved by a rule.

@@ -107,7 +107,7 @@ func (st *State) ObserveMergeAttempt(refusals []problem.Notice) {
 	if st.Merge.WithoutApply {
 		headline = "**Approved, but not merged.**"
 	}
-	st.queueReply(headline + " Assize keeps trying until the next push; you can also merge it yourself.\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+	st.queueReply(headline + " Assize keeps trying until the next push; you can also merge it yourself." + st.mentionApprovingRule() + "\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
 // countMergeAttempt doubles the delay before the next attempt to merge, and reports whether the refusals need a reply.

@@ -131,6 +131,9 @@ func (st *State) describeClosing(a *hosted.OpenApply) notification {
 
 	isSelected := func(key string) bool { return slices.Contains(a.Selected, key) }
 	n.headline = nameOutcome(n.failed, len(left) > 0 || slices.ContainsFunc(unapplied, isSelected))
+	if len(n.failed)+len(left) > 0 {
+		n.origin += st.mentionRuleContacts(a.Rule)
+	}
 	n.next = st.adviseAfterApply()
 	n.refusals = withoutFailures(listRemainingRefusals(r, a), n.failed)
 	return n

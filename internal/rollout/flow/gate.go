@@ -25,6 +25,9 @@ type Gate struct {
 	RuleHeld    string   `json:"rule_held,omitempty"`    // the head commit that no approval rule may apply
 	RuleApplied bool     `json:"rule_applied,omitempty"` // an approval rule has started the latest apply
 	RuleWait    ruleWait `json:"rule_wait,omitzero"`
+	// FailedEdits has the digests of the pull request's edits whose apply has failed since a user last started one.
+	FailedEdits []string       `json:"failed_edits,omitempty"`
+	Supplied    suppliedReview `json:"supplied_review,omitzero"`
 }
 
 func (g *Gate) setMergeApply(waits bool) { g.MergeApply = waits }
@@ -45,6 +48,9 @@ func (g *Gate) observeStart(r *hosted.Rollout, a *Apply) {
 		g.MergeApply = false
 	}
 	g.RuleApplied = a.rule != ""
+	if !g.RuleApplied {
+		g.FailedEdits = nil
+	}
 	if a.request != nil || a.keepOpen {
 		return
 	}

@@ -29,7 +29,7 @@ type mergedSource struct {
 	Ledger     *approval.Ledger `json:"ledger,omitempty"`    // nil if the merge was read by an older release that had no ledger of approvals
 	SameCode   []string         `json:"same_code,omitempty"` // the pull request's head commits in which the stack has the same code as in Head
 	Pushers    []string         `json:"pushers,omitempty"`
-	Requesters []string         `json:"requesters,omitempty"` // the users who asked for the pull request's operations
+	Requesters []string         `json:"requesters,omitempty"` // the users who asked for operations, and the account that reviewed for a rule
 	Rule       *ruleApproval    `json:"rule,omitempty"`
 
 	// These fields describe the operation with which the pull request planned the stack.
@@ -71,7 +71,7 @@ func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 		Pushers:     c.Pushers,
 		Edits:       digestEdits(m.Operation),
 		Deletes:     m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0),
-		Requesters:  c.listRequesters(),
+		Requesters:  c.listNonApprovers(),
 		Standing:    c.Standing,
 		Rule:        c.describeRule(m),
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -24,6 +25,8 @@ type ReviewFacts struct {
 	// The approval rules at the default branch's tip. They are read only if a rule had approved the merged head; see
 	// [State.HasMergedRuleApproval].
 	TipRules []settings.ApprovalRule
+	// Merge is read only for an approval rule; see [State.NeedsMergeFacts].
+	Merge *approvalrule.MergeFacts
 }
 
 type reviewFacts struct {
@@ -55,7 +58,7 @@ func (st *State) NeedsMergeStatus(applies []Command) bool {
 func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
 	r := st.Rollout
 	pr := st.PullRequest
-	st.Reviews.count(r, pr, facts, st.listRequesters(), users)
+	st.Reviews.count(r, pr, facts, st.listNonApprovers(), users)
 	st.ChecksBlock = facts.Status != nil && len(r.MergeStatusRefusals(*facts.Status, nil)) > 0 && st.Now.Sub(pr.Updated) < checksPollTime
 }
 
@@ -83,7 +86,11 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
 	refusals = append(refusals, st.approvalRefusals(users, selected)...)
 	if facts.Status != nil {
-		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
+		status := *facts.Status
+		if rule, found := st.findReviewingRule(); found && facts.Merge != nil {
+			status.Unmet = facts.Merge.WithoutSupplied(rule, status.Unmet)
+		}
+		refusals = append(refusals, r.MergeStatusRefusals(status, selected)...)
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Reviews.mergeConsent(), facts.approvers, selected)...)
 	}
 	if facts.PushersError != nil {

@@ -52,6 +52,9 @@ func (st *State) ObserveRun(m *hosted.Member, x *run.Remote, conditions run.Cond
 	if m.FailedInApply() || m.Canceled || m.Is(v1.StackUncertain) {
 		st.Gate.holdRule(st.Rollout.Head)
 	}
+	if m.FailedInApply() || m.Is(v1.StackUncertain) {
+		st.Gate.noteFailedApply(st.Rollout)
+	}
 }
 
 // labelOverridden returns a stack's findings with the labels that its present overrides call for.

@@ -9,6 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // This file describes a rollout to the approval rules (docs/reference/approval-rules.md).
@@ -178,4 +179,30 @@ func (r *Rollout) AuthorMayApply(people require.People) bool {
 // AwaitsRuleApply reports whether an approval rule starts the apply of the remaining stacks once nothing blocks it.
 func (r *Rollout) AwaitsRuleApply() bool {
 	return r.ApprovalRule != nil && r.ApprovalRule.AutoApply && r.IsLive() && len(r.Unapplied()) > 0
+}
+
+// FindApproval returns the approval rule with an ID.
+func (rules Rules) FindApproval(id string) (_ settings.ApprovalRule, found bool) {
+	i := slices.IndexFunc(rules.Approval, func(rule settings.ApprovalRule) bool { return rule.ID == id })
+	if i < 0 {
+		return settings.ApprovalRule{}, false
+	}
+	return rules.Approval[i], true
+}
+
+// describeRuleHold returns the end of the verdict and the next step of plans that a rule would apply, but for the forge.
+// Both are "" for any other plans.
+func (r *Rollout) describeRuleHold() (verdict, next string) {
+	if !r.AwaitsRuleApply() || len(r.Blockers) > 0 {
+		return "", ""
+	}
+	switch r.ApprovalRule.Hold {
+	case v1.HoldChecksPending:
+		return ", waiting for checks", "Assize applies the plans once the required checks pass. To prevent that, comment `assize cancel`."
+	case v1.HoldChecksFailed:
+		return ", required checks failed", "Fix the checks, or run them again. Assize applies the plans once they pass."
+	case v1.HoldUnmergeable:
+		return ", not ready to merge", "Meet the forge's requirements for the merge. Assize then applies the plans."
+	}
+	return "", ""
 }

@@ -231,6 +231,7 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 	}
 
 	denied := r.Members.listNeedingOverride()
+	hold, afterHold := r.describeRuleHold()
 	switch stopped := r.Members.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
 	case len(denied) > 0:
 		return r.describeDenial(denied) + ", unless overridden", "Fix the findings, or get an override. Once the blockers below are resolved, " + apply
@@ -242,6 +243,8 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 		return r.outdatedVerdict(apply)
 	case r.Kind == v1.RolloutPush:
 		return "Unapplied changes in " + todo, next
+	case hold != "":
+		return "Changes in " + todo + hold, afterHold
 	case len(r.Blockers) == 0:
 		return "Ready to apply " + todo, next
 	case awaitsReview && r.awaitsOnlyChecks():

@@ -41,6 +41,12 @@ func selectsCheck(pattern, name string) bool {
 	return forge.MatchCheck(pattern, name)
 }
 
+// UnmetProtectedChecks returns the checks that branch protection requires and that have not passed, apart from those
+// that show the rollout's own result.
+func UnmetProtectedChecks(results []forge.CheckResult) Checks {
+	return Set{Mergeable: true}.unmetChecks(results)
+}
+
 func (s Set) unmetChecks(results []forge.CheckResult) (unmet Checks) {
 	patterns := slices.DeleteFunc(slices.Clone(s.Checks), func(pattern string) bool { return followsRollout(pattern) || isNamedCheck(pattern) })
 	for _, pattern := range patterns {

@@ -31,10 +31,7 @@ func TestRuleAppliesAfterAPause(t *testing.T) {
 	w.expectApplied()
 
 	w.must(w.sendRequest(v1.EndPause{Pause: pause.ID}))
-	w.waitUntil("the merge", func() (any, bool) {
-		r := p.latestRollout()
-		return r, r.PullRequest.Merged
-	})
+	p.awaitMerge()
 	p.awaitNotification("Apply succeeded", "Started by the rule `inputs`")
 	w.expectApplied("dns=traced")
 }

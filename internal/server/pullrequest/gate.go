@@ -34,6 +34,13 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	if facts.TipRules, err = p.readRuleFacts(ctx, users); err != nil {
 		return err
 	}
+	if needed, withOutlook := p.state.NeedsMergeFacts(users); needed {
+		merge, err := p.readMergeFacts(ctx, facts.Status, withOutlook)
+		if err != nil {
+			return err
+		}
+		facts.Merge = &merge
+	}
 	p.readClock()
 	a, err := p.state.CheckGate(facts, users)
 	if err := cmp.Or(err, p.stacks.lockAndApply(ctx, a)); err != nil {

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"strconv"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
@@ -227,22 +225,4 @@ func (p *pass) close(ctx context.Context) error {
 	unlockErr := p.stacks.releaseStacks(ctx, p.state.FinishClose(undestroyed))
 	dropErr := p.stacks.dropLinks(ctx)
 	return cmp.Or(unlockErr, dropErr)
-}
-
-// autoMerge merges the pull request if that is due. Call it after the checks are published, because branch protection
-// waits for the assize/apply check.
-func (p *pass) autoMerge(ctx context.Context) error {
-	due, refusals := p.state.DecideMerge()
-	if !due {
-		return nil
-	}
-	if r := p.state.Rollout; len(refusals) == 0 {
-		if err := p.client.Merge(ctx, p.state.PullRequest.Number, r.Head, r.Rules.AutoMerge); problem.Code(err) == api.Refused {
-			refusals = []problem.Notice{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}
-		} else if err != nil {
-			return err
-		}
-	}
-	p.state.ObserveMergeAttempt(refusals)
-	return errors.Join(p.publisher.publishReplies(ctx), p.saveSubject(ctx))
 }

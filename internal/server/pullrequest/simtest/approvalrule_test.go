@@ -34,7 +34,7 @@ const (
 var ruleAuthors = []string{"ann", "bob"}
 
 // ruleWeights are the actions of the histories that have a rule.
-var ruleWeights = map[string]int{"rule": 4, "direct-rule": 8, "push": 50, "co-push": 6}
+var ruleWeights = map[string]int{"rule": 4, "direct-rule": 8, "push": 50, "co-push": 6, lintCheck: 20}
 
 // addRule gives every fourth history a rule. It has random numbers of its own, so that the other histories stay as they are.
 func addRule(seed int, s *setup) (choices []string) {
@@ -45,7 +45,11 @@ func addRule(seed int, s *setup) (choices []string) {
 	s.Routine = 1 + routine(r.IntN(int(routines)-1))
 	s.Rules.Approvals = 1
 	s.AutoMerge = s.AutoMerge || (!s.OnMerge && r.IntN(2) == 0)
-	for _, name := range []string{"rule", "direct-rule", "push", "co-push"} {
+	s.Protected = r.IntN(3) == 0 && !s.OnMerge // users of the model merge without waiting for checks
+	if s.AutoMerge {
+		s.ForgeReview = []forgeReview{noForgeReview, reviewByPerson, reviewByRule, reviewByRule}[r.IntN(4)]
+	}
+	for _, name := range []string{"rule", "direct-rule", "push", "co-push", lintCheck} {
 		choices = append(choices, slices.Repeat([]string{name}, ruleWeights[name])...)
 	}
 	return choices
@@ -65,6 +69,7 @@ func (w *world) declareRules(q routine) []settings.ApprovalRule {
 	}
 	rule := settings.ApprovalRule{ID: ruleID, Authors: ruleAuthors, Stack: map[string][]string{"key": {"net*", "app*"}}, MaxChanges: 20, AutoApply: w.ruleApplies(q),
 		Allow: []settings.Allowance{{Types: []string{"thing"}, Addresses: []string{"thing.main"}, Actions: []plan.Action{plan.Update}, Paths: []string{"Input", "Upstream"}}}}
+	rule.ForgeReview = w.AutoMerge && w.ForgeReview == reviewByRule
 	if q >= anyoneApproves {
 		rule.Authors = []string{settings.AnyAuthor}
 	}
@@ -230,10 +235,13 @@ func (w *world) checkRuleApply(a apply) {
 	}
 
 	w.count("outcome", "applied by a rule")
+	w.checkRuleStart(a)
 	unmet := "consent: rule"
 	for t := a.at; t >= max(a.decided, slices.Max(w.calm)); t-- {
 		if w.ruleApplies(w.branches[mainBranch].at(t).routine) && w.ruleApproves(a, p, t) {
-			if unmet = w.findUnmet(a, t); unmet == "" {
+			if w.requiredCheck(a.head, t) == forge.Failure {
+				unmet = "consent: required check"
+			} else if unmet = w.findUnmet(a, t); unmet == "" {
 				return
 			}
 		}
@@ -271,7 +279,10 @@ func (w *world) checkRuleComment(p *pull) {
 		need.Approvals, need.Owners = 0, false
 		return w.findUnmetRule(p, need, nil, w.moment) != "" || (need.Teams && !slices.Contains(teamMembers, p.author))
 	})
-	if w.ruleApplies(q) && !blocked {
+	hasFailed := slices.ContainsFunc(w.applies, func(a apply) bool { return a.pull == p && !a.complete })
+	// No webhook announces a check's result, or a change of the forge's rules.
+	awaitsForge := w.findRuleHold(p, w.moment) != "" || (strings.Contains(text, "but not applied") && w.clock.Sub(w.times[w.moment]) <= pollInterval)
+	if w.ruleApplies(q) && !blocked && !hasFailed && !awaitsForge {
 		w.violate("needless: wait", "the rule does not apply #%d:\n%s", p.number, text)
 	}
 }
@@ -321,21 +332,22 @@ func (w *world) inheritsStateEdit(slot int) bool {
 func TestRuleTakesRoutineChangesToTheMerge(t *testing.T) {
 	for steps, merged := range map[string]bool{
 		"push variant=7": true,
-		"push variant=7 steps=2; co-push user=bob variant=7": true,
-		"push variant=7 steps=9; rebase":                     true,
-		"push variant=7 steps=2; co-push user=cat variant=7": false,
-		"push variant=7 author=cat":                          false,
-		"push variant=5":                                     false,
-		"push variant=7 steps=1; grant":                      false,
-		"push variant=7 steps=1; append":                     false,
-		"push variant=7 steps=1; rule":                       false,
-		"push variant=7 steps=1; direct-rule variant=2":      false, // removes the rule
-		"push variant=7 steps=1; request-changes user=fay":   false,
-		"push variant=7 steps=1; cancel; plan":               false,
-		"push variant=7 fault=" + failedApply + "; wait":     false,
-		"direct-push variant=7; remark":                      false,
-		"push variant=7 steps=1; push stack=dns variant=7":   false,
-		"push variant=7 stack=app":                           false, // dns reads it
+		"push variant=7 steps=2; co-push user=bob variant=7":                                true,
+		"push variant=7 steps=9; rebase":                                                    true,
+		"push variant=7 steps=2; co-push user=cat variant=7":                                false,
+		"push variant=7 author=cat":                                                         false,
+		"push variant=5":                                                                    false,
+		"push variant=7 steps=1; grant":                                                     false,
+		"push variant=7 steps=1; append":                                                    false,
+		"push variant=7 steps=1; rule":                                                      false,
+		"push variant=7 steps=1; direct-rule variant=2":                                     false, // removes the rule
+		"push variant=7 steps=1; request-changes user=fay":                                  false,
+		"push variant=7 steps=1; cancel; plan":                                              false,
+		"push variant=7 fault=" + failedApply + "; wait":                                    false,
+		"push variant=7 fault=" + failedApply + "; direct-push stack=job variant=7; rebase": false,
+		"direct-push variant=7; remark":                                                     false,
+		"push variant=7 steps=1; push stack=dns variant=7":                                  false,
+		"push variant=7 stack=app":                                                          false, // dns reads it
 	} {
 		s := setup{AutoMerge: true, Routine: namedApply, Rules: rules{Approvals: 1, Owners: true, FourEyes: true}, Reads: map[string]string{"dns": "app"}}
 		w := newWorld(s, newMemory, &observer{log: &strings.Builder{}})

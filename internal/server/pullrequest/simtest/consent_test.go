@@ -278,7 +278,7 @@ func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment) string {
 	s := p.states.at(t)
 	fails := func(name string) bool { return w.reported(s.head, name, t) == forge.Failure }
-	forgeRefuses := s.blocked || (w.GitLab && fails(lintCheck))
+	forgeRefuses := s.blocked || w.requiredCheck(s.head, t) != forge.Success
 	switch {
 	case len(approvers) < need.Approvals:
 		return "consent: approvals"

@@ -69,7 +69,7 @@ type review struct {
 
 // listStandingReviews returns the latest review of each writer at a moment, unless it is dismissed.
 func (p *pull) listStandingReviews(t moment) (standing []review) {
-	seen := map[string]bool{stranger: true}
+	seen := map[string]bool{stranger: true, ownAccount: true}
 	for _, r := range slices.Backward(p.reviews) {
 		if r.given > t || seen[r.user] {
 			continue
@@ -337,6 +337,9 @@ func (c client) MergeStatus(_ context.Context, pr forge.PullRequest) (s forge.Me
 			s.Checks = append(s.Checks, forge.CheckResult{Name: name, State: state, Required: c.GitLab && name == lintCheck})
 		}
 	}
+	if c.Protected {
+		s.Require(lintCheck, func(i int) bool { return s.Checks[i].Name == lintCheck })
+	}
 	if c.pulls[pr.Number-1].state().blocked {
 		s.Unmet = []string{"a team's review"}
 	}
@@ -365,6 +368,7 @@ func (c client) Merge(_ context.Context, number int, head, _ string) error {
 		merged = s.head.id == head && c.checkState(s.head, "assize/apply") == forge.Success && c.mergePull(p, "assize", true)
 		if merged {
 			c.checkAutoMerge(p, c.began)
+			c.checkMergedChecks(p, c.began)
 		}
 	})
 	if err == nil && !merged {

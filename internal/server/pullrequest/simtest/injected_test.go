@@ -215,7 +215,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "a wait for a lock is not named", file: "hosted/wait.go", old: "m.Wait = notice", new: "if !FAULT { m.Wait = notice }"},
 	{name: "a rule ignores who has pushed", file: "approvalrule/decide.go", old: "stranger >= 0:", new: "stranger >= 0 && !FAULT:"},
 	{name: "a rule ignores hidden code", file: "approvalrule/decide.go", old: `s.Outline.HiddenEdit != ""`, new: `s.Outline.HiddenEdit != "" && !FAULT`},
-	{name: "a rule starts no apply", file: "flow/approvalrule.go", old: "if waits || blocked", new: "if FAULT || waits || blocked"},
+	{name: "a rule starts no apply", file: "flow/ruleapply.go", old: "if waits || blocked", new: "if FAULT || waits || blocked"},
+	{name: "a rule ignores the forge", file: "flow/ruleapply.go", old: `r.ApprovalRule.Hold != ""`, new: `r.ApprovalRule.Hold != "" && !FAULT`},
 }
 
 // writeOverlay returns the file for go test -overlay. One build has all faults, and a variable selects one.

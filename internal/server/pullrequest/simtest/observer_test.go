@@ -38,7 +38,7 @@ var outcomes = []string{
 	"merged automatically", "merged without an apply", "closing comment", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip", "plan kept", "object copied", "object released",
 	"permitted and applied", "unrelated change", "overridden by a policy owner", "applied beside a failure",
 	"apply canceled", "plans cancelled", "apply cancelled in time",
-	"approved by a rule", "applied by a rule", "merged by a rule",
+	"approved by a rule", "applied by a rule", "reviewed by a rule", "merged by a rule",
 }
 
 // onlyReason is the kind of event in which one condition refuses an apply.

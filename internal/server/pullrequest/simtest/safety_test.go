@@ -203,7 +203,7 @@ func (w *world) checkAutoMerge(p *pull, began moment) {
 	} else if !slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == p && r.verb == "apply" }) {
 		w.count("outcome", "merged without an apply")
 		approves := func(r review) bool {
-			return !r.objects && r.user != p.author && (r.dismissed == 0 || r.dismissed >= began)
+			return !r.objects && r.user != p.author && r.user != ownAccount && (r.dismissed == 0 || r.dismissed >= began)
 		}
 		if !w.MergeWhenReady || !slices.ContainsFunc(p.reviews, approves) {
 			w.violate("consent: merge", "#%d is merged, although neither an apply nor an approval has asked for that", p.number)
@@ -238,6 +238,7 @@ func (w *world) checkTruth() {
 		}
 		if p.state().open {
 			w.checkRuleComment(p)
+			w.checkOwnReview(p)
 		}
 		if text := p.sticky(); p.state().open && text != "" && strings.Contains(text, "**Changes requested** by") != p.hasObjection(w.moment) {
 			w.violate("truth: objection", "the comment of #%d is wrong about requests for changes", p.number)

@@ -46,6 +46,9 @@ type setup struct {
 	Environments bool `json:",omitzero"`
 
 	Routine routine `json:",omitzero"`
+
+	Protected   bool        `json:",omitzero"` // branch protection requires the check lint
+	ForgeReview forgeReview `json:",omitzero"`
 }
 
 func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.Reads[slotNames[slot]]) }
