@@ -107,6 +107,7 @@ func runCheck(ctx context.Context, g *globals, o checkOptions, args []string) er
 	if len(policies.Policies) > 0 || format.Name != "text" {
 		options := g.ReportOptions()
 		options.Color = options.Color && !o.noColor
+		options.Exceptions = g.scopeExceptions(o, policies, run.From.Subject.Metadata["environment"])
 		if err := format.Write(g.Out, check, options); err != nil {
 			return &command.Exit{Code: command.ExitUnknown, Err: problem.New(api.Internal, "the result could not be written: %w", err)}
 		}

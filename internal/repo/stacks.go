@@ -101,3 +101,17 @@ func (c Config) Ignores(name string) bool {
 		return doublestar.MatchUnvalidated(glob, path.Clean(name))
 	})
 }
+
+// HasInstances reports whether the settings give a directory named instances. It reports false if they cannot be read.
+func HasInstances(dir string) bool {
+	cfg, err := Settings(dir)
+	if err != nil {
+		return false
+	}
+	here, err := cfg.RelativeDir(dir)
+	if err != nil {
+		return false
+	}
+	all, _, _ := cfg.instanceSettings(here)
+	return slices.ContainsFunc(all, func(e settings.Effective) bool { return e.Instance != "" })
+}

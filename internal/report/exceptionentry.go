@@ -14,14 +14,20 @@ import (
 // maxEntries limits the exceptions that are proposed for one plan.
 const maxEntries = 5
 
+// An ExceptionScope limits the exceptions that are proposed.
+type ExceptionScope struct {
+	Stack, Environment string // each is "" if it is not known
+	Caveat             string // says what else the entries cover, if they are not limited to one stack
+}
+
 // ExceptionEntries proposes exceptions in one stack for the denials of Rego rules without a name of their own.
 func ExceptionEntries(w io.Writer, verdicts []api.Verdict, stackKey string) error {
 	p := newWriter(Options{})
-	p.writeExceptionEntries(verdicts, stackKey)
+	p.writeExceptionEntries(verdicts, ExceptionScope{Stack: stackKey})
 	return p.flushTo(w)
 }
 
-func (p writer) writeExceptionEntries(verdicts []api.Verdict, stackKey string) {
+func (p writer) writeExceptionEntries(verdicts []api.Verdict, scope ExceptionScope) {
 	var entries []string
 	for _, v := range verdicts {
 		if policy.Stand(v) == api.StandsPassed {
@@ -31,28 +37,35 @@ func (p writer) writeExceptionEntries(verdicts []api.Verdict, stackKey string) {
 			if policy.Rank(f) != 0 || f.RuleName() == f.Rule || len(entries) == maxEntries {
 				continue
 			}
-			if entry := formatEntry(f, stackKey); !slices.Contains(entries, entry) {
+			if entry := formatEntry(f, scope); !slices.Contains(entries, entry) {
 				entries = append(entries, entry)
 			}
 		}
 	}
-	if len(entries) > 0 {
-		p.Line(2, "To accept a finding, complete its entry and add it to the exceptions file:")
+	if len(entries) == 0 {
+		return
 	}
+	p.Line(2, "To accept a finding, complete its entry and add it to the exceptions file:")
 	for _, entry := range entries {
 		p.Line(4, page.Visible(entry))
+	}
+	if scope.Caveat != "" {
+		p.Line(2, scope.Caveat)
 	}
 }
 
 var stackGlobEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
 
-// formatEntry returns the narrowest entry that covers a finding. stackKey is "" if the plan has no known stack.
-func formatEntry(f api.Finding, stackKey string) string {
+// formatEntry returns the narrowest entry that covers a finding.
+func formatEntry(f api.Finding, scope ExceptionScope) string {
 	// An exception's address is a glob that cannot escape *, and a literal * would cover other instances too.
 	address := strings.ReplaceAll(f.Address, "*", "?")
-	stacks := ""
-	if stackKey != "" {
-		stacks = fmt.Sprintf(" stacks: [%q],", stackGlobEscaper.Replace(stackKey))
+	limits := ""
+	if scope.Stack != "" {
+		limits = fmt.Sprintf(" stacks: [%q],", stackGlobEscaper.Replace(scope.Stack))
 	}
-	return fmt.Sprintf(`- {rule: %q, address: %q,%s reason: "", owner: "", expires: YYYY-MM-DD}`, f.RuleID, address, stacks)
+	if scope.Environment != "" {
+		limits += fmt.Sprintf(" environments: [%q],", strings.ReplaceAll(scope.Environment, "*", "?"))
+	}
+	return fmt.Sprintf(`- {rule: %q, address: %q,%s reason: "", owner: "", expires: YYYY-MM-DD}`, f.RuleID, address, limits)
 }

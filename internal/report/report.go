@@ -18,6 +18,8 @@ type Options struct {
 	Color   bool   // the reader understands SGR escape sequences
 	Width   int    // columns to wrap messages at; 0 does not wrap
 	Version string // of this build, for formats that name the tool
+
+	Exceptions ExceptionScope // of the exceptions that the text format proposes
 }
 
 // A Format is one way to write a result. Write returns an error only when the result cannot be

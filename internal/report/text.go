@@ -11,10 +11,13 @@ import (
 )
 
 // A writer lays out results on a page.
-type writer struct{ *page.Page }
+type writer struct {
+	*page.Page
+	scope ExceptionScope
+}
 
 func newWriter(o Options) writer {
-	return writer{page.New(o.pageOptions())}
+	return writer{Page: page.New(o.pageOptions()), scope: o.Exceptions}
 }
 
 // Text writes a human-readable result: plan by plan, denies first, a rule with many findings once, then each
@@ -171,7 +174,7 @@ func (p writer) writeSection(s section) {
 	for _, v := range s.verdicts {
 		p.writeVerdict(v)
 	}
-	p.writeExceptionEntries(s.verdicts, "")
+	p.writeExceptionEntries(s.verdicts, p.scope)
 }
 
 // writeFindings writes level, rule, symbol, address and action in columns, and the advice below. A long
