@@ -36,7 +36,7 @@ func (f *pipelineFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.service, "ci", "", "write only the pipeline for `SERVICE`: github, ghes (GitHub Enterprise Server) or gitlab")
 	flags.BoolVar(&f.drift, "drift", false, "with --ci: add a scheduled drift check")
-	flags.StringArrayVar(&f.environments, "environment", nil, "with --ci: an environment as `NAME=PATTERNS`, in order (repeatable), to list in assize.yaml; the first is unattended, and the last may omit PATTERNS")
+	flags.StringArrayVar(&f.environments, "environment", nil, "with --ci, if assize.yaml lists no environments: add one as `NAME=PATTERNS`, in order (repeatable); the first is applied unattended, and the last may omit PATTERNS")
 	flags.StringVar(&f.source.URL, "install-from", "", "with --ci: install Assize from the release or the Git repository at `URL`")
 	flags.StringVar(&f.source.Commit, "install-commit", "", "with --install-from: build this `COMMIT` of the Git repository")
 }
@@ -195,7 +195,7 @@ func listPipelineWarnings(r *repo.Repository, p workflow.Pipeline, top string) [
 	for i, e := range p.Environments[1:] {
 		besideShared := len(stages) > 0 && (stages[i].Shared || stages[i+1].Shared)
 		if !besideShared && len(r.Graph.Ordered().Dependencies(e.Stacks...)) == 0 {
-			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s; for that, give them an after setting (docs/guides/environments.md)", e.Previous, e.Name))
+			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s, because none has a counterpart there; to order them, use the after setting (docs/guides/environments.md)", e.Previous, e.Name))
 		}
 	}
 	return warnings

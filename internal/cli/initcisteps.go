@@ -52,20 +52,33 @@ func listGitHubSteps(p workflow.Pipeline) []string {
 			approved = append(approved, e.Name)
 		}
 	}
+	reviewers := "Add required reviewers to the environment " + joinWithAnd(approved) + ", or it is applied unattended."
+	if len(approved) > 1 {
+		reviewers = "Add required reviewers to each of the environments " + joinWithAnd(approved) + ", or they are applied unattended."
+	}
 	steps := []string{
 		planKeyStep,
-		"Add required reviewers to the environment " + strings.Join(approved, " and ") + ", or it is applied unattended.",
-		"Require " + strings.Join(checks, " and ") + " for merges, or a denied change can be merged.",
+		reviewers,
+		"Require " + joinWithAnd(checks) + " for merges, or a denied change can be merged.",
 		"Store each environment's variables as NAME=VALUE lines, which its plans and applies share:" +
 			listByEnvironment(p, func(e workflow.Environment) string {
 				return "the repository variable " + e.Names().Plain + ", and the repository secret " + e.Names().Secrets
 			}),
-		describeLogins(p, "the secret ENV with NAME=VALUE lines"),
+		describeLogins(p, "the secret ENV with NAME=VALUE lines, as in "+p.Environments[0].Names().PlanPrefix+"ENV"),
 	}
 	if p.Submodules {
 		steps = append(steps, "For private submodules, store a token that can read them and this repository as the secret CHECKOUT_TOKEN.")
 	}
 	return steps
+}
+
+// joinWithAnd returns a list such as "a, b and c".
+func joinWithAnd(names []string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
 func listGitLabSteps(p workflow.Pipeline) []string {

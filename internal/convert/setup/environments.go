@@ -147,7 +147,8 @@ func (d *draft) proposeEnvironments(cfg repo.Config, g stack.Graph) string {
 		return cmp.Or(statemove.RankEnvironment(a)-statemove.RankEnvironment(b), strings.Compare(a, b))
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(byName), byRank) {
-		environments = append(environments, Environment{Name: name, Stacks: byName[name]})
+		// A sandbox is for experiments, so no release may wait for it.
+		environments = append(environments, Environment{Name: name, Stacks: byName[name], Shared: name == "sandbox"})
 	}
 	switch {
 	case len(shared.Stacks) == 0:

@@ -54,9 +54,10 @@ var stageWords = map[string]string{
 	"prd": "prod", "prod": "prod", "production": "prod",
 }
 
-// RankEnvironment returns the usual position of an environment's name in a promotion, from 1, or 0 for any other word.
+// RankEnvironment returns the usual position of an environment's name in a pipeline, from 1, or 0 for any other word.
+// A sandbox is last, so that no job waits for its approval.
 func RankEnvironment(name string) int {
-	return slices.Index([]string{"sandbox", "dev", "test", "qa", "uat", "staging", "preprod", "prod"}, stageWords[name]) + 1
+	return slices.Index([]string{"dev", "test", "qa", "uat", "staging", "preprod", "prod", "sandbox"}, stageWords[name]) + 1
 }
 
 // findStages returns the environments that a path suggests. It finds the usual names, as in live/dev/data or data-prod2, and
