@@ -77,7 +77,7 @@ func (s *service) commitEdits(base map[string]*config, edits []string) commit {
 
 	origin := world{root: filepath.Join(s.root, "origin"), stacks: s.stacks, policy: s.policy, files: map[string]string{}}
 	origin.writeCheckout()
-	origin.updateFile("assize.yaml", rootSettings+"environments: [{name: dev, stacks: [dev]}, {name: prod, stacks: [prod]}]\n")
+	origin.updateFile("assize.yaml", rootSettings+environmentSettings)
 	s.git("origin", "add", "--all")
 	s.git("origin", "commit", "--allow-empty", "-m", fmt.Sprint("Step ", len(s.history)))
 	return commit{id: s.git("origin", "rev-parse", "HEAD"), stacks: s.stacks}

@@ -33,6 +33,8 @@ type command struct {
 	fromHere []string // the stacks that the arguments would select from the working directory
 	sensible bool     // before it ran, there was no reason to refuse it
 
+	environment string // the value of --environment
+
 	plans      map[string]*plan // the last of each stack
 	applied    []*plan          // completely
 	broken     map[edge]bool    // see [memory]
@@ -56,8 +58,15 @@ func (w *world) parseCommand(args []string) *command {
 	c := &command{verb: args[0], all: slices.Contains(args, "--all"), plans: map[string]*plan{}, broken: map[edge]bool{}}
 	c.destroy = c.verb == "destroy" || slices.Contains(args, "--destroy")
 	patterns := slices.DeleteFunc(slices.Clone(args[1:]), func(arg string) bool { return strings.HasPrefix(arg, "-") })
+	for _, arg := range args {
+		if name, found := strings.CutPrefix(arg, environmentFlag); found {
+			c.environment = name
+		}
+	}
 
 	switch {
+	case c.environment != "":
+		w.selectEnvironment(c)
 	case len(patterns) > 0:
 		c.named, c.names = true, patterns
 		c.alone = c.verb != "destroy" && len(patterns) == 1 && !strings.Contains(patterns[0], "*")

@@ -34,6 +34,9 @@ func (u *user) work() {
 			u.do("inputs", key)
 		}
 	}
+	if u.chance(50) {
+		u.do("list-environments")
+	}
 	for range roundsPerHistory {
 		u.playRound()
 	}
@@ -54,6 +57,10 @@ func (u *user) playRound() {
 
 	if u.chance(25) {
 		u.look()
+	}
+	if u.listsEnvironments && u.chance(25) {
+		u.promote()
+		return
 	}
 	selection := u.pickSelection()
 	if u.chance(10) {
@@ -120,6 +127,9 @@ func (u *user) pickSelection() string {
 		return ""
 	}
 	folder := path.Dir(u.focus)
+	if u.listsEnvironments && u.chance(30) {
+		return u.pick("", "--all ") + environmentFlag + folder
+	}
 	return u.pick("--all", "**", "**", folder+"/*", folder+"/*", folder+"/**", "*/"+path.Base(u.focus), u.focus, u.focus, u.focus+" "+u.pick(u.order...))
 }
 

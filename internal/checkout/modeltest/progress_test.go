@@ -31,6 +31,7 @@ func (w *world) checkCommand(c *command) {
 		w.checkDeployed(c.selected)
 	}
 
+	w.checkFailureHolds(c)
 	w.checkNothingLost()
 }
 
@@ -87,7 +88,7 @@ func (w *world) isSensible(c *command) bool {
 		needsInput := func(key string) bool { return w.lacksInput(c, key) && (c.alone || len(w.objectsOf(key)) > 0) }
 		return !c.isAmbiguous() && !slices.ContainsFunc(c.selected, needsInput) && !w.leavesDependent(c, c.selected)
 	}
-	return c.verb == "plan" && !slices.ContainsFunc(c.selected, func(key string) bool { return w.lacksInput(c, key) })
+	return c.verb == "plan" && !w.skipsUnfinishedCounterpart(c) && !slices.ContainsFunc(c.selected, func(key string) bool { return w.lacksInput(c, key) })
 }
 
 // listLookalikeSources returns the stacks whose plans delete a resource that another plan creates under

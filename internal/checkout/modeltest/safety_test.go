@@ -34,6 +34,7 @@ func (w *world) checkApply(p *plan) {
 		w.checkDestroyOrder(p)
 	} else if !slices.Contains(w.running.names, p.stack) { // naming a stack is consent to apply it out of order
 		w.checkApplyOrder(p)
+		w.checkPromotion(p)
 	}
 }
 

@@ -34,6 +34,8 @@ type world struct {
 	files  map[string]string // as last written
 	plans  map[string]*plan  // by the content of their files
 
+	listsEnvironments bool
+
 	checkPairApply func(*plan) // replaces the checks of one user's applies, if it is set
 
 	running    *command
@@ -105,6 +107,8 @@ func (w *world) step(line string) {
 		if !strings.Contains(words[1], "/") || w.stacks[words[1]] != nil {
 			w.dir = words[1]
 		}
+	case "list-environments":
+		w.listsEnvironments = true
 	case "policy":
 		w.policy = words[1]
 	case "fail":
@@ -115,7 +119,11 @@ func (w *world) step(line string) {
 }
 
 func (w *world) writeCheckout() {
-	w.updateFile("assize.yaml", rootSettings)
+	settings := rootSettings
+	if w.listsEnvironments {
+		settings += environmentSettings
+	}
+	w.updateFile("assize.yaml", settings)
 	w.updateFile("rules.yaml", fmt.Sprintf("- {id: %s, level: deny, message: not allowed, %s}\n", w.policy, policyRules[w.policy]))
 	for key, c := range w.stacks {
 		w.updateFile(key+"/main.tf", c.String())
