@@ -30,7 +30,13 @@ git worktree add -q --detach ../head; cd ../head
 // scanChange scans, in this process, an open pull request whose commit a shell script makes.
 func scanChange(t *testing.T, change string, adjust func(*scanRequest)) Result {
 	t.Helper()
-	script := exec.CommandContext(t.Context(), "sh", "-ec", baseScript+change+"\nsave")
+	return scanScript(t, baseScript+change, adjust)
+}
+
+// scanScript is [scanChange] for a script that also writes the default branch, as [baseScript] does.
+func scanScript(t *testing.T, text string, adjust func(*scanRequest)) Result {
+	t.Helper()
+	script := exec.CommandContext(t.Context(), "sh", "-ec", text+"\nsave")
 	script.Dir = t.TempDir()
 	script.Env = append(os.Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull)
 	script.Stderr = t.Output()
