@@ -188,6 +188,12 @@ func (j *Job) SavedPlan(ctx context.Context) (p *plan.Plan, preview bool, err er
 	return p, false, err
 }
 
+// HasSavedPlan reports whether [Job.SavedPlan] has anything to read, be it valid or not.
+func (j *Job) HasSavedPlan() bool {
+	_, _, err := j.savedPreview()
+	return problem.Code(err) != api.NotFound || hasPlanFile(j.Config, j.Key)
+}
+
 // decryptPreview has the tool render an encrypted preview for display. It works before the upstream stacks are applied.
 func (j *Job) decryptPreview(ctx context.Context, b api.Binding) (*plan.Plan, error) {
 	if err := j.Stack.VerifyFiles(ctx, b); err != nil {

@@ -81,8 +81,7 @@ func newAffectedCmd(g *globals) *cobra.Command {
 			return nil
 		},
 	}
-	c.addSkipFlag(cmd)
-	c.addEnvironmentFlag(cmd)
+	c.addFilterFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	flags.StringVar(&format, "format", "text", "output format: text or json")

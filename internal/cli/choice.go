@@ -44,16 +44,17 @@ func (c *stackSelection) addFlags(cmd *cobra.Command) {
 	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
 	flags.IntVar(&c.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
 	flags.BoolVar(&c.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
-	c.addSkipFlag(cmd)
+	c.addFilterFlags(cmd)
+}
+
+// addFilterFlags adds the flags that narrow a selection of several stacks.
+func (c *stackSelection) addFilterFlags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&c.skip, "skip", nil, "leave out the stacks that match `PATTERN` (repeatable)")
 	c.addEnvironmentFlag(cmd)
 }
 
 func (c *stackSelection) addEnvironmentFlag(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&c.environments, "environment", nil, "select only the stacks of the environment `NAME` (repeatable)")
-}
-
-func (c *stackSelection) addSkipFlag(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&c.skip, "skip", nil, "leave out the stacks that match `PATTERN` (repeatable)")
 }
 
 func (c *stackSelection) addDependentsFlag(cmd *cobra.Command) {

@@ -68,8 +68,7 @@ func newCICmd(g *globals) *cobra.Command {
 
 func (c *ciCommand) addRolloutFlags(cmd *cobra.Command) {
 	c.addJobFlags(cmd)
-	c.choice.addSkipFlag(cmd)
-	c.choice.addEnvironmentFlag(cmd)
+	c.choice.addFilterFlags(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&c.choice.changed, "affected", false, "of the named stacks, select only those that have changed")
 	flags.IntVar(&c.choice.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")

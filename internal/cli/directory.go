@@ -89,7 +89,7 @@ func isStackArgument(cmd *cobra.Command, args []string, i int) bool {
 		mayBeFile := len(args) == 1 && holdsConfiguration(dir) && !strings.Contains(args[0], "/")
 		return !mayBeFile && !fileOf(dir, args)
 	case "output":
-		selectsStacks := len(args) > 1 || holdsConfiguration(dir) || slices.ContainsFunc([]string{"all", "affected", "base"}, cmd.Flags().Changed)
+		selectsStacks := len(args) > 1 || holdsConfiguration(dir) || slices.ContainsFunc([]string{"all", "affected", "base", "environment"}, cmd.Flags().Changed)
 		name, _ := takeOutputName(dir, args)
 		return cmd.Flags().Changed("name") || !selectsStacks || i != slices.Index(args, name)
 	}

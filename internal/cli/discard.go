@@ -17,7 +17,7 @@ do not change, and plans saved with --out stay. So do the plans of an AI assista
 unless you pass --assistant.
 
 In a stack's directory, discards that stack's plan. Elsewhere, discards the last
-rollout and its plans.`
+rollout and its plans. With --environment, discards only the plans of its stacks.`
 
 func newDiscardCmd(g *globals) *cobra.Command {
 	c := stackSelection{parallel: 1, destroys: lastRolloutDestroys}
@@ -37,6 +37,7 @@ func newDiscardCmd(g *globals) *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
 	cmd.Flags().BoolVar(&c.all, "all", false, "discard the last rollout and the saved plan of every stack")
+	c.addEnvironmentFlag(cmd)
 	return cmd
 }
 
@@ -75,6 +76,7 @@ func (r *rolloutCommand) runDiscard(ctx context.Context) error {
 
 func (r *rolloutCommand) discardSelection() (checkout.Discarded, error) {
 	switch c := r.choice; {
+	case len(c.environments) > 0: // the rollout stays, for the stacks of the other environments
 	case c.all:
 		return r.DiscardAll()
 	case c.isSingleStack(): // open the stack directly, because the graph may lack it
@@ -87,7 +89,7 @@ func (r *rolloutCommand) discardSelection() (checkout.Discarded, error) {
 		return r.DiscardPending()
 	}
 
-	keys, err := r.Repository.Select(r.choice.args)
+	keys, err := r.choice.namedOrHere(r.Repository)
 	if err != nil {
 		return checkout.Discarded{}, err
 	}

@@ -58,7 +58,7 @@ func newExecCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
 	cmd.Flags().BoolVar(&noInit, "no-init", false, "do not initialise the stack, as after your own init -backend=false")
 	c.affectedFlags(cmd)
-	c.addSkipFlag(cmd)
+	c.addFilterFlags(cmd)
 	g.addToolFlags(cmd, "var", "var-file", "reconfigure")
 	return cmd
 }
@@ -73,15 +73,22 @@ func (g *globals) execEach(ctx context.Context, c stackSelection, line tofu.Comm
 	if c.isSingleStack() {
 		return g.execIn(ctx, jobs[0], line, initialise)
 	}
+	return g.forEachJob(ctx, jobs, "the command failed in", func(j *checkout.Job) error {
+		fmt.Fprintf(g.Err, "── %s ──\n", page.Visible(j.Key.String()))
+		return g.execIn(ctx, j, line, initialise)
+	})
+}
 
+// forEachJob calls do for each job, even after a failure. Its error has the exit code of the first failure, and lists
+// the failed stacks after the words in summary.
+func (g *globals) forEachJob(ctx context.Context, jobs []*checkout.Job, summary string, do func(*checkout.Job) error) error {
 	var failed []string
 	var code int
 	for _, j := range jobs {
 		if ctx.Err() != nil {
 			return problem.New(api.Unavailable, "interrupted before %s", j.Key)
 		}
-		fmt.Fprintf(g.Err, "── %s ──\n", page.Visible(j.Key.String()))
-		if err := g.execIn(ctx, j, line, initialise); err != nil {
+		if err := do(j); err != nil {
 			g.printError(err)
 			failed, code = append(failed, j.Key.String()), cmp.Or(code, command.ExitCode(err))
 		}
@@ -89,7 +96,7 @@ func (g *globals) execEach(ctx context.Context, c stackSelection, line tofu.Comm
 	if code == 0 {
 		return nil
 	}
-	return &command.Exit{Code: code, Err: problem.New(api.Unavailable, "the command failed in %s", stack.Abbreviate(failed, 20))}
+	return &command.Exit{Code: code, Err: problem.New(api.Unavailable, "%s %s", summary, stack.Abbreviate(failed, 20))}
 }
 
 func (g *globals) execIn(ctx context.Context, j *checkout.Job, line tofu.CommandLine, initialise bool) error {

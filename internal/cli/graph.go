@@ -19,6 +19,7 @@ Use --base or --affected to mark the stacks that a change affects.`
 func newGraphCmd(g *globals) *cobra.Command {
 	var dir, format, base string
 	var mark bool
+	var c stackSelection
 	names := graphFormats()
 	cmd := &cobra.Command{
 		Use:   "graph",
@@ -45,6 +46,16 @@ func newGraphCmd(g *globals) *cobra.Command {
 				}
 				picture.Affected = &a
 			}
+			if c.narrows() {
+				keeps, err := c.newFilter(e, nil)
+				if err != nil {
+					return err
+				}
+				picture = picture.Narrow(keeps)
+				if picture.Affected != nil {
+					picture.Affected = new(e.NarrowAffected(*picture.Affected, keeps))
+				}
+			}
 			if format == "dot" || format == "mermaid" { // the other formats contain the warnings
 				g.warnScan(e)
 			}
@@ -56,6 +67,7 @@ func newGraphCmd(g *globals) *cobra.Command {
 	flags.StringVar(&format, "format", "text", "output format: "+strings.Join(names, ", "))
 	flags.StringVar(&base, "base", "", "mark the stacks affected since the merge base with `REF`")
 	flags.BoolVar(&mark, "affected", false, "mark the stacks affected since the merge base with the default branch")
+	c.addEnvironmentFlag(cmd)
 	return cmd
 }
 

@@ -154,8 +154,8 @@ func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*c
 		j, err := c.singleStack().openJob(g, settings.Plan)
 		return []*checkout.Job{j}, err
 	}
-	if len(c.args) == 0 && !c.all && !c.changed && c.base == "" {
-		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all or --affected selects several")
+	if len(c.args)+len(c.environments) == 0 && !c.all && !c.changed && c.base == "" {
+		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all, --affected or --environment selects several")
 	}
 
 	err := g.withRollout(ctx, c, false, func(ctx context.Context, r *rolloutCommand) error {

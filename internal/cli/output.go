@@ -30,8 +30,8 @@ import (
 const outputHelp = `Print the outputs in the states of stacks, or only the output NAME.
 
 Sensitive values are printed only with --show-sensitive, or for a NAME with --raw or
---json. For one stack, --json has the tool's format. For several, or a pattern, it is
-an object with that for each key.
+--json. For one stack, --json has the tool's format. For several, a pattern or
+--environment, it is an object with that for each key.
 
 An argument is NAME unless it is a pattern, a key or a stack's directory.`
 
@@ -63,8 +63,9 @@ func newOutputCmd(g *globals) *cobra.Command {
 			if c.args = args; o.name == "" {
 				o.name, c.args = takeOutputName(c.dir, args)
 			}
-			if o.raw && (o.name == "" || !c.isSingleStack()) {
-				return problem.New(api.Invalid, "--raw needs one output of one stack").WithHint("assize output --raw --name NAME STACK, or use --json")
+			maySelectOne := c.isSingleStack() || len(c.environments) > 0
+			if o.raw && (o.name == "" || !maySelectOne) {
+				return refuseRaw()
 			}
 			return g.printOutputs(cmd.Context(), c, o)
 		},
@@ -77,9 +78,13 @@ func newOutputCmd(g *globals) *cobra.Command {
 	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "do not mask sensitive values")
 	cmd.MarkFlagsMutuallyExclusive("json", "raw")
 	c.affectedFlags(cmd)
-	c.addSkipFlag(cmd)
+	c.addFilterFlags(cmd)
 	g.addToolFlags(cmd, "var", "var-file", "reconfigure", "no-color")
 	return cmd
+}
+
+func refuseRaw() error {
+	return problem.New(api.Invalid, "--raw needs one output of one stack").WithHint("assize output --raw --name NAME STACK, or use --json")
 }
 
 func takeOutputName(dir string, args []string) (name string, stacks []string) {
@@ -102,6 +107,9 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 	jobs, err := g.openSelected(ctx, c)
 	if err != nil {
 		return err
+	}
+	if o.raw && len(jobs) != 1 {
+		return refuseRaw()
 	}
 
 	found, logs := make([]stackOutputs, len(jobs)), make([]bytes.Buffer, len(jobs))

@@ -49,6 +49,7 @@ type overrideOptions struct {
 func newOverrideCmd(g *globals) *cobra.Command {
 	var o overrideOptions
 	var dir string
+	c := stackSelection{parallel: 1}
 	cmd := &cobra.Command{
 		Use:   "override [FILE [STACK] | STACK...]",
 		Short: "Override soft-mandatory policy failures of a saved plan",
@@ -56,8 +57,11 @@ func newOverrideCmd(g *globals) *cobra.Command {
 		Example: `  assize override --justification "Approved migration, INFRA-2214" --for 2h
   assize override 'infra/*:dev' --justification INFRA-2214`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !fileOf(dir, args) && (len(args) > 1 || len(args) == 1 && stack.IsPattern(args[0])) {
-				return overrideMany(cmd, g, stackSelection{dir: dir, args: args, parallel: 1}, o)
+			namesSeveral := !fileOf(dir, args) && (len(args) > 1 || len(args) == 1 && stack.IsPattern(args[0]))
+			if namesSeveral || len(c.environments) > 0 {
+				c.dir = dir
+				c.args = args
+				return overrideMany(cmd, g, c, o)
 			}
 			o.at, o.file = savedPlan(dir, args)
 			return renderReplan(hintFlags(cmd, o.at, o.file), renderAction(problem.Apply, applyCommandLine(o.file, o.at), runOverride(g, o)))
@@ -70,6 +74,7 @@ func newOverrideCmd(g *globals) *cobra.Command {
 	flags.StringVar(&o.lifetime, "for", "", "validity `DURATION`, such as 2h30m, at most 24h (default "+defaultOverrideLifetime+")")
 	flags.StringVar(&o.expires, "expires", "", "expiry `TIME` in RFC 3339, at most 24 hours from now")
 	flags.StringVarP(&o.out, "output", "o", "", "write the override to `FILE` (default beside the plan's warrant)")
+	c.addEnvironmentFlag(cmd)
 	return cmd
 }
 
@@ -156,7 +161,7 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 	if err != nil {
 		return err
 	}
-	keys, err := e.Select(c.args)
+	keys, err := c.namedOrHere(e)
 	if err != nil {
 		return err
 	}

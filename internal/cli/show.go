@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
@@ -23,6 +24,7 @@ import (
 const showHelp = `Summarise a plan's changes and their reasons, with sensitive values masked.
 
 With STACK, or in a stack's directory, shows the plan or preview that assize plan saved.
+With --environment, shows those of each stack in the environment.
 FILE is a plan that was saved with --out, by assize plan or by the tool. PLAN.json is the
 output of "tofu show -json" or "terraform show -json", or - for standard input.
 
@@ -31,6 +33,7 @@ Every changed value is printed. Unchanged values are counted; --full prints them
 func newShowCmd(g *globals) *cobra.Command {
 	var planFiles []string
 	var full, raw bool
+	c := stackSelection{dir: ".", parallel: 1}
 	cmd := &cobra.Command{
 		Use:   "show [STACK | FILE [STACK] | PLAN.json]",
 		Short: "Print a readable summary of a plan",
@@ -40,6 +43,10 @@ func newShowCmd(g *globals) *cobra.Command {
   assize show plan.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o := reportshow.Options{Options: g.PageOptions(), Full: full, FullCommand: "add --full"}
+			if len(c.environments) > 0 {
+				c.args = args
+				return g.showEnvironments(cmd.Context(), c, o, raw)
+			}
 			at, file, isOwn := findOwnPlan(args)
 			isOwn = isOwn && len(planFiles) == 0
 			switch {
@@ -70,6 +77,8 @@ func newShowCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&full, "full", false, "also print unchanged values")
 	cmd.Flags().BoolVar(&raw, "raw", false, "print the tool's own text of a stack's saved plan")
 	cmd.MarkFlagsMutuallyExclusive("full", "raw")
+	c.addEnvironmentFlag(cmd)
+	cmd.MarkFlagsMutuallyExclusive("environment", "show")
 	g.addToolFlags(cmd, "var", "var-file")
 	g.addExchangeFlag(cmd)
 	return cmd
@@ -141,7 +150,11 @@ func (g *globals) showSaved(ctx context.Context, at stackRef, o reportshow.Optio
 	if err != nil {
 		return err
 	}
+	return g.showJob(ctx, j, o, raw)
+}
 
+// showJob prints the plan or preview that assize plan has saved for a stack.
+func (g *globals) showJob(ctx context.Context, j *checkout.Job, o reportshow.Options, raw bool) error {
 	ctx, _, stop := g.attachJob(ctx, j, true)
 	p, preview, err := j.SavedPlan(ctx)
 	var text []byte

@@ -54,8 +54,7 @@ func newStacksCmd(g *globals) *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	cmd.Flags().StringVar(&format, "format", "text", "output format: text or json")
-	c.addSkipFlag(cmd)
-	c.addEnvironmentFlag(cmd)
+	c.addFilterFlags(cmd)
 	return cmd
 }
 

@@ -1,15 +1,18 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -19,12 +22,14 @@ import (
 )
 
 const statusHelp = `Show each stack of the last rollout with its status, and the next command to run.
-This reads the saved record and does not run the tool.
+This reads the saved record and does not run the tool. A stack that waits for an
+earlier environment names its counterparts there.
 
 Exit codes: 2 for an unfinished rollout with --detailed-exitcode, 3 for a damaged record.`
 
 func newStatusCmd(g *globals) *cobra.Command {
-	var dir, format string
+	var c stackSelection
+	var format string
 	var detailed bool
 	cmd := &cobra.Command{
 		Use:   "status",
@@ -37,7 +42,7 @@ func newStatusCmd(g *globals) *cobra.Command {
 			if format != "text" && format != "json" {
 				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
-			r, err := g.showStatus(dir, format == "json")
+			r, err := g.showStatus(cmd.Context(), c, format == "json")
 			if err == nil && detailed && (r.Discarded || r.Incomplete || slices.ContainsFunc(r.Stacks, rollout.Unfinished)) {
 				return &command.Exit{Code: command.ExitUnknown}
 			}
@@ -45,15 +50,17 @@ func newStatusCmd(g *globals) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which selects the assize.yaml")
+	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`, which selects the assize.yaml")
 	flags.StringVar(&format, "format", "text", "output format: text or json")
 	flags.BoolVar(&detailed, "detailed-exitcode", false, "exit 2 if the rollout is unfinished")
+	c.addEnvironmentFlag(cmd)
 	return cmd
 }
 
-// showStatus prints the last rollout of the repository that contains dir, finished or not
+// showStatus prints the last rollout of the repository that contains c.dir, finished or not
 // (docs/reference/rollouts.md#output).
-func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
+func (g *globals) showStatus(ctx context.Context, c stackSelection, json bool) (api.Rollout, error) {
+	dir := c.dir
 	cfg, err := g.loadSettings(dir)
 	if err != nil {
 		return api.Rollout{}, err
@@ -73,14 +80,46 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 			g.printWarnings(fmt.Sprintf("%s has a newer saved plan, which this status does not show; to apply it, run assize apply%s", k, stackRef{dir, k.String()}.commandArgs()))
 		}
 	}
+	if status.Rollout, err = c.describeEnvironments(ctx, cfg, status.Rollout); err != nil {
+		return r, err
+	}
 	if json {
-		err = page.JSON(g.Out, r)
+		err = page.JSON(g.Out, status.Rollout)
 	} else {
-		err = g.printStatus(status, multiStackDir(dir, cfg.Root), checkout.HasOlderPlans(cfg, r), busy)
+		c.dir = multiStackDir(dir, cfg.Root)
+		err = g.printStatus(status, c, checkout.HasOlderPlans(cfg, r), busy)
 	}
 	if err != nil {
 		return r, problem.New(api.Internal, "the result could not be written: %w", err)
 	}
+	return status.Rollout, nil
+}
+
+// describeEnvironments returns the part of a rollout that --environment selects, with the waits for earlier environments.
+func (c stackSelection) describeEnvironments(ctx context.Context, cfg repo.Config, r api.Rollout) (api.Rollout, error) {
+	mayWait := len(cfg.Settings.Stages) > 0 && slices.ContainsFunc(r.Stacks, rollout.Unfinished)
+	if !mayWait && !c.narrows() {
+		return r, nil
+	}
+	repository, err := repo.Load(ctx, cfg)
+	if err != nil && !c.narrows() { // the record alone still tells the status
+		return r, nil
+	}
+	if err != nil {
+		return r, err
+	}
+	r = rollout.NoteWaits(repository.Graph, r)
+	if !c.narrows() {
+		return r, nil
+	}
+
+	keeps, err := c.newFilter(repository, nil)
+	if err != nil {
+		return r, err
+	}
+	r.Stacks = slices.DeleteFunc(slices.Clone(r.Stacks), func(s api.StackResult) bool { return !keeps(s.Stack) })
+	r.Counts = rollout.Count(r.Stacks)
+	r.Cost = rollout.TotalCost(r.Stacks)
 	return r, nil
 }
 
@@ -100,7 +139,8 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(status checkout.Status, dir string, hasOlderPlans, busy bool) error {
+func (g *globals) printStatus(status checkout.Status, c stackSelection, hasOlderPlans, busy bool) error {
+	dir := c.dir
 	r := status.Rollout
 	o := drawing.Options{Options: g.PageOptions()}
 	if err := drawing.Record(g.Out, r, o); err != nil {
@@ -118,7 +158,7 @@ func (g *globals) printStatus(status checkout.Status, dir string, hasOlderPlans,
 	if err := drawing.RecordClosing(g.Out, advised, o); err != nil || busy {
 		return err
 	}
-	next := nextStepHint(r, dir, hasOlderPlans)
+	next := nextStepHint(r, c, hasOlderPlans)
 	if status.AbandonedBy != "" {
 		next = fmt.Sprintf(abandonedDestroyHint, page.Visible(status.AbandonedBy), inDir(dir))
 	}
@@ -149,8 +189,9 @@ Next: assize discard%s, which drops only the destroy plans`
 
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
-// nextStepHint returns the next command for the rollout as a whole.
-func nextStepHint(r api.Rollout, dir string, hasOlderPlans bool) string {
+// nextStepHint returns the next command for the rollout as a whole, or for its part in the environments of c.
+func nextStepHint(r api.Rollout, c stackSelection, hasOlderPlans bool) string {
+	dir := c.dir
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
@@ -164,11 +205,17 @@ func nextStepHint(r api.Rollout, dir string, hasOlderPlans bool) string {
 	} else if hasOlderPlans {
 		apply += " --all"
 	}
+	apply += c.commandArgs()
+	environments := page.Visible(strings.Join(c.environments, " or "))
 	switch {
 	case r.Discarded:
 		return "This is a destroy that was discarded, and it replaced any earlier rollout.\nNext: " + plan + inDir(dir)
 	case r.Incomplete && !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "These stacks have finished, but " + incompleteRollout + "."
+	case c.narrows() && !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
+		return "The last rollout has nothing left to do in " + environments + "."
+	case c.narrows() && waitsForOthers(r):
+		return "Next: finish the earlier environments, which assize status" + inDir(dir) + " shows"
 	case len(r.Stacks) == 0:
 		return "The last plan selected no stack, so there is nothing to apply. To list the stacks, run assize stacks" + inDir(dir)
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
@@ -183,4 +230,15 @@ func nextStepHint(r api.Rollout, dir string, hasOlderPlans bool) string {
 		return "Next: " + apply + inDir(dir)
 	}
 	return "Next: follow the hints, or start again with " + plan + inDir(dir)
+}
+
+// waitsForOthers reports whether a stack of r waits for a counterpart that r does not list.
+func waitsForOthers(r api.Rollout) bool {
+	listed := map[string]bool{}
+	for _, s := range r.Stacks {
+		listed[s.Stack] = true
+	}
+	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool {
+		return slices.ContainsFunc(s.WaitsFor, func(key string) bool { return !listed[key] })
+	})
 }

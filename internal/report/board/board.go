@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
@@ -270,6 +271,8 @@ func (r *row) reasonText() string {
 		return displayLine(r.SkipReason)
 	case r.Via != "":
 		return "waits for " + displayLine(r.Via)
+	case len(r.WaitsFor) > 0 && r.Error == "":
+		return "waits for " + displayLine(stack.Abbreviate(r.WaitsFor, 3))
 	case (r.Status == api.StackConditional || r.Status == api.StackDeferred) && len(r.Upstream) > 0:
 		return "after " + displayLine(strings.Join(r.Upstream, ", "))
 	case r.Error != "":
