@@ -166,7 +166,7 @@ func (g *giteaServer) listField(path, field string) (all string) {
 }
 
 func (g *giteaServer) conversation(number int) string {
-	return withoutGoodPlans(g.listField(fmt.Sprintf("/issues/%d/comments", number), "body"))
+	return withoutStates(g.listField(fmt.Sprintf("/issues/%d/comments", number), "body"))
 }
 
 func (g *giteaServer) openIssues() string { return g.listField("/issues?type=issues", "title") }

@@ -23,7 +23,7 @@ const nestedName = "teahouse/cloud/estate"
 type gitLabProject struct{ *gitlabtest.Project }
 
 func (p gitLabProject) conversation(number int) string {
-	return withoutGoodPlans(p.Conversation(number))
+	return withoutStates(p.Conversation(number))
 }
 func (p gitLabProject) openIssues() string { return p.OpenIssues() }
 

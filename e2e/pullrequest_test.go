@@ -59,15 +59,15 @@ func (r fakeRepository) conversation(number int) (all string) {
 	for _, c := range r.Comments(number) {
 		all += c.Body + "\n"
 	}
-	return withoutGoodPlans(all)
+	return withoutStates(all)
 }
 
-var goodPlans = regexp.MustCompile(`(?s)<!-- assize:event ready .*?\[Plans and logs\]\([^)]*\)`)
+var stateNotification = regexp.MustCompile(`(?s)<!-- assize:event (?:state|ready) .*?\[Plans and logs\]\([^)]*\)`)
 
-// withoutGoodPlans removes the notifications of good plans from a conversation. They are never
+// withoutStates removes the notifications that repeat the sticky comment from a conversation. They are never
 // edited, so their old headlines would end a wait for the sticky comment's next verdict.
-func withoutGoodPlans(conversation string) string {
-	return goodPlans.ReplaceAllString(conversation, "")
+func withoutStates(conversation string) string {
+	return stateNotification.ReplaceAllString(conversation, "")
 }
 
 func (r fakeRepository) openIssues() (all string) {

@@ -52,7 +52,7 @@ func TestPullRequestSettingsOnGitea(t *testing.T) {
 	report("lint", "failure")
 	g.callApi("reviewer", "POST "+giteaRepository+"/pulls/1/reviews", object{"event": "REQUEST_CHANGES", "body": "Not yet"}, nil)
 	g.Review(1, "reader", "APPROVED")
-	j.expectText(j.conversation, "need 2 approvals and have 1", "checks failed: lint", "not finished: ci/*", "more approving reviews (0 of 1)", "no review that requests changes")
+	j.expectText(j.conversation, "need 2 approvals and have 1", "checks failed: lint", "not finished: ci/*", "no review that requests changes")
 
 	report("lint", "success")
 	report("ci/build/linux", "success")

@@ -5,6 +5,7 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -28,8 +29,8 @@ type fakeRepository interface {
 	countReplies(number int) int
 }
 
-// goodPlansMarker begins a notification of good plans, which is no reply to a command.
-const goodPlansMarker = "<!-- assize:event ready "
+// stateMarker begins a notification that repeats the sticky comment, which is no reply to an apply. Releases wrote "ready".
+var stateMarker = regexp.MustCompile(`<!-- assize:event (?:state|ready) `)
 
 type gitHubRepository struct{ *githubtest.Repository }
 
@@ -37,7 +38,7 @@ func (r gitHubRepository) fullName() string { return r.Name }
 
 func (r gitHubRepository) countReplies(number int) (count int) {
 	for _, comment := range r.Comments(number) {
-		if strings.HasSuffix(comment.Author, "[bot]") && !strings.HasPrefix(comment.Body, goodPlansMarker) {
+		if strings.HasSuffix(comment.Author, "[bot]") && !stateMarker.MatchString(comment.Body) {
 			count++
 		}
 	}
@@ -51,7 +52,7 @@ type gitLabProject struct{ *gitlabtest.Project }
 func (p gitLabProject) fullName() string { return p.PathWithNamespace }
 
 func (p gitLabProject) countReplies(number int) int {
-	return p.CountNotesBy(number, gitLabAccount) - strings.Count(p.Conversation(number), goodPlansMarker)
+	return p.CountNotesBy(number, gitLabAccount) - len(stateMarker.FindAllString(p.Conversation(number), -1))
 }
 
 // A pull drives one pull request. It never reads the text of a comment, which a release may reword.

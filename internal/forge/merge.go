@@ -18,6 +18,19 @@ type MergeStatus struct {
 	Unmet []string
 }
 
+// The entries of [MergeStatus.Unmet] for the reviews that Assize's own settings can require too.
+const (
+	ApprovalsRule       = "more approving reviews"
+	GitLabApprovalsRule = "the approvals of GitLab's own rules"
+	OwnersRule          = "a review by the code owners"
+)
+
+// AsksForApprovals reports whether an entry of [MergeStatus.Unmet] asks for more approvals, whoever gives them.
+func AsksForApprovals(rule string) bool {
+	withoutCount, _, _ := strings.Cut(rule, " (")
+	return withoutCount == ApprovalsRule || rule == GitLabApprovalsRule
+}
+
 // DescribeUnevaluated returns the entry of [MergeStatus.Unmet] for a rule that may or may not be met.
 func DescribeUnevaluated(rule, reason string) string {
 	return rule + ", which Assize cannot evaluate: " + reason

@@ -160,6 +160,7 @@ func (f Facts) findOverride(i int) (api.Override, []problem.Notice) {
 	}
 	r := composition.Result(v, digest)
 	why := "there is none"
+	summary := fmt.Sprintf("the %s %s needs an override", v.Engine.Noun(), v.Path) // without digests, for comments
 	for _, o := range f.Overrides {
 		unfit := bindingMismatch(o, f.Warrant, r)
 		if unfit == "" {
@@ -170,10 +171,12 @@ func (f Facts) findOverride(i int) (api.Override, []problem.Notice) {
 		}
 		if o.Policy == r.Policy {
 			why = "the existing one " + unfit
+			summary = fmt.Sprintf("the %s %s needs an override, because the earlier one no longer holds", v.Engine.Noun(), v.Path)
 		}
 	}
 	missing := newRefusal("override", fmt.Sprintf("the %s needs an override: %s", policyLabel(v), why), f.overrideHint(r))
 	missing.Code, missing.Subject = OverrideMissing, PolicyID(v)
+	missing.Summary = summary
 	return api.Override{}, []problem.Notice{missing}
 }
 

@@ -9,6 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // The labels that start a [FindingLine], besides those of [levelLabel]. Rollouts store them.
@@ -36,6 +37,9 @@ func (l FindingLine) IsNote() bool { return l.label == labelNote }
 
 // Blocks reports whether the line is a denial or an error.
 func (l FindingLine) Blocks() bool { return l.label == labelDeny || l.label == labelError }
+
+// IsOverridden reports whether the line is a denial that an override has lifted.
+func (l FindingLine) IsOverridden() bool { return l.label == labelOverridden }
 
 // FindingLines returns a line for each error, finding and note, the worst first.
 func FindingLines(verdicts []api.Verdict) (lines []FindingLine) {
@@ -170,4 +174,33 @@ func MarkOverridden(s *v1.RolloutStack, policies []string) {
 		s.Findings[i] = label + strings.TrimPrefix(text, layout.Label)
 		layout.Label = label
 	}
+}
+
+// ruleDigests matches the end of the name of an unnamed Rego rule, which identifies the rule's definitions.
+var ruleDigests = lazy.Regexp(`@[0-9a-f]+(\+[0-9a-f]+)*$`)
+
+// Shorten returns the line as a comment shows it: without the digest that stands in for a rule's name, and with the
+// resource's address only once.
+func (l FindingLine) Shorten() FindingLine {
+	if l.source == "" {
+		return l
+	}
+	if l.address != "" {
+		l.message = strings.TrimPrefix(strings.TrimPrefix(l.message, l.address+": "), l.address+" ")
+	}
+	l.rule = ruleDigests().ReplaceAllString(l.rule, "")
+	address := l.address
+	if strings.Contains(l.message, address) {
+		address = ""
+	}
+	l.Text = strings.TrimSpace(l.describeRule()+" "+address) + ": " + l.message
+	return l
+}
+
+// describeRule returns the line's label, rule and policy. It leaves out a rule's name that only repeats the label.
+func (l FindingLine) describeRule() string {
+	if isUnnamed(l.rule) {
+		return l.label + " " + l.source
+	}
+	return l.label + " " + l.rule + " " + l.source
 }

@@ -125,15 +125,15 @@ func ReviewNeeds(needs []api.Refusal) string {
 
 // Headline returns a rollout's verdict with the counts of its changes, as plain text.
 func Headline(r v1.Rollout) string {
-	if counts := headlineCounts(r); counts != "" {
+	if counts := HeadlineCounts(r); counts != "" {
 		return r.Verdict + " · " + counts
 	}
 	return r.Verdict
 }
 
-// headlineCounts counts the changes that are left, or those that were made once nothing is left. It
+// HeadlineCounts counts the changes that are left, or those that were made once nothing is left. It
 // returns "" while runs are in progress, because every new count would cost a write to the forge.
-func headlineCounts(r v1.Rollout) string {
+func HeadlineCounts(r v1.Rollout) string {
 	switch done, left := sumChanges(r); {
 	case r.Status == v1.RolloutPlanned || r.Status == v1.RolloutFailed:
 		return left.Describe(false)
@@ -141,84 +141,6 @@ func headlineCounts(r v1.Rollout) string {
 		return done.Describe(true)
 	}
 	return ""
-}
-
-// RolloutHeading returns a rollout's verdict, totals, next step and blockers in Markdown.
-func RolloutHeading(r v1.Rollout) string {
-	var c comment
-	fmt.Fprintf(&c, "### Assize: %s\n\n", Headline(r))
-	brief := IsBrief(r)
-	counted := headlineCounts(r) != ""
-	if !brief {
-		lines := RolloutTotals(r)
-		if counted { // drop the last line of totals, because the headline already shows its counts
-			lines = lines[:len(lines)-1]
-		}
-		for _, line := range lines {
-			fmt.Fprintf(&c, "**%s**\n\n", line)
-		}
-	}
-	c.WriteString(describeEnvironments(r.Stacks))
-	if len(r.ChangesRequestedBy) > 0 {
-		fmt.Fprintf(&c, "**Changes requested** by %s.\n\n", StackList(r.ChangesRequestedBy))
-	}
-	if text := DescribeRule(r.ApprovalRule); text != "" {
-		c.WriteString(text + "\n\n")
-	}
-	if r.NextStep != "" {
-		fmt.Fprintf(&c, "**Next:** %s\n\n", r.NextStep)
-	}
-	if brief && counted {
-		fmt.Fprintf(&c, "%s · ", Code(r.Stacks[0].Key))
-	} else if brief {
-		fmt.Fprintf(&c, "%s · ", describeOnlyStack(r.Stacks[0]))
-	}
-	fmt.Fprintf(&c, "Commit `%.8s`", r.Commit)
-	if r.MergedWith != "" {
-		fmt.Fprintf(&c, " merged with base `%.8s`", r.MergedWith)
-	}
-	if r.URL != "" {
-		fmt.Fprintf(&c, " · [Plans and logs](%s)", r.URL)
-	}
-	c.WriteString("\n")
-	c.writeSection("#### Operations", 5000, operationItems(r.Stacks))
-	c.writeSection("#### Blockers", 5000, refusalItems(r.Blockers))
-	c.writeRefusalLinks(r.Blockers)
-	return c.String()
-}
-
-// IsBrief reports whether a rollout is about one stack without a problem, which its heading describes in full.
-// Blockers do not count as problems, because most pull requests start by waiting for a review.
-func IsBrief(r v1.Rollout) bool {
-	if len(r.Stacks) != 1 || len(r.Dropped) > 0 || len(r.Diagnostics) > 0 {
-		return false
-	}
-	s := r.Stacks[0]
-	if s.Error != "" || s.Skip != nil || s.SkipReason != "" || len(s.Moves) > 0 {
-		return false
-	}
-	if s.Operation != nil { // a destroy or a targeted plan always gets the full report
-		return false
-	}
-	if s.Apply != nil && s.Status != api.StackApplied {
-		return false
-	}
-	ordinary := []api.StackStatus{v1.StackPending, v1.StackPlanning, api.StackPlanned, api.StackUnchanged, api.StackApplying, api.StackApplied}
-	return slices.Contains(ordinary, s.Status)
-}
-
-// describeOnlyStack returns a stack's key and totals in Markdown.
-func describeOnlyStack(s v1.RolloutStack) string {
-	switch {
-	case s.Status == api.StackUnchanged:
-		return Code(s.Key) + ": no changes"
-	case s.Summary == nil:
-		return Code(s.Key)
-	}
-	var totals page.Totals
-	totals.Add(s.Summary, s.OutputChanges)
-	changes := cmp.Or(totals.Describe(s.Status == api.StackApplied), "no resource changes")
-	return Code(s.Key) + ": **" + changes + "**"
 }
 
 // sumChanges adds up the changes that were made, and those that are left.

@@ -100,12 +100,11 @@ func GroupLines(lines []FindingLine) (groups []LineGroup) {
 	for i, line := range lines {
 		all = append(all, indexed{i, line})
 	}
-	headOf := func(l indexed) string { return l.label + " " + l.rule + " " + l.source }
 	keyOf := func(l indexed) [2]string {
 		if l.source == "" {
 			return [2]string{"", l.Text}
 		}
-		return [2]string{headOf(l), identifyRule(l.rule, l.address, l.message)}
+		return [2]string{l.describeRule(), identifyRule(l.rule, l.address, l.message)}
 	}
 
 	for _, members := range gather(all, keyOf) {
@@ -125,7 +124,7 @@ func GroupLines(lines []FindingLine) (groups []LineGroup) {
 			messages = append(messages, l.message)
 		}
 		rule.Message, rule.Details = splitMessages(addresses, messages)
-		g.Rows = append([]string{headOf(members[0]) + " " + rule.Summary()}, rule.DetailLines()...)
+		g.Rows = append([]string{members[0].describeRule() + " " + rule.Summary()}, rule.DetailLines()...)
 		groups = append(groups, g)
 	}
 	return groups
@@ -153,15 +152,17 @@ func gather[T any, K comparable](items []T, keyOf func(T) K) (groups [][]T) {
 }
 
 // identifyRule returns the key by which a rule's findings are grouped. Rego rules that are all named deny, violation or
-// warn are told apart by the start of their message. Only findings that earlier releases stored need this, because
-// their rule name lacks the digest of the rule's definition.
+// warn are told apart by the start of their message. That is needed only if the rule's name lacks the digest of its
+// definition, as in comments and in the findings that earlier releases stored.
 func identifyRule(rule, address, message string) string {
-	if !slices.Contains([]string{"deny", "violation", "warn"}, rule) {
+	if !isUnnamed(rule) {
 		return rule
 	}
 	topic, _, _ := strings.Cut(withoutAddress(address, message), ": ")
 	return rule + " " + topic
 }
+
+func isUnnamed(rule string) bool { return slices.Contains([]string{"deny", "violation", "warn"}, rule) }
 
 func withoutAddress(address, message string) string {
 	if address == "" {

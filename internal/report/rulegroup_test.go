@@ -40,7 +40,7 @@ func TestGroupLines(t *testing.T) {
 			[]string{"WARN CKV_1 (p.yaml) 3 findings: encrypt it|t.a: (a.tf:1)|t.b: (a.tf:2)|t.c: (b.tf:1)"}},
 		"nothing shared": {findingsOf("lint", "one", "two", "three"), []string{"WARN lint (p.yaml) 3 findings|t.a: one|t.b: two|t.c: three"}},
 		"unnamed Rego rules": {findingsOf("warn", "t.a has no owner", "t.b is public", "t.c has no owner", "t.d has no owner"),
-			[]string{"WARN warn (p.yaml) 3 findings: … has no owner|t.a|t.c|t.d", "WARN warn (p.yaml) t.b: t.b is public"}},
+			[]string{"WARN (p.yaml) 3 findings: … has no owner|t.a|t.c|t.d", "WARN warn (p.yaml) t.b: t.b is public"}},
 	} {
 		for form, s := range storeBothWays(api.Verdict{Path: "p.yaml", Enforcement: api.HardMandatory, Findings: tt.findings}) {
 			var got []string

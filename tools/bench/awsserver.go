@@ -185,7 +185,7 @@ func (b pullRequestBench) awaitComment(number int, head string, n int) error {
 	if len(r.Stacks) != n || slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Summary == nil || s.Summary.Create != 1 }) {
 		return fmt.Errorf("pull request %d does not create one resource in each of %d stacks: %.3000s", number, n, fmt.Sprint(b.Comments(number)))
 	}
-	complete := func(c githubtest.Comment) bool { return strings.Contains(c.Body, report.RolloutHeading(r)) }
+	complete := func(c githubtest.Comment) bool { return strings.Contains(c.Body, report.Opening(r)) }
 	for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(100 * time.Millisecond) {
 		if slices.ContainsFunc(b.Comments(number), complete) {
 			return nil

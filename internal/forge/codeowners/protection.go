@@ -9,7 +9,7 @@ import (
 )
 
 // Rule is the phrase for [forge.MergeStatus.Unmet] when a forge requires the review of code owners.
-const Rule = "a review by the code owners"
+const Rule = forge.OwnersRule
 
 // Fetch returns the CODEOWNERS that GitHub or Gitea enforces: unlike [Read], it accepts only that forge's
 // places and syntax. read returns [forge.ErrNotFound] for a missing file.

@@ -11,7 +11,7 @@ import (
 )
 
 func describeMissingApprovals(given, required int) string {
-	return fmt.Sprintf("more approving reviews (%d of %d)", given, required)
+	return fmt.Sprintf("%s (%d of %d)", forge.ApprovalsRule, given, required)
 }
 
 // ForeseeMerge implements [forge.AutoMerger]. Gitea exempts no account from a rule.

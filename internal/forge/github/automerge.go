@@ -13,7 +13,7 @@ import (
 
 // The entries of [forge.MergeStatus.Unmet] that [Client.ForeseeMerge] tells apart.
 const (
-	moreApprovals = "more approving reviews"
+	moreApprovals = forge.ApprovalsRule
 	upToDate      = "a branch that is up to date"
 	unnamedRule   = "a rule that GitHub does not name; see the pull request's merge box"
 )

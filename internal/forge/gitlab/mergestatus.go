@@ -21,7 +21,7 @@ var unmetRules = map[string]string{
 	"draft_status":             "a merge request that is not a draft",
 	"discussions_not_resolved": "resolved threads",
 	"need_rebase":              "a branch that is up to date",
-	"not_approved":             "the approvals of GitLab's own rules",
+	"not_approved":             forge.GitLabApprovalsRule,
 	"requested_changes":        "no review that requests changes",
 
 	"jira_association_missing":   "a reference to a Jira issue",

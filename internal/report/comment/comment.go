@@ -1,9 +1,8 @@
 // Package comment renders a grouped rollout within a size limit: as a pull request comment,
-// as a job summary and for a terminal (docs/reference/pull-requests.md#the-comment).
+// as a job summary and for a terminal (docs/reference/pull-request-comments.md).
 package comment
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,7 +15,6 @@ import (
 	"github.com/assize-iac/assize/internal/report/budget"
 	"github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // Size limits in bytes. GitHub accepts 65,536 characters in a comment and 1 MiB in a step's summary.
@@ -26,55 +24,59 @@ const (
 	JobSummaryMax  = 1_000_000
 )
 
-const (
-	foldedStacks = 20 // the table of stacks is folded if it has more rows than this
-	linkedStacks = 50 // the table of stacks links to the runs if it has at most this many rows
-)
-
 // PullRequest returns the sticky comment of a pull request.
 func PullRequest(r v1.Rollout) string { return PullRequestWithin(r, PullRequestMax) }
 
 // PullRequestWithin is [PullRequest] with a lower limit.
 func PullRequestWithin(r v1.Rollout, limit int) string {
-	brief := report.IsBrief(r)
-	grouped := group.Rollout(r)
-	listed, withText := r.Stacks, r.Stacks
-	if brief {
-		grouped.OmitTotals()
-		listed = nil
-		if r.Stacks[0].Review != nil { // without a Review, the stack is from an earlier release that stored only the plan's text
-			withText = nil
-		}
+	withText := r.Stacks
+	if len(r.Stacks) == 1 && r.Stacks[0].Review != nil { // without a Review, the stack is from an earlier release that stored only the plan's text
+		withText = nil
 	}
 
-	l := newLayout(grouped)
-	l.risks.Lines, l.notes.Lines, l.table.Lines = rolloutRisks(r), rolloutNotes(r), stackRows(listed)
+	l := newBlockLayout(r)
+	l.risks.Lines = rolloutRisks(r)
+	l.notes.Lines = rolloutNotes(r)
 	l.addPlans(withText)
-	heading := report.StickyMarker + "\n" + report.RolloutHeading(r) + report.PolicyChange(r.PolicyChange)
+	opening := report.StickyMarker + "\n" + report.Opening(r) + report.PolicyChange(r.PolicyChange)
 	return l.fitWithin(limit, func() string {
-		m := &markdown{layout: l, brief: brief, elsewhere: "[the rollout's page](" + r.URL + ")"}
-		if r.URL == "" {
-			m.elsewhere = "the job's log"
-		}
-		m.WriteString(heading)
+		m := &markdown{layout: l, elsewhere: linkRollout(r)}
+		m.WriteString(opening)
 		if l.isCut() {
 			m.WriteString(cutMarker)
 		}
-		if len(l.risks.Lines) > 0 {
-			m.writeParagraph("> [!CAUTION]\n> %s", strings.Join(l.risks.Visible(), "\n> "))
-			m.writeRemainder(l.risks, "warning")
-		}
-		m.stackTable()
-		for _, p := range l.Parts() {
-			m.writePart(p)
-		}
-		if len(l.notes.Lines) > 0 {
-			m.writeParagraph("#### Notes\n\n%s", strings.Join(l.notes.Visible(), "\n"))
-			m.writeRemainder(l.notes, "note")
+		m.writeRisks()
+		l.chooseForms()
+		m.writeStacks()
+		m.writeNotes()
+		if len(l.PolicyNotes.Sections) > 0 {
+			m.writeFold(l.PolicyNotes.Title, func() { m.writeSections(&l.PolicyNotes) })
 		}
 		m.toolPlans(withText)
+		m.writeParagraph("%s", report.CommitLine(r))
 		return m.String()
 	})
+}
+
+func linkRollout(r v1.Rollout) string {
+	if r.URL == "" {
+		return "the job's log"
+	}
+	return "[the rollout's page](" + r.URL + ")"
+}
+
+func (m *markdown) writeRisks() {
+	if len(m.risks.Lines) > 0 {
+		m.writeParagraph("> [!CAUTION]\n> %s", strings.Join(m.risks.Visible(), "\n> "))
+		m.writeRemainder(m.risks, "warning")
+	}
+}
+
+func (m *markdown) writeNotes() {
+	if len(m.notes.Lines) > 0 {
+		m.writeParagraph("#### Notes\n\n%s", strings.Join(m.notes.Visible(), "\n"))
+		m.writeRemainder(m.notes, "note")
+	}
 }
 
 // JobSummary returns the changes and messages of r's stacks in at most limit bytes of
@@ -133,49 +135,6 @@ func (m *markdown) toolPlans(stacks []v1.RolloutStack) {
 	default:
 		m.writeParagraph("For the tool's own plan text of %s, see the Plan log of each run on %s.", page.Plural(len(missing), "stack"), m.elsewhere)
 	}
-}
-
-func (m *markdown) stackTable() {
-	write := func() {
-		m.writeParagraph("| Wave | Stack | Status | Changes |\n|--:|---|---|---|\n%s", strings.Join(m.table.Visible(), "\n"))
-		m.writeRemainder(m.table, "stack")
-	}
-	switch n := len(m.table.Lines); {
-	case n > foldedStacks:
-		m.writeParagraph("#### Stacks")
-		m.writeFold("Status of "+page.Plural(n, "stack"), write)
-	case n > 0:
-		m.writeParagraph("#### Stacks")
-		write()
-	}
-}
-
-func stackRows(stacks []v1.RolloutStack) (rows []string) {
-	for _, s := range stacks {
-		status, changes := report.StackStatusName(s), s.SkipReason
-		if s.RunURL != "" && len(stacks) <= linkedStacks {
-			status = "[" + status + "](" + s.RunURL + ")"
-		}
-		if s.Summary != nil && s.SkipReason == "" {
-			changes = describeChanges(s)
-		}
-		// A pipe ends a table cell even inside a code span.
-		name := report.Code(strings.ReplaceAll(s.Key, "|", `\x7c`))
-		if s.EnvironmentOrder > 0 {
-			name += " in " + report.Code(s.Environment)
-		}
-		rows = append(rows, fmt.Sprintf("| %d | %s | %s | %s |", s.Wave+1, name, status, changes))
-	}
-	return rows
-}
-
-func describeChanges(s v1.RolloutStack) string {
-	var own page.Totals
-	own.Add(s.Summary, s.OutputChanges)
-	if s.Status == api.StackUnchanged {
-		return "no changes"
-	}
-	return cmp.Or(strings.Trim(statemove.Tally(s.Moves, s.Key)+", "+own.Describe(s.Status == api.StackApplied), ", "), "no resource changes")
 }
 
 func destroyAdvice(r v1.Rollout, s api.RemovedStack) string {

@@ -64,7 +64,7 @@ func TestSharedChangeReadsOnce(t *testing.T) {
 		addStack(&r, fmt.Sprint("team/", i), changes...)
 	}
 	body := comment.PullRequest(r)
-	inOrder(t, body, "| 1 | `team/199` |", "In each of 200 stacks", "`team/199`", "```diff\n! update 400 resources", tag[0], "aws_s3_bucket.b0 (in team/0)\naws_vpc.main\n",
+	inOrder(t, body, "In each of 200 stacks", "**`team/199`** · planned", "```diff\n! update 400 resources", tag[0], "aws_s3_bucket.b0 (in team/0)\naws_vpc.main\n",
 		"aws_s3_bucket.b199 (in team/199)", "**Also in** `team/17`", "size = 1 → 2")
 	var terminal strings.Builder
 	if err := comment.Terminal(&terminal, group.Rollout(r), comment.TerminalOptions{}); err != nil {
@@ -88,8 +88,8 @@ func TestSpaceGoesByPriority(t *testing.T) {
 	addStack(&r, "db", change{"db", "destroy", "a.database", nil}).Findings = []string{"WARN keep-data"}
 	addStack(&r, "broken").Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Summary: "Unknown variable"}}
 	body := comment.PullRequest(r)
-	inOrder(t, body, "- Error: Unknown variable", "- destroy a.database", "WARN keep-data", "element_200 ", " more lines", "port = 1 → 2",
-		"+ create a.new_0\n", "+ create a.new_599\n", " lines. See [the run](https://assize.test/runs/0)", "For the tool's own plan text of 3 stacks")
+	inOrder(t, body, "- Error: Unknown variable", "WARN keep-data", "- destroy a.database", "port = 1 → 2", "+ create a.new_0\n", "element_200 ", " more lines",
+		"+ create a.new_599\n", " lines. See [the run](https://assize.test/runs/0)", "For the tool's own plan text of 3 stacks")
 	if len(body) > comment.PullRequestMax || len(body) < comment.PullRequestMax*97/100 {
 		t.Errorf("the comment has %d of %d bytes", len(body), comment.PullRequestMax)
 	}
@@ -109,11 +109,8 @@ func TestMessagesAndResults(t *testing.T) {
 	s.Status, s.Findings, s.FindingsOmitted = api.StackApplied, []string{"WARN x"}, 7
 	s.Apply = &api.ApplyResult{Done: api.AddressList{Count: 1}, Outputs: []api.OutputResult{{Name: "url", Value: `"x"`}}, OutputsOmitted: 2}
 	body := comment.PullRequest(r)
-	inOrder(t, body, "#### Errors", "**In each of 2 stacks:** `a`, `b`", "Quota exceeded", "the apply failed; plan again", "3 done, 1 failed, 1 never started", "failed: a.bad", "never started: a.later",
-		"done: a.done", "2 more done", "+ Applied", `output.url = "x"`, "2 more outputs", "Not shown: 7 findings", "! Warning: Deprecated", "Not shown: 6 warnings in 2 stacks")
-	if strings.Count(body, "Quota exceeded") != 1 {
-		t.Errorf("want the error once:\n%s", body)
-	}
+	inOrder(t, body, "`a`", "Quota exceeded", "the apply failed; plan again", "3 done, 1 failed, 1 never started", "failed: a.bad", "never started: a.later",
+		"done: a.done", "2 more done", "! Warning: Deprecated", "Not shown: 3 warnings", "`b`", "Quota exceeded", "`c`", "+ Applied", `output.url = "x"`, "2 more outputs", "Not shown: 7 findings")
 }
 
 // releasedRollout has no diffs, like the rollouts that earlier releases stored.
@@ -129,10 +126,10 @@ func releasedRollout(stacks int, text string) v1.Rollout {
 }
 
 func TestReleasedRollout(t *testing.T) {
-	inOrder(t, comment.PullRequest(releasedRollout(1, "x")), "- destroy x", "Not shown: 2 destructive changes", "Differences from the preview", "! x", "Plan text of 1 stack")
+	inOrder(t, comment.PullRequest(releasedRollout(1, "x")), "- destroy x", "Differences from the preview", "! x", "Not shown: 2 destructive changes", "Plan text of 1 stack")
 	for _, text := range []string{"stacks/production/network", strings.Repeat("𝒳", 300)} {
 		body := comment.PullRequest(releasedRollout(500, text))
-		inOrder(t, body, "Assize: Ready", "Next:", "| 1 |", "Destroys and replacements", "- destroy", "Not shown")
+		inOrder(t, body, "Assize: Ready", "Next:", " · planned", "- destroy", "Not shown")
 		if len(body) > comment.PullRequestMax {
 			t.Errorf("%d bytes", len(body))
 		}
@@ -142,8 +139,7 @@ func TestReleasedRollout(t *testing.T) {
 func TestTextStaysInert(t *testing.T) {
 	body := comment.PullRequest(releasedRollout(1, "a` @all |\r@all\n```\n</details> @all\n::error::##[b"))
 	outside := regexp.MustCompile("(?m)````.*?````").ReplaceAllString(stripCodeBlocks(t, body), "")
-	if strings.Contains(outside, "@all") || strings.Contains(body, "\r") || strings.Contains(body, "##[") || regexp.MustCompile(`(?m)^\s*::`).MatchString(body) ||
-		!regexp.MustCompile(`(?m)^\| 1 (\|[^|\n]*){3}\|$`).MatchString(body) {
+	if strings.Contains(outside, "@all") || strings.Contains(body, "\r") || strings.Contains(body, "##[") || regexp.MustCompile(`(?m)^\s*::`).MatchString(body) {
 		t.Error(body)
 	}
 }

@@ -20,8 +20,12 @@ type layout struct {
 	*group.Report
 	parts map[*group.Part][]*section
 
-	risks, notes, table *budget.List
-	plans               []*budget.List // the tool's own text, by stack
+	risks, notes *budget.List
+	plans        []*budget.List // the tool's own text, by stack
+
+	// Only a pull request's comment, which goes stack by stack, has the following fields.
+	blocks []*block
+	others *budget.List // the status lines of the stacks that are in no block
 }
 
 type section struct {
@@ -36,10 +40,16 @@ type entry struct {
 	head      *budget.List // the headings of a change, or the first line of a message
 	addresses *budget.List // the addresses of a change; empty if head names them
 	rows      *budget.List
+
+	// The following fields are set only for the entries of a [block].
+	title   string   // of the entry's part, unless the entry's first line says what it is
+	urgent  bool     // the entry is never folded
+	summary []string // the rows that stay in sight when the others are folded
+	form    form
 }
 
 func newLayout(g *group.Report) *layout {
-	l := &layout{Report: g, parts: map[*group.Part][]*section{}, risks: &budget.List{Overhead: 20}, notes: &budget.List{}, table: &budget.List{}}
+	l := &layout{Report: g, parts: map[*group.Part][]*section{}, risks: &budget.List{Overhead: 20}, notes: &budget.List{}, others: &budget.List{}}
 	for _, p := range g.Parts() {
 		for _, s := range p.Sections {
 			l.parts[p] = append(l.parts[p], newSection(s))
@@ -86,6 +96,10 @@ func newEntry(from group.Entry, heading *budget.List) *entry {
 
 func fitsInline(names []string) bool {
 	return len(names) <= 1 || len(names) <= inlineCount && len(strings.Join(names, " ")) <= inlineBytes
+}
+
+func (s *section) listShown() []*entry {
+	return slices.DeleteFunc(slices.Clone(s.entries), func(e *entry) bool { return e.head.Shown == 0 })
 }
 
 // countOmitted counts the section's entries and lines that are not shown.
@@ -138,35 +152,35 @@ func (l *layout) collectTopic(match func(*entry) bool, parts ...*group.Part) (t 
 	return t
 }
 
-// spendingOrder returns the order in which space is spent (docs/reference/pull-requests.md#size-limit).
+// spendingOrder returns the order in which space is spent (docs/reference/pull-request-comments.md#size-limit).
 func (l *layout) spendingOrder() []budget.Step {
-	const short, long = 2 << 10, 8 << 10
+	const small, long = 2 << 10, 8 << 10
 	creation := func(e *entry) bool { return group.RankOf(e.Kinds) == group.Creation }
 	failed := func(e *entry) bool { return strings.HasPrefix(e.Rows[0], "-") }
 	errors, partial := l.collectTopic(nil, &l.Errors), l.collectTopic(failed, &l.Results)
 	destroys, since := l.collectTopic(nil, &l.Moves, &l.Destroys), l.collectTopic(nil, &l.Differences, &l.SinceApproval)
 	findings, warnings := l.collectTopic(nil, &l.Checks, &l.Findings), l.collectTopic(nil, &l.Warnings, &l.PolicyNotes)
 	updates, creations := l.collectTopic(func(e *entry) bool { return !creation(e) }, &l.Changes, &l.Drift), l.collectTopic(creation, &l.Changes)
-	results, notes, table := l.collectTopic(nil, &l.Results), []*budget.List{l.risks, l.notes}, []*budget.List{l.table}
+	results, notes, statuses := l.collectTopic(nil, &l.Results), []*budget.List{l.risks, l.notes}, l.listStatusLines()
 	extras := l.collectTopic(nil, &l.Cost, &l.Hooks)
 	return []budget.Step{
 		// Each urgent topic gets a share of the comment's bytes before any topic may take the remaining space.
 		{Lists: errors.allLists(), Percent: 35, Each: long},
-		{Lists: partial.allLists(), Percent: 10, Each: short},
+		{Lists: partial.allLists(), Percent: 10, Each: small},
 		{Lists: destroys.heads, Percent: 25},
-		{Lists: since.allLists(), Percent: 10, Each: short},
-		{Lists: findings.allLists(), Percent: 10, Each: short},
+		{Lists: since.allLists(), Percent: 10, Each: small},
+		{Lists: findings.allLists(), Percent: 10, Each: small},
 		{Lists: notes, Percent: 4},
-		{Lists: table, Percent: 4},
+		{Lists: statuses, Percent: 4},
 		{Lists: errors.allLists(), Each: long},
 		{Lists: slices.Concat(destroys.heads, destroys.names)},
 		{Lists: slices.Concat(since.allLists(), findings.allLists(), partial.allLists()), Each: long},
 		{Lists: destroys.rows, Percent: 25, Each: long},
-		{Lists: results.allLists(), Percent: 10, Each: short},
+		{Lists: results.allLists(), Percent: 10, Each: small},
 		{Lists: extras.allLists(), Percent: 10, Each: long},
 		{Lists: updates.heads, Percent: 40},
 		{Lists: updates.rows, Percent: 40, Each: long},
-		{Lists: warnings.allLists(), Percent: 4, Each: short},
+		{Lists: warnings.allLists(), Percent: 4, Each: small},
 		// The names of all changed resources and stacks get space before long diffs and the attributes of new resources
 		// do.
 		{Lists: slices.Concat(updates.heads, updates.names)},
@@ -174,11 +188,11 @@ func (l *layout) spendingOrder() []budget.Step {
 		{Lists: destroys.rows, Each: long},
 		{Lists: updates.rows, Each: long},
 		{Lists: slices.Concat(notes, results.allLists(), warnings.allLists()), Each: long},
-		{Lists: creations.rows, Percent: 25, Each: short},
+		{Lists: creations.rows, Percent: 25, Each: small},
 		{Lists: errors.allLists()},
 		{Lists: slices.Concat(destroys.rows, since.allLists(), findings.allLists())},
 		{Lists: updates.rows},
-		{Lists: slices.Concat(notes, table, results.allLists(), warnings.allLists(), extras.allLists())},
+		{Lists: slices.Concat(notes, statuses, results.allLists(), warnings.allLists(), extras.allLists())},
 		{Lists: creations.rows},
 		{Lists: l.plans},
 	}

@@ -20,7 +20,8 @@ type markdown struct {
 	strings.Builder
 	*layout
 	elsewhere string // Markdown that says where to find the complete report
-	brief     bool   // the heading names the only stack
+
+	withoutFolds bool // leave out the folds with the whole diffs
 }
 
 func (m *markdown) writeParagraph(format string, args ...any) {
@@ -61,9 +62,7 @@ func (m *markdown) writePart(p *group.Part) {
 	if len(p.Sections) == 0 {
 		return
 	}
-	if m.needsTitle(p) {
-		m.writeParagraph("#### %s", p.Title)
-	}
+	m.writeParagraph("#### %s", p.Title)
 	m.writeSections(p)
 }
 
@@ -78,21 +77,9 @@ func (m *markdown) writeSections(p *group.Part) {
 	}
 }
 
-// needsTitle reports whether a part of the comment needs a title. The changes of a rollout with one stack need none,
-// unless they would otherwise read as part of an earlier section.
-func (m *markdown) needsTitle(p *group.Part) bool {
-	return !m.brief || p != &m.Changes || strings.Contains(m.String(), "\n#### ")
-}
-
 func (m *markdown) writeSection(p *group.Part, s *section) {
-	elsewhere := m.elsewhere
-	if len(s.Stacks) == 1 && s.Stacks[0].RunURL != "" {
-		elsewhere = "[the run](" + s.Stacks[0].RunURL + ")"
-	}
-	if !m.brief {
-		m.sectionHeading(s)
-	}
-	shown := slices.DeleteFunc(slices.Clone(s.entries), func(e *entry) bool { return e.head.Shown == 0 })
+	m.sectionHeading(s)
+	shown := s.listShown()
 	if m.IsProse(p) {
 		m.WriteString("\n")
 		for _, e := range shown {
@@ -100,6 +87,15 @@ func (m *markdown) writeSection(p *group.Part, s *section) {
 		}
 	} else {
 		m.writeEntries(shown)
+	}
+	m.writeOmissions(p, s)
+}
+
+// writeOmissions counts what a section leaves out.
+func (m *markdown) writeOmissions(p *group.Part, s *section) {
+	elsewhere := m.elsewhere
+	if len(s.Stacks) == 1 && s.Stacks[0].RunURL != "" {
+		elsewhere = "[the run](" + s.Stacks[0].RunURL + ")"
 	}
 	entries, lines := s.countOmitted()
 	if omitted := describeOmission(p.Noun, entries, lines); omitted != "" {
@@ -173,22 +169,34 @@ func (m *markdown) writeEntries(all []*entry) {
 		}
 	}
 	if lines < foldedLines {
-		m.writeBlocks(all)
+		m.writeDiffs(all, wholeForm)
 		return
 	}
-	m.writeBlocks(slices.DeleteFunc(all, isCreation))
-	m.writeFold(page.Plural(len(creations), "new resource"), func() { m.writeBlocks(creations) })
+	m.writeDiffs(slices.DeleteFunc(all, isCreation), wholeForm)
+	m.writeFold(page.Plural(len(creations), "new resource"), func() { m.writeDiffs(creations, wholeForm) })
 }
 
-// writeBlocks writes entries as one code block, interrupted by the collapsed sections that hold long address lists.
-func (m *markdown) writeBlocks(entries []*entry) {
+// writeDiffs writes entries as one code block, interrupted by the collapsed sections that hold long address lists.
+// formOf says how much of each entry to write. The lines in last end the block.
+func (m *markdown) writeDiffs(entries []*entry, formOf func(*entry) form, last ...string) {
 	var lines []string
-	for i, e := range entries {
-		if len(lines) > 0 && entries[i-1].rows.Shown > 0 {
+	title := ""
+	hadRows := false
+	for _, e := range entries {
+		own := e.visibleLines()
+		if formOf(e) == short {
+			own = e.shortLines()
+		}
+		if hadRows && len(lines) > 0 {
 			lines = append(lines, "")
 		}
-		lines = append(lines, e.visibleLines()...)
-		if len(e.addresses.Lines) == 0 {
+		if e.title != title {
+			title = e.title
+			lines = append(lines, "@@ "+title+" @@")
+		}
+		lines = append(lines, own...)
+		hadRows = len(own) > e.head.Shown
+		if len(e.addresses.Lines) == 0 || formOf(e) == short {
 			continue
 		}
 		m.writeDiff(lines)
@@ -198,5 +206,5 @@ func (m *markdown) writeBlocks(entries []*entry) {
 			m.writeRemainder(e.addresses, "resource name")
 		})
 	}
-	m.writeDiff(lines)
+	m.writeDiff(append(lines, last...))
 }

@@ -1,6 +1,6 @@
 // Package group merges the identical changes and messages of a rollout's stacks, for the
 // pull request comment, job summaries, the rollout page and the terminal
-// (docs/reference/pull-requests.md#grouping).
+// (docs/reference/pull-request-comments.md#grouping).
 package group
 
 import (
@@ -117,6 +117,13 @@ type collected struct {
 
 // Rollout groups the changes and messages of a rollout's stacks.
 func Rollout(r v1.Rollout) *Report {
+	g, stacks := collect(r)
+	g.arrange(stacks)
+	return g
+}
+
+// collect gathers the entries of a rollout. It also returns the stacks that the entries refer to by index.
+func collect(r v1.Rollout) (*Report, []v1.RolloutStack) {
 	g := &Report{
 		Errors:        Part{Title: "Errors", Noun: "diagnostic"},
 		Results:       Part{Title: "Apply results", Noun: "result"},
@@ -153,14 +160,16 @@ func Rollout(r v1.Rollout) *Report {
 		g.SinceApproval.addMessage(len(stacks), []string{"- No longer in the rollout: the approved changes will not be applied."})
 		stacks = append(stacks, v1.RolloutStack{Key: key})
 	}
-	stacks = g.addScanErrors(stacks, r)
-	for _, p := range g.Parts() {
+	return g, g.addScanErrors(stacks, r)
+}
+
+func (r *Report) arrange(stacks []v1.RolloutStack) {
+	for _, p := range r.Parts() {
 		p.arrangeSections(stacks)
 	}
-	for i := range g.Findings.Sections {
-		g.Findings.Sections[i].mergeFindings()
+	for i := range r.Findings.Sections {
+		r.Findings.Sections[i].mergeFindings()
 	}
-	return g
 }
 
 // Shared reports whether two stacks have a change in common.

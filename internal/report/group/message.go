@@ -76,20 +76,6 @@ func (s *Section) mergeFindings() {
 	s.Entries = merged
 }
 
-// OmitTotals removes the total cost and the count of applied resources, which a report on one successful stack would
-// otherwise show twice.
-func (r *Report) OmitTotals() {
-	r.Cost.Title = costTitle(nil)
-	if len(r.Results.Sections) == 0 {
-		return
-	}
-	result := &r.Results.Sections[0].Entries[0]
-	result.Rows = result.Rows[1:] // the remaining rows are the changed outputs
-	if len(result.Rows) == 0 {
-		r.Results.Sections = nil
-	}
-}
-
 func costTitle(total *api.Cost) string {
 	if total == nil {
 		return "Monthly cost"

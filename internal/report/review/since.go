@@ -17,9 +17,14 @@ const Applied = "already applied"
 
 var factNames = map[string]string{"previous_addr": "moved from", "importing": "imported from", "replace_paths": "replacement forced by"}
 
-// Since describes how a plan differs from an approved one, as added, dropped and changed items.
+// Since describes how a plan differs from an approved one, as added, dropped and changed items. What a refresh has
+// found is no planned change, so it counts only in a plan that does nothing else.
 func Since(approved, current *plan.Plan, o Options) []Item {
-	return Compare(compare.Plans(approved.WithoutReadOnly(), current.WithoutReadOnly()), "approved", "now", o)
+	items := Compare(compare.Plans(approved.WithoutReadOnly(), current.WithoutReadOnly()), "approved", "now", o)
+	if current.Flags.RefreshOnly {
+		return items
+	}
+	return slices.DeleteFunc(items, func(it Item) bool { return slices.Contains(it.Kinds, "drift") })
 }
 
 // Compare describes the differences between two plans as items. Their notes refer to the plans by the names first and

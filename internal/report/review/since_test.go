@@ -40,6 +40,22 @@ func TestComparisonNamesWhatChanged(t *testing.T) {
 	}
 }
 
+func TestRefreshIsNoApprovedUpdate(t *testing.T) {
+	const refreshed = `"resource_changes":[],"resource_drift":[{"address":"a.b","mode":"managed","change":{"actions":["update"],"before":{"v":null},"after":{"v":[]}}}]`
+	const none = `"resource_changes":[]`
+	for _, plans := range [][2]string{{refreshed, none}, {none, refreshed}} {
+		if items := Since(mustDecode(t, plans[0]), mustDecode(t, plans[1]), Options{}); len(items) > 0 {
+			t.Errorf("got %+v", items)
+		}
+	}
+
+	onlyRefreshes := mustDecode(t, refreshed)
+	onlyRefreshes.Flags.RefreshOnly = true
+	if items := Since(mustDecode(t, none), onlyRefreshes, Options{}); len(items) != 1 {
+		t.Errorf("a refresh-only plan has the differences %+v", items)
+	}
+}
+
 func TestAlreadyAppliedNeedsEvidence(t *testing.T) {
 	resource := func(change string) string {
 		return `"resource_changes":[{"address":"a.b","mode":"managed","change":{` + change + `}}]`

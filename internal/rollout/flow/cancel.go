@@ -55,6 +55,7 @@ func (st *State) DecideCancel(c Command, applies []Command, users People) (left 
 	}
 	if stopped.nextPlans || len(stopped.plans) > 0 {
 		st.Requests.cancelPlans(st.PullRequest.Head, c.login)
+		st.Published.setAsked(false)
 	}
 	if stopped.request || stopped.autoMerge {
 		st.Gate.cancelAll()

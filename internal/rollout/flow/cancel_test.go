@@ -100,6 +100,6 @@ func TestCancelledPlanIsNotShownAsFailed(t *testing.T) {
 	_, _ = st.DecideCancel(cancelBy("ann"), nil, staff{})
 	expectText(t, "a plan that has not started", st.Published.Replies, "stopped for `db`.")
 	expectEqual(t, "the stack's check", st.ListChecks()[2].Title, "Cancelled")
-	expectText(t, "the table", []string{st.RenderComment()}, "| cancelled")
+	expectText(t, "the status line", []string{st.RenderComment()}, "· cancelled")
 	expectText(t, "the error", []string{st.RenderComment()}, "cancelled by ann")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // ListChecks returns the checks that the forge should show on the rollout's head commit, or
@@ -35,8 +36,13 @@ func (st *State) ListChecks() []forge.Check {
 	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.Published.stackChecks(st.Rollout))
 }
 
+// checkTitle returns the rollout's headline. While plans run it names their stacks, because there may be no comment yet.
 func checkTitle(r *hosted.Rollout) string {
-	return page.Clip(report.Headline(r.Document()), checkTitleMax)
+	title := report.Headline(r.Document())
+	if r.Status == v1.RolloutPlanning && r.Kind == v1.RolloutPullRequest {
+		title += " · " + page.Visible(stack.Abbreviate(r.Keys(), 10))
+	}
+	return page.Clip(title, checkTitleMax)
 }
 
 // checkSummary returns the comment's heading without the stacks, which the check's title counts.

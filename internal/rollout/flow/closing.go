@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
@@ -19,7 +20,51 @@ import (
 
 // This file writes the closing comment, which is the notification with which each apply ends.
 
-const closingStacksMax = 20 // the most stacks that get a line of their own
+const (
+	closingStacksMax   = 20 // the most stacks that get a line of their own
+	closingRefusalsMax = 10
+)
+
+type closingComment struct {
+	event    string
+	headline string
+	symbol   string
+	items    []string // a Markdown list item for each stack
+	next     string
+	refusals []problem.Notice
+	origin   string // names the requester, if there is one
+}
+
+// render returns the comment. It quotes the errors and the destroys of all stacks, because an apply can make new plans.
+func (n closingComment) render(r *hosted.Rollout) string {
+	doc := forgeDocument(r)
+	problems := v1.Rollout{URL: r.URL}
+	destroys := v1.Rollout{URL: r.URL, Diffs: r.Diffs}
+	for i, m := range r.Members {
+		if hasProblem(m) || m.FailedInApply() || m.Is(v1.StackUncertain) {
+			problems.Stacks = append(problems.Stacks, m.RolloutStack)
+		} else if m.HasPlan() && !m.IsSkipped() && len(listDestroys(m)) > 0 {
+			destroys.Stacks = append(destroys.Stacks, doc.Stacks[i])
+		}
+	}
+	refusals, _ := rollout.Limit(n.refusals, closingRefusalsMax)
+
+	paragraphs := []string{
+		beginNotification(n.event, n.symbol, n.headline),
+		strings.Join(n.items, "\n"),
+		"**Next:** " + n.next,
+		report.GateRefusals(problem.Refusals(refusals)),
+		strings.TrimSpace(comment.Problems(problems)),
+		strings.TrimSpace(comment.Summary(destroys)),
+		fmt.Sprintf("Commit `%.8s`%s · [Plans and logs](%s)", r.Commit, n.origin, r.URL),
+	}
+	return strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n")
+}
+
+// hasProblem reports whether a stack's own run has failed or was denied.
+func hasProblem(m *hosted.Member) bool {
+	return m.NeedsOverride() || (m.Is(api.StackFailed, api.StackRefused, v1.StackUncertain) && !m.IsSkipped())
+}
 
 // describeApply returns what the closing comment needs to know about the rollout's apply in progress.
 func (st *State) describeApply() hosted.OpenApply {
@@ -76,36 +121,48 @@ func (st *State) closeApply() {
 	}
 	st.Settle()
 	n := st.describeClosing(a)
-	r.CloseApply(n.failed)
+	r.CloseApply()
+	st.Published.observeNotified(st.findClosingGist())
 
 	text := n.render(r)
 	if st.Kind != v1.RolloutPush {
 		st.queueReply(text)
-		st.Published.observeResult(len(n.failed) > 0 || (!r.Busy() && r.HasFailure()))
 	}
 	for _, number := range a.PullRequests {
 		st.Push.queueReplies(number, []string{text})
 	}
 }
 
-func (st *State) describeClosing(a *hosted.OpenApply) notification {
+// findClosingGist returns what a closing comment tells its reader. It does not give the cause of a remaining wait.
+func (st *State) findClosingGist() gist {
+	if st.Rollout.Busy() {
+		return gist{Status: unsettled}
+	}
+	return findGist(st.Rollout)
+}
+
+func (st *State) describeClosing(a *hosted.OpenApply) closingComment {
 	r := st.Rollout
-	n := notification{event: "apply " + a.ID, origin: " · Requested on the server"}
+	n := closingComment{event: "apply " + a.ID, origin: " · Requested on the server"}
 	if a.Login != "" {
 		n.origin = " · Requested by " + report.Code(a.Login)
 	} else if a.Rule != "" {
 		n.origin = " · Started by the rule " + report.Code(a.Rule)
 	}
 
-	var failures, successes, left []string
+	var failed hosted.Members
+	var failures, successes, left, unselected []string
 	unapplied := r.Unapplied()
 	for _, m := range r.Members {
 		switch {
 		case !slices.Contains(a.Selected, m.Key):
+			if !m.IsSkipped() && (slices.Contains(unapplied, m.Key) || !m.Is(api.StackApplied, api.StackUnchanged)) {
+				unselected = append(unselected, m.Key)
+			}
 		// Count the stack as failed even if it is now skipped, because a user may have skipped it right after the
 		// failure.
 		case hasProblem(m), m.FailedInApply(), m.Is(v1.StackUncertain):
-			n.failed = append(n.failed, m)
+			failed = append(failed, m)
 			failures = append(failures, describeStack(m, describeFailure(m, a.HasApplied(m))))
 		case slices.Contains(unapplied, m.Key) || !m.Is(api.StackApplied, api.StackUnchanged):
 			if a.HasApplied(m) {
@@ -128,41 +185,33 @@ func (st *State) describeClosing(a *hosted.OpenApply) notification {
 	} else if len(n.items) == 0 {
 		n.items = []string{"No stack had changes left."}
 	}
+	if len(unselected) > 0 {
+		n.items = append(n.items, "- Not part of this apply: "+report.StackList(unselected))
+	}
 
 	isSelected := func(key string) bool { return slices.Contains(a.Selected, key) }
-	n.headline = nameOutcome(n.failed, len(left) > 0 || slices.ContainsFunc(unapplied, isSelected))
-	if len(n.failed)+len(left) > 0 {
+	n.symbol, n.headline = nameOutcome(failed, len(left) > 0 || slices.ContainsFunc(unapplied, isSelected))
+	if len(failed)+len(left) > 0 {
 		n.origin += st.mentionRuleContacts(a.Rule)
 	}
 	n.next = st.adviseAfterApply()
-	n.refusals = withoutFailures(listRemainingRefusals(r, a), n.failed)
+	n.refusals = withoutFailedRuns(withoutRepeats(slices.Concat(a.Stops, r.Blockers)))
 	return n
 }
 
-// nameOutcome returns the headline of a closing comment, after the worst thing that has happened.
-func nameOutcome(failed hosted.Members, unfinished bool) string {
+// nameOutcome returns the symbol and the headline of a closing comment, after the worst thing that has happened.
+func nameOutcome(failed hosted.Members, unfinished bool) (symbol, headline string) {
 	switch {
 	case len(failed.Keys(v1.StackUncertain)) > 0:
-		return "Apply interrupted"
+		return report.SymbolFailed, "Apply interrupted"
 	case slices.ContainsFunc(failed, func(m *hosted.Member) bool { return m.Is(api.StackFailed) && !m.Canceled }):
-		return "Apply failed"
+		return report.SymbolFailed, "Apply failed"
 	case len(failed.Keys(api.StackFailed)) > 0:
-		return "Apply cancelled"
+		return report.SymbolFailed, "Apply cancelled"
 	case unfinished || len(failed) > 0:
-		return "Apply stopped"
+		return report.SymbolBlocked, "Apply stopped"
 	}
-	return "Apply succeeded"
-}
-
-// listRemainingRefusals returns why an apply was stopped, and what else blocks the next step.
-func listRemainingRefusals(r *hosted.Rollout, a *hosted.OpenApply) []problem.Notice {
-	all := slices.Clone(a.Stops)
-	for _, n := range r.Blockers {
-		if !slices.Contains(problem.Refusals(all), n.Refusal()) {
-			all = append(all, n)
-		}
-	}
-	return all
+	return report.SymbolDone, "Apply succeeded"
 }
 
 // adviseAfterApply returns the next step for the reader of a closing comment.

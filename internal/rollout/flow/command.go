@@ -119,8 +119,14 @@ func (st *State) ConfirmUnlock(u *Unlock) {
 	}
 }
 
-// requestReplan makes this pass start a new rollout, because a maintainer has asked for new plans.
+// requestReplan makes this pass start a new rollout, because a maintainer has asked for new plans. Their result is the answer.
 func (st *State) requestReplan() {
+	st.Published.setAsked(true)
+	st.replan()
+}
+
+// replan is [State.requestReplan] for a request that is no comment, and so needs no answer.
+func (st *State) replan() {
 	st.Requests.noteReplan(st.PullRequest.Head)
 	outdate(st.Rollout, requested)
 }

@@ -15,18 +15,18 @@ const (
 	commandsPerMinute = 10
 	commandAgeMax     = 24 * time.Hour
 	deniedRepliesMax  = 10 // the most replies about missing write access on one pull request
-	editRepliesMax    = 10 // the most replies about edited comments on one pull request, and likewise about commands in reviews
+	editRepliesMax    = 10 // the most replies about edited comments on one pull request, and likewise about commands in reviews and for Atlantis
 	requestedMax      = 100
 )
 
 // Inbox is the part of a [Record] that remembers which comments and reviews have been read or answered, so that none is answered twice.
 type Inbox struct {
-	LastComment      int64       `json:"last_comment,omitempty"` // the ID of the newest comment that has been read
-	Edited           []int64     `json:"edited,omitempty"`       // the IDs of the edited comments that have got the reply that edits are ignored
-	Reviewed         []int64     `json:"reviewed,omitempty"`     // the IDs of the reviews that have got the reply that commands in reviews are ignored
-	Recent           []time.Time `json:"recent,omitempty"`       // the times of recent commands, for the rate limit
-	Denied           []string    `json:"denied,omitempty"`       // one login for each reply that has told a commenter that they lack write access
-	AtlantisAnswered bool        `json:"atlantis_answered,omitempty"`
+	LastComment     int64       `json:"last_comment,omitempty"`     // the ID of the newest comment that has been read
+	Edited          []int64     `json:"edited,omitempty"`           // the IDs of the edited comments that have got the reply that edits are ignored
+	Reviewed        []int64     `json:"reviewed,omitempty"`         // the IDs of the reviews that have got the reply that commands in reviews are ignored
+	Recent          []time.Time `json:"recent,omitempty"`           // the times of recent commands, for the rate limit
+	Denied          []string    `json:"denied,omitempty"`           // one login for each reply that has told a commenter that they lack write access
+	AtlantisReplies int         `json:"atlantis_replies,omitempty"` // the number of replies to commands for Atlantis
 }
 
 // markRead notes that a comment has been read, and reports whether the comment is new.
@@ -153,15 +153,15 @@ func (in *Inbox) replyToReview(out outbox, review forge.Review) {
 }
 
 // replyToAtlantis answers a comment such as "atlantis plan" with the matching Assize command.
-// It does so only once for each pull request, because Atlantis may still be running too.
+// It stays silent during a trial, in which Atlantis itself answers.
 func (in *Inbox) replyToAtlantis(out outbox, repository forge.Repository, body string) {
 	words := strings.Fields(strings.ToLower(body))
 	verbs := []string{"plan", "apply", "cancel", "unlock", "import", "state", "help"}
 	isCommand := len(words) >= 2 && words[0] == "atlantis" && slices.Contains(verbs, words[1])
-	if !isCommand || repository.PlanOnly || in.AtlantisAnswered {
+	if !isCommand || repository.PlanOnly || in.AtlantisReplies >= editRepliesMax {
 		return
 	}
-	in.AtlantisAnswered = true
+	in.AtlantisReplies++
 	out.queueReply("**Command ignored:** it is addressed to Atlantis. To address Assize, start the comment with " + report.Code("assize "+words[1]) + ".")
 }
 

@@ -2,8 +2,10 @@ package flow
 
 import (
 	"slices"
+	"time"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
@@ -22,19 +24,36 @@ func (st *State) plansHead() bool {
 	return r != nil && !r.Retired() && r.Head == st.PullRequest.Head
 }
 
-// addFirstPlans extends the approvals that were given before any plan was ready to the rollout's first plans.
-// A stack that is planned only because of a comment or an earlier apply is left out, because the commit's diff does not lead the reviewers to expect its plan.
-func (st *State) addFirstPlans() {
-	if !st.plansHead() {
-		return
-	}
-	var affected []string
-	for _, m := range st.Rollout.Members {
+// listAffected returns the stacks that a reviewer of the commit expects to be planned. A stack that is planned only
+// because of a comment or an earlier apply is not among them.
+func listAffected(r *hosted.Rollout) (keys []string) {
+	for _, m := range r.Members {
 		if !slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested}) {
-			affected = append(affected, m.Key)
+			keys = append(keys, m.Key)
 		}
 	}
-	st.Reviews.coverFirstPlans(st.Rollout, affected)
+	return keys
+}
+
+// ObserveChecks notes that the checks have been written. Until there is a sticky comment, they announce the stacks.
+func (st *State) ObserveChecks() {
+	r := st.Rollout
+	if st.Kind == v1.RolloutPullRequest && st.Published.Comment == 0 && r.IsLive() && r.Status == v1.RolloutPlanning {
+		st.Reviews.observeAnnounced(r, st.Now)
+	}
+}
+
+// observeAnnounced tells the ledger that reviewers can see which stacks are planned, but no plan and no operation.
+func (rv *Reviews) observeAnnounced(r *hosted.Rollout, now time.Time) {
+	v := approval.View{Head: r.Head, Rollout: r.ID, Since: now}
+	rv.Ledger.Show(v, approval.Progress{Planning: listAffected(r), Code: plannedCode(r)})
+}
+
+// addFirstPlans extends the approvals that were given before any plan was ready to the rollout's first plans.
+func (st *State) addFirstPlans() {
+	if st.plansHead() {
+		st.Reviews.coverFirstPlans(st.Rollout, listAffected(st.Rollout))
+	}
 }
 
 // coverFirstPlans extends each approval that was given before the plans were ready to the finished plans of the

@@ -229,7 +229,7 @@ func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
 }
 
 func (st *State) refuseApply(refusals []problem.Notice) {
-	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(withoutRepeats(refusals))))
 }
 
 // StartApply starts an apply whose stacks the caller has locked. If another pull request or branch took the locks

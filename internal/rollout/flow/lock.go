@@ -6,7 +6,6 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -79,24 +78,6 @@ func (st *State) HaltWithoutLocks() {
 
 func justLocked() problem.Notice {
 	return problem.Notice{What: hosted.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
-}
-
-// announceRelease replies when a pull request that was waiting for a locked stack has its new plans. A reply is needed
-// because a forge notifies nobody when Assize only edits its existing comment.
-func (st *State) announceRelease() {
-	r := st.Rollout
-	if r.Busy() || r.Stale || r.Error != "" {
-		return
-	}
-	waited := st.AwaitsRelease
-	st.AwaitsRelease = isLocked(r.Members.Needed(nil))
-	if waited && !st.AwaitsRelease && st.Waiting == nil && st.Cancelled == nil {
-		next := "If it says that they are ready to apply, comment `assize apply`."
-		if slices.ContainsFunc(st.listRules(true), func(rule settings.ApprovalRule) bool { return rule.AutoApply }) {
-			next = "If an approval rule approves them, it also applies them. Otherwise that comment has the next step."
-		}
-		st.queueReply("**The lock is released.** Assize's comment above has the new plans. " + next)
-	}
 }
 
 func isLocked(members []*hosted.Member) bool {

@@ -112,30 +112,6 @@ func TestLateLocks(t *testing.T) {
 	expectText(t, "a lost lock", listStops(st), "has just locked")
 }
 
-func TestReplyOnRelease(t *testing.T) {
-	waited := func(st *State) { st.AwaitsRelease = true }
-	for _, tc := range []struct {
-		name  string
-		given setup
-		waits bool
-		reply string
-	}{
-		{name: "no wait needs no reply"},
-		{name: "a lock starts the wait", given: setup{onServer("db", "", 7)}, waits: true},
-		{name: "the wait lasts with the lock", given: setup{waited, onServer("db", "", 7)}, waits: true},
-		{name: "new plans end it", given: setup{waited}, reply: "lock is released"},
-		{name: "stale plans do not", given: setup{waited, stale}, waits: true},
-		{name: "unfinished plans do not", given: setup{waited, running}, waits: true},
-		{name: "a closed pull request does not wait", given: setup{closed, lockedByOther}},
-		{name: "a merge needs no reply", given: setup{onServer("db", "", 7), func(st *State) { st.Rollout.Rules.OnMerge = true }}},
-	} {
-		st := tc.given.build(onServer("db", "", 0))
-		st.SettleRuns()
-		expectEqual(t, tc.name, st.AwaitsRelease, tc.waits)
-		expectText(t, tc.name, st.Published.Replies, tc.reply)
-	}
-}
-
 func TestSettledReaderIgnoresLocks(t *testing.T) {
 	for reason, holder := range map[api.Reason]int{api.ReasonReadsState: 0, api.ReasonSettings: 7} {
 		st := setup{unchanged, onServer("db", "", 7)}.build()

@@ -2,56 +2,21 @@ package flow
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A forge notifies its users of new comments, but not of edits to the sticky comment. So the end of an apply, a failure of the plans,
-// and good plans that readers wait for each get a notification: a short reply that is never edited
-// (docs/reference/pull-requests.md#notifications).
+// This file writes and identifies notifications: the comments, never edited, that tell of a result.
 
 // NotificationPrefix begins a notification. The rest of the first line identifies the event, so that no event is reported twice.
 const NotificationPrefix = "<!-- assize:event "
-
-const notifiedRefusalsMax = 10
-
-type notification struct {
-	event    string
-	headline string
-	items    []string // a Markdown list item for each stack
-	next     string
-	failed   hosted.Members // the stacks whose errors and denials are quoted
-	refusals []problem.Notice
-	origin   string // names the requester, if there is one
-}
-
-func (n notification) render(r *hosted.Rollout) string {
-	doc := v1.Rollout{URL: r.URL, Diagnostics: r.Diagnostics, DiagnosticsOmitted: r.DiagnosticsOmitted}
-	for _, m := range n.failed {
-		doc.Stacks = append(doc.Stacks, m.RolloutStack)
-	}
-	refusals, _ := rollout.Limit(n.refusals, notifiedRefusalsMax)
-
-	paragraphs := []string{
-		NotificationPrefix + n.event + " -->\n**" + n.headline + ".**",
-		strings.Join(n.items, "\n"),
-		"**Next:** " + n.next,
-		strings.TrimSpace(comment.Problems(doc)),
-		fmt.Sprintf("Commit `%.8s`%s · [Plans and logs](%s)", r.Commit, n.origin, r.URL),
-		report.GateRefusals(problem.Refusals(refusals)),
-	}
-	return strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n")
-}
 
 // findEvent returns the first line of a notification, or "" for any other text.
 func findEvent(body string) string {
@@ -88,85 +53,77 @@ func listRepeatedNotifications(comments []forge.Comment) (ids []int64) {
 	return ids
 }
 
-// QueueNotifications reports an apply that has ended, and the result of a rollout's first plans. The caller must save
+// QueueNotifications reports an apply that has ended, and any other news of the rollout. The caller must save
 // the record and the rollout together before it sends the replies.
 func (st *State) QueueNotifications() {
 	st.Settle()
-	r := st.Rollout
-	if r.HasEndedApply() {
+	if st.Rollout.HasEndedApply() {
 		st.closeApply()
 	}
-	if r.CompleteFirstPlans() {
-		st.announcePlans()
+	switch g := findGist(st.Rollout); st.Kind {
+	case v1.RolloutPullRequest:
+		st.notifyPullRequest(g)
+	case v1.RolloutPush:
+		st.notifyOfBranchWait(g)
 	}
 }
 
-func (st *State) announcePlans() {
-	r := st.Rollout
+func (st *State) notifyPullRequest(g gist) {
+	pub := &st.Published
+	isDue := g.Status != unsettled && (pub.Asked || !st.awaitsOwnApply())
 	switch {
-	case st.Published.Comment == 0: // creating the sticky comment notifies the users itself
-	case r.PlanOnly || st.PullRequest.Fork: // a repository on trial gets its notifications from its other tool, and anyone can push to a fork
-	case r.HasFailure():
-		st.announceFailure()
-	case st.awaitsGoodPlans():
-		st.announceGoodPlans()
+	case isDue && st.needsNotification(g):
+		pub.queueReply(st.renderNews(g, ""))
+		pub.observeNotified(g)
+	case pub.Comment == 0:
+		pub.observeNotified(g)
+	case isDue:
+		pub.observeForetold(g)
 	}
 }
 
-// awaitsGoodPlans reports whether successful plans deserve a notification. They do if they are the pull request's first
-// result, or if they follow a failure that was reported.
-func (st *State) awaitsGoodPlans() bool {
-	pr := st.PullRequest
-	if st.Waiting != nil || st.MergeApply { // the apply that is already requested reports its own result
-		return false
+// notifyOfBranchWait tells those who await the result of a branch's apply that it cannot go on.
+func (st *State) notifyOfBranchWait(g gist) {
+	a := st.Rollout.OpenApply
+	if a == nil || g.Status != v1.RolloutApplying || !g.isNewsAfter(st.Published.Known) {
+		return
 	}
-	if st.Published.ReportedFailure {
-		return pr.Open || pr.Merged
+	for _, number := range a.PullRequests {
+		advice := ""
+		if requester := st.Push.Requester; requester != nil && requester.PullRequest == number {
+			advice = " " + hosted.WithdrawAdvice
+		}
+		st.Push.queueReplies(number, []string{st.renderNews(g, advice)})
 	}
-	return st.Published.AwaitsResult && pr.Open && len(st.Rollout.Members) > 0
+	st.Published.observeNotified(g)
 }
 
-func (st *State) announceGoodPlans() {
+// renderNews returns the notification of a rollout whose gist is g. advice is added to the next step.
+func (st *State) renderNews(g gist, advice string) string {
 	r := st.Rollout
-	n := notification{
-		event:    "ready " + rollout.ShortDigest(st.Repository.ID, r.Head, st.Published.GoodResults),
-		headline: report.Headline(forgeDocument(r)),
-		next:     cmp.Or(r.NextStep, "Nothing is left to apply."),
+	known := st.Published.Known
+	doc := forgeDocument(r)
+	doc.NextStep = cmp.Or(doc.NextStep, adviseWithoutWork(r)) + advice
+
+	event := "state " + rollout.ShortDigest(r.ID, st.Now.UnixNano(), known, g)
+	text := beginNotification(event, report.Symbol(doc), report.Headline(doc))
+	if known.isLocked() && !g.isLocked() && !r.Busy() && r.Error == "" {
+		text += " The lock is released."
 	}
-	if !r.AwaitsReview() { // a count of missing approvals would soon be wrong in a comment that is never edited
-		n.refusals = r.Blockers
-	}
-	st.Published.queueReply(n.render(r))
-	st.Published.observeGoodPlans()
+	return text + "\n" + report.Guidance(doc) + comment.Summary(doc) + "\n" + report.CommitLine(doc)
 }
 
-// announceFailure reports that a pull request's plans have failed or were denied. It does so once for each
-// commit and verdict, unless good plans were notified in between.
-func (st *State) announceFailure() {
-	r := st.Rollout
-	n := notification{
-		event:    "plan " + rollout.ShortDigest(st.Repository.ID, r.Head, r.Verdict, st.Published.GoodResults),
-		headline: r.Verdict,
-		next:     r.NextStep,
-		failed:   slices.DeleteFunc(slices.Clone(r.Members), func(m *hosted.Member) bool { return !hasProblem(m) }),
+// adviseWithoutWork returns the next step of a rollout whose verdict has none.
+func adviseWithoutWork(r *hosted.Rollout) string {
+	switch {
+	case r.Busy():
+		return "It continues by itself once the obstacle below is removed."
+	case len(r.Members)+len(r.Removed) == 0:
+		return "To plan a stack that this pull request does not affect, name it: `assize plan STACK`."
 	}
-	n.refusals = withoutFailures(r.Blockers, n.failed)
-	st.Published.queueReply(n.render(r))
-	st.Published.observeResult(true)
+	return "Nothing is left to apply."
 }
 
-// hasProblem reports whether a stack's own run has failed or was denied.
-func hasProblem(m *hosted.Member) bool {
-	return m.NeedsOverride() || (m.Is(api.StackFailed, api.StackRefused, v1.StackUncertain) && !m.IsSkipped())
-}
-
-// withoutFailures drops the refusals that only say that runs have failed, because a notification quotes the errors of those runs.
-func withoutFailures(refusals []problem.Notice, failed hosted.Members) []problem.Notice {
-	hasOtherCause := func(key string) bool {
-		m := failed.Find(key)
-		return m == nil || !m.Is(api.StackFailed, v1.StackUncertain) || m.Run == ""
-	}
-	return slices.DeleteFunc(slices.Clone(refusals), func(n problem.Notice) bool {
-		return n.What == hosted.LayerPlan && len(n.Stacks) > 0 && !slices.ContainsFunc(n.Stacks, hasOtherCause)
-	})
+func beginNotification(event, symbol, headline string) string {
+	return NotificationPrefix + event + " -->\n" + symbol + " **" + headline + ".**"
 }

@@ -55,20 +55,14 @@ func withDenial(enforcement api.Enforcement) func(*State) {
 	}
 }
 
-func firstPlans(st *State) { st.Rollout.AwaitsFirstPlans = true }
-
-// showsPlanning creates the sticky comment while the plans are running.
-func showsPlanning(st *State) {
-	planning(st)
-	st.ObserveComment("Planning")
-}
+// firstPlans makes the pull request's last comment one that has announced a wait for the plans.
+func firstPlans(st *State) { st.Published.forgetKnown() }
 
 // replannedWell delivers the comments so far, and begins a rollout whose plan is good.
 func replannedWell(st *State) {
 	listNewComments(st)
 	st.Rollout.Members = hosted.Members{newMember("db")}
 	withChanges(st)
-	firstPlans(st)
 }
 
 func withChanges(st *State) {
@@ -155,64 +149,41 @@ func TestNotificationsSayWhatHappenedAndWhatToDo(t *testing.T) {
 		{name: "an apply that an older release started", given: setup{applying, func(st *State) { st.Recover(nil, false) }, succeeded},
 			headline: "Apply succeeded", details: []string{"2 created"}, next: "Merge this pull request."},
 
-		{name: "the first result", given: setup{firstPlans, showsPlanning},
+		{name: "the first result", given: setup{firstPlans},
 			headline: "Ready to apply 1 stack · 2 to create", next: "Review the plans, then comment `assize apply`."},
-		{name: "a first result that awaits a review", given: setup{firstPlans, showsPlanning, func(st *State) {
+		{name: "a first result that awaits a review", given: setup{firstPlans, func(st *State) {
 			st.Rollout.Reviews = []problem.Notice{{Code: hosted.ApprovalsMissing, What: hosted.LayerReview, Message: "need 1 approval"}}
 		}},
 			headline: "Changes in 1 stack, ready for review · 2 to create", next: "Review and approve"},
 		{name: "a fix of a failed plan", given: setup{firstPlans, failed, replannedWell},
 			headline: "Ready to apply 1 stack · 2 to create", next: "Review the plans"},
-		{name: "a fix of a failure in a new sticky comment", given: setup{failed, func(st *State) { st.Settle(); st.ObserveComment("Failed") }, replannedWell},
-			headline: "Ready to apply 1 stack · 2 to create", next: "Review the plans"},
 		{name: "a fix of a failed apply", given: setup{started, failed, replannedWell},
 			headline: "Ready to apply 1 stack · 2 to create", next: "Review the plans"},
-		{name: "an apply in the pass of the first result", given: setup{firstPlans, showsPlanning, started, succeeded},
+		{name: "an apply in the pass of the first result", given: setup{firstPlans, started, succeeded},
 			headline: "Apply succeeded", next: "Merge this pull request."},
 		{name: "a soft denial with an owner", given: setup{firstPlans, withDenial(api.SoftMandatory), func(st *State) {
 			st.Rollout.Rules.PolicyOwners.Users = []string{"ann"}
 			dbOf(st).Policies = []run.Policy{{Name: "policy"}}
 		}},
-			headline: "Policy denies 1 stack, unless overridden", details: []string{"an override → ask `ann` to comment `assize override db --reason TEXT`"}, next: "Fix the findings"},
+			headline: "Policy denies 1 stack, unless overridden · 2 to create", details: []string{"an override → ask `ann` to comment `assize override db --reason TEXT`"}, next: "Fix the findings"},
 		{name: "a failed plan", given: setup{firstPlans, withError("Unsupported argument")},
 			headline: "The plan of 1 stack failed", details: []string{"Error: Unsupported argument"}, next: retry},
 		{name: "a hard denial", given: setup{firstPlans, withDenial(api.HardMandatory)},
-			headline: "Policy denies 1 stack", details: []string{"too big"}, next: retry},
+			headline: "Policy denies 1 stack · 2 to create", details: []string{"too big"}, next: retry},
 		{name: "a soft denial", given: setup{firstPlans, withDenial(api.SoftMandatory)},
-			headline: "Policy denies 1 stack, unless overridden", details: []string{"too big", "`assize override db --reason TEXT`"}, next: "Fix the findings, or get an override."},
+			headline: "Policy denies 1 stack, unless overridden · 2 to create", details: []string{"too big", "`assize override db --reason TEXT`"}, next: "Fix the findings, or get an override."},
 		{name: "a conflict", given: setup{firstPlans, withoutDB, func(st *State) { st.Rollout.Error = "the pull request has conflicts" }},
 			headline: "Not planned", details: []string{"has conflicts"}, next: "Resolve the blockers below."},
 	} {
 		st := tc.given.build(withChanges)
 		texts := listNewComments(st)
-		for _, part := range append(tc.details, "-->\n**"+tc.headline+".**\n", "\n**Next:** "+tc.next) {
+		for _, part := range append(tc.details, " **"+tc.headline+".**\n", "\n**Next:** "+tc.next) {
 			expectText(t, tc.name, texts, part)
 		}
-		for _, noise := range []string{"last run failed", "last apply failed", "Deprecated", "carl", "need 1 approval"} {
+		for _, noise := range []string{"last run failed", "last apply failed", "Deprecated", "carl"} {
 			expectEqual(t, tc.name+": has "+noise, strings.Contains(fmt.Sprint(texts), noise), false)
 		}
 		expectText(t, tc.name+": the next pass", listNewComments(st), "")
-	}
-}
-
-func TestNoNotification(t *testing.T) {
-	for name, given := range map[string]setup{
-		"a second clean plan":                   {firstPlans, showsPlanning, replannedWell},
-		"a clean plan after an apply":           {firstPlans, showsPlanning, started, succeeded, replannedWell},
-		"a first result with a waiting apply":   {firstPlans, showsPlanning, func(st *State) { st.Waiting = &waitingApply{Login: "bob"} }},
-		"a first result of a merge":             {firstPlans, showsPlanning, merged},
-		"a first result without stacks":         {firstPlans, showsPlanning, withoutDB},
-		"a clean plan after the upgrade":        {firstPlans},
-		"a running apply":                       {started},
-		"a stopped apply that is still running": {started, func(st *State) { st.haltApply([]problem.Notice{justLocked()}) }},
-		"an apply before the upgrade":           {succeeded, func(st *State) { st.Recover(nil, false) }},
-		"a push after such an apply":            {succeeded, retired(v1.RolloutSuperseded)},
-		"a plan that failed before the upgrade": {failed},
-		"a failure in a new sticky comment":     {firstPlans, failed, func(st *State) { st.Published.Comment = 0 }},
-		"a failure of a skipped stack":          {firstPlans, failed, skipped},
-		"a failure of a fork":                   {firstPlans, failed, func(st *State) { st.PullRequest.Fork = true }},
-	} {
-		expectText(t, name, listNewComments(given.build()), "")
 	}
 }
 
@@ -222,7 +193,7 @@ func TestEachApplyHasItsOwnClosingComment(t *testing.T) {
 	st.StartApply(&Apply{Selected: []string{"db", "dns"}, requester: "ann"}, true) // in the pass that sees the end of the first apply
 	st.Rollout.Member("dns").Status = api.StackFailed
 	texts := listNewComments(st)
-	if len(texts) != 2 || strings.Contains(texts[0], "`dns`") || strings.Contains(texts[1], "`db`") {
+	if len(texts) != 2 || strings.Contains(texts[0], "`dns` [") || strings.Contains(texts[1], "`db`") {
 		t.Fatalf("got %q", texts)
 	}
 
@@ -259,16 +230,6 @@ func TestCleanPlanAwaitsReviewWithoutBlockers(t *testing.T) {
 	expectText(t, "the missing approval", []string{body}, "need 1 approval and have 0")
 	expectEqual(t, "titles", []string{checks[0].Title, checks[1].Title}, []string{"Planned 1 stack · 2 to create", "Changes in 1 stack, ready for review · 2 to create"})
 	expectEqual(t, "blockers", strings.Contains(strings.ToLower(body+fmt.Sprint(st.DecideChecks(checks, nil))), "blockers"), false)
-}
-
-func TestFailureAfterGoodPlansIsANewEvent(t *testing.T) {
-	st := setup{firstPlans, failed}.build()
-	first := listNewComments(st)
-	replannedWell(st)
-	listNewComments(st)
-	firstPlans(st)
-	failed(st)
-	expectEqual(t, "was sent", WasSent(listNewComments(st)[0], []forge.Comment{{Own: true, Body: first[0]}}), false)
 }
 
 func TestDeletedStackIsNamed(t *testing.T) {

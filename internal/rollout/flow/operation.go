@@ -28,7 +28,7 @@ type pendingOperation struct {
 // names, it drops the options of all stacks, and stops planning the stacks that were included only because a command had named them.
 func (st *State) planCommand(c Command) {
 	if c.login == "" { // the command comes from a button or the API, which repeats the plans with their current options
-		st.requestReplan()
+		st.replan()
 		return
 	}
 	// Drop the earlier names that match no stack, so that a misspelt name is reported only until the next command.
@@ -48,11 +48,6 @@ func (st *State) planCommand(c Command) {
 		requested = nil
 	}
 	st.Requests.setRequested(requested)
-	noStacks := len(st.Requested) == 0 && st.Rollout != nil && len(st.Rollout.Members) == 0
-	silent := len(notes) == 0 && st.Published.Comment == 0
-	if noStacks && silent {
-		notes = append(notes, "Looking for affected stacks again. To plan a stack that this pull request does not affect, name it: `assize plan STACK`.")
-	}
 	if len(notes) > 0 {
 		st.queueReply(strings.Join(notes, "\n\n"))
 	}

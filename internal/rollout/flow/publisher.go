@@ -18,11 +18,8 @@ type Publisher struct {
 	Since    time.Time `json:"since,omitzero"`     // when the sticky comment first showed Headline
 	Delayed  time.Time `json:"delayed,omitzero"`   // when an edit that only reports work in progress was first put off
 
-	// Successful plans get a notification only if Assize's latest new comment has left the reader waiting for them. The
-	// following fields track that.
-	AwaitsResult    bool `json:"awaits_result,omitempty"`    // the sticky comment was created before any result, and no result has been notified
-	ReportedFailure bool `json:"reported_failure,omitempty"` // the latest notification reported a failure or a denial
-	GoodResults     int  `json:"good_results,omitempty"`     // how many notifications of successful plans the pull request has had
+	Known gist `json:"known,omitzero"`  // what a user knows who reads only new comments
+	Asked bool `json:"asked,omitempty"` // a command has asked for new plans, whose result is its answer
 
 	Checks map[string]string `json:"checks,omitempty"` // by check name, the digest of the check as last written
 	Issues map[string]issue  `json:"issues,omitempty"` // the open drift issues, by stack key
@@ -64,15 +61,3 @@ func (pub *Publisher) forgetComment() { pub.Body = "" }
 // forgetChecks forgets which checks were published, so that every check is written to the forge again, even if it is
 // unchanged.
 func (pub *Publisher) forgetChecks() { pub.Checks = nil }
-
-// observeResult notes that a new comment on the pull request has reported a result, and whether that result was a
-// failure.
-func (pub *Publisher) observeResult(failed bool) {
-	pub.AwaitsResult = false
-	pub.ReportedFailure = failed
-}
-
-func (pub *Publisher) observeGoodPlans() {
-	pub.observeResult(false)
-	pub.GoodResults++
-}

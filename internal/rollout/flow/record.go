@@ -36,9 +36,8 @@ type pullRequestRecord struct {
 	EnvBase     string            `json:"env_base,omitempty"` // the name of the pull request's base branch, if that is an environment branch
 	Read        time.Time         `json:"read,omitzero"`      // when the pull request was last read from the forge
 
-	ChecksBlock   bool     `json:"checks_block,omitempty"`   // the gate waits for other tools' checks, which must be polled because no webhook reports them
-	AwaitsRelease bool     `json:"awaits_release,omitempty"` // another pull request or branch has locked a stack that this pull request needs
-	Intends       []string `json:"intends,omitempty"`        // the keys of the approved stacks that the pull request has yet to apply or merge
+	ChecksBlock bool     `json:"checks_block,omitempty"` // the gate waits for other tools' checks, which must be polled because no webhook reports them
+	Intends     []string `json:"intends,omitempty"`      // the keys of the approved stacks that the pull request has yet to apply or merge
 
 	Renames   bool `json:"renames,omitempty"`    // merging the pull request renames stacks on the server
 	MergeSeen bool `json:"merge_seen,omitempty"` // [State.ObserveMerge] has handled the pull request's merge

@@ -91,11 +91,6 @@ func (st *State) SettleRuns() {
 		// plans become outdated only now.
 		st.checkBasis()
 	}
-	// Tell the author when an awaited lock is released. With apply.mode: on_merge no such reply is needed, because the
-	// apply waits for its locks without a new command.
-	if st.PullRequest.Open && !r.Rules.OnMerge {
-		st.announceRelease()
-	}
 	if st.TakeoverAllowed {
 		outdate(st.Rollout, takenOver)
 	}

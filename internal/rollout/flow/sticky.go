@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ownerPrefix begins a sticky comment, the one comment that Assize keeps up to date with the plans. Its second line identifies
@@ -46,6 +47,9 @@ func (st *State) observeSticky(comments []forge.Comment) {
 		if c.Own && c.ID != st.Published.Comment && strings.HasPrefix(c.Body, marker) {
 			st.Duplicates = append(st.Duplicates, c.ID)
 		}
+		if c.Own && c.ID > st.LastComment && st.predatesResume(c.Created) { // the restored record does not know what this comment said
+			st.Published.forgetKnown()
+		}
 	}
 	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
 }
@@ -54,6 +58,7 @@ func (st *State) observeSticky(comments []forge.Comment) {
 // missing approvals and checks are shown in the next step instead of as blockers.
 func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	doc := r.Document()
+	doc.Blockers = problem.Refusals(withoutFailedRuns(withoutRepeats(r.Blockers)))
 	for i, s := range doc.Stacks {
 		if s.RunCancelled { // a comment shows a cancelled run as cancelled, and not as failed
 			doc.Stacks[i].Status = report.StackCancelled
@@ -66,14 +71,20 @@ func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	return doc
 }
 
+// hasContent reports whether a rollout has anything to say that its checks do not.
+func hasContent(r *hosted.Rollout) bool {
+	items := len(r.Members) + len(r.Removed) + len(r.Warnings) + len(r.Lowered)
+	return items > 0 || r.Error != "" || r.PolicyChange != nil
+}
+
 // RenderComment returns the text of the sticky comment if the comment must be written now, or "". A result
 // is written at once. Mere progress is written at growing intervals, about 25 times in an hour.
 func (st *State) RenderComment() string {
 	r := st.Rollout
 	s := &st.Published
-	items := len(r.Members) + len(r.Removed) + len(r.Warnings) + len(r.Lowered)
-	nothingToSay := r.Error == "" && r.PolicyChange == nil && items == 0
-	if s.Comment == 0 && (r.Retired() || nothingToSay) {
+	// The forge mails only the comment's first text, so that text must have the plans, or say why they are held up.
+	hasResult := r.IsSettled() || r.Status == v1.RolloutApplying
+	if s.Comment == 0 && (!hasResult || !hasContent(r)) {
 		return ""
 	}
 	if wait := s.delayEdit(r, st.Ledger.Shown.Head, st.Now); wait > 0 {
@@ -119,10 +130,6 @@ func (st *State) ObserveComment(body string) {
 }
 
 func (pub *Publisher) observeComment(r *hosted.Rollout, now time.Time, body string) {
-	if pub.Headline == "" { // the comment is new, so the forge notifies its users of this text
-		pub.AwaitsResult = r.Busy()
-		pub.ReportedFailure = r.HasFailure()
-	}
 	pub.Body = rollout.ShortDigest(body)
 	pub.At = now
 	pub.Delayed = time.Time{}

@@ -60,5 +60,5 @@ func TestCommentWaitsForQuickWork(t *testing.T) {
 
 	st = replanning()
 	st.Published.SetCommentID(0)
-	expectText(t, "a new comment", []string{st.RenderComment()}, "Planning 1 stack")
+	expectEqual(t, "a new comment", st.RenderComment(), "")
 }

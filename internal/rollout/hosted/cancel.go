@@ -29,9 +29,6 @@ func (r *Rollout) Cancel(login string) (plans []string) {
 			m.endCancelled("")
 		}
 	}
-	if len(plans) > 0 { // the reply to the cancel comment replaces the notification of the first plans
-		r.AwaitsFirstPlans = false
-	}
 	return plans
 }
 
@@ -64,6 +61,11 @@ func (m *Member) observeCancel(x *run.Remote) {
 	default:
 		m.CancelledBy = ""
 	}
+}
+
+// OnlyCancelled reports whether a cancel command is the rollout's only failure.
+func (r *Rollout) OnlyCancelled() bool {
+	return r.Members.onlyCancelled() && len(r.Members.activeKeys(api.StackRefused, v1.StackUncertain)) == 0
 }
 
 // onlyCancelled reports whether stacks have failed, but only because a comment has cancelled them.

@@ -35,6 +35,13 @@ func (all *refusals) addForStacks(keys []string, layer, message, hint string) {
 	}
 }
 
+// addCoded is addForStacks for a refusal of the plan layer that other code must recognise.
+func (all *refusals) addCoded(keys []string, code problem.NoticeCode, message, hint string) {
+	if len(keys) > 0 {
+		*all = append(*all, listStacks(problem.Notice{Code: code, What: LayerPlan, Summary: message, Hint: hint}, keys))
+	}
+}
+
 // listStacks attaches the stacks to the notice n, whose message becomes its summary followed by the stacks' keys.
 func listStacks(n problem.Notice, keys []string) problem.Notice {
 	n.Stacks = keys
@@ -52,13 +59,14 @@ func (r *Rollout) runRefusal(m *Member, b problem.Notice) problem.Notice {
 		return n
 	}
 
+	n.Summary = m.Key + ": " + cmp.Or(b.Summary, b.Message)
+	n.Message = n.Summary
 	command := "`assize override " + hintKey(m.Key) + " --reason TEXT`"
-	n.Hint = "or comment on the pull request: " + command
+	n.Hint = "ask a maintainer of the stack to override it on the run's page or, once signed in to the server with this forge, to comment " + command
 	// Name the policy owners only if the stack has policies from the repository, because they cannot override the
 	// server's policy sets.
 	if owners := r.Rules.PolicyOwners.Describe(); owners != "" && len(m.Policies) > 0 {
-		n.Message = summary
-		n.Hint = "ask " + owners + " to comment " + command + "; a maintainer on the server can instead run `" + b.Hint + "`"
+		n.Hint = "ask " + owners + " to comment " + command + "; a maintainer of the stack can also override it on the run's page"
 	}
 	return n
 }
@@ -88,18 +96,18 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 		"correct them, or list a directory that is no stack under `stacks.exclude` in `assize.yaml`")
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Takeover != "" }), LayerPlan, "the repository may not take over the existing stack of",
 		"ask a maintainer of that stack to run `assize repo takeover allow`, or list the directory under `stacks.exclude` in `assize.yaml`")
-	out.addForStacks(keysOf(needed, func(m *Member) bool {
+	failedPlans := keysOf(needed, func(m *Member) bool {
 		hasOwnRefusal := m.Unreadable || m.Takeover != "" || m.FailedInApply() || m.IsCancelled()
 		return m.Is(api.StackFailed, v1.StackUncertain) && !hasOwnRefusal
-	}),
-		LayerPlan, "the last run failed", "plan again")
-	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.FailedInApply() && !m.IsCancelled() }), LayerPlan, "the last apply failed", "plan again to see what is left")
-	out.addForStacks(keysOf(needed, (*Member).IsCancelled), LayerPlan, "the last run was cancelled", "plan again")
+	})
+	out.addCoded(failedPlans, RunFailed, "the last run failed", "plan again")
+	out.addCoded(keysOf(needed, func(m *Member) bool { return m.FailedInApply() && !m.IsCancelled() }), RunFailed, "the last apply failed", "plan again to see what is left")
+	out.addCoded(keysOf(needed, (*Member).IsCancelled), RunFailed, "the last run was cancelled", "plan again")
 	isBehind := func(m *Member) bool { return m.Behind && !r.Members.IsUnchangedReader(m) }
 	if r.HeadOnly {
 		out.addForStacks(keysOf(needed, isBehind), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	} else { // skip locked stacks, which get a refusal of their own and are planned again when the lock is released
-		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), LayerPlan, "the base branch has changed", "wait for the new plans")
+		out.addCoded(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), BaseChanged, "the base branch has changed", "wait for the new plans")
 	}
 	if len(r.Unapplied()) > 0 { // requirements and locks belong to a stack's key, so a state under two keys blocks every stack
 		const taken = "another stack of the default branch has the state of"
@@ -116,7 +124,7 @@ func (r *Rollout) checkRefusals(needed []*Member) (out refusals) {
 	if r.breaksPolicies() {
 		out.add(LayerCheck, "push a fix; reproduce it with `assize policy test`", "the policies of this commit do not compile or fail their tests")
 	}
-	const fixFindings = "fix the findings, or add an exception on the default branch"
+	const fixFindings = "fix the findings, or add an exception on the default branch; nobody can override them"
 	denied := func(m *Member) bool { return m.Is(api.StackRefused) && !m.Unevaluated }
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return denied(m) && !m.OnlyChecks }), LayerCheck, "policy denies", fixFindings)
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return denied(m) && m.OnlyChecks }), LayerCheck, "checks deny", fixFindings)

@@ -33,7 +33,6 @@ func (r *Rollout) Begin(b Beginning) {
 	r.EnvironmentBranch = r.EnvBranch.Name
 	if b.Kind == v1.RolloutPullRequest {
 		r.Head = b.Head
-		r.AwaitsFirstPlans = true
 	}
 }
 
@@ -62,16 +61,6 @@ func (r *Rollout) AdvanceQueue() { r.YieldsTo = r.YieldsTo[1:] }
 
 // StopYielding ends the wait for all other pull requests.
 func (r *Rollout) StopYielding() { r.YieldsTo = nil }
-
-// CompleteFirstPlans reports, once, that the rollout's first plans have ended, so that the pull request may get a
-// notification of them.
-func (r *Rollout) CompleteFirstPlans() bool {
-	if !r.AwaitsFirstPlans || r.Busy() || r.Stale {
-		return false
-	}
-	r.AwaitsFirstPlans = false
-	return true
-}
 
 // Outdate marks the rollout as stale, so that a new rollout replaces it. The first cause stays.
 func (r *Rollout) Outdate(cause string) {

@@ -17,6 +17,20 @@ const (
 	RunsPaused           problem.NoticeCode = "runs_paused"
 	RunQueued            problem.NoticeCode = "run_queued"
 	SandboxesBusy        problem.NoticeCode = "sandboxes_busy"
+	RunStarting          problem.NoticeCode = "run_starting"
+	RunFailed            problem.NoticeCode = "run_failed"
+	BaseChanged          problem.NoticeCode = "base_changed"
+	MergeUnchecked       problem.NoticeCode = "merge_unchecked"
+	WrongBase            problem.NoticeCode = "wrong_base"
+	Draft                problem.NoticeCode = "draft"
+	Conflicts            problem.NoticeCode = "conflicts"
+	ChecksFailed         problem.NoticeCode = "checks_failed"
+)
+
+// The subjects of the [ProtectionUnmet] notices whose rule Assize's own settings can have too.
+const (
+	ForgeApprovals = "approvals"
+	ForgeOwners    = "code_owners"
 )
 
 // Warn adds a warning, unless r has one with the same code and subject.

@@ -57,12 +57,8 @@ func (r *Rollout) HaltApply(refusals []problem.Notice) {
 	r.Selected = nil
 }
 
-// CloseApply notes that the tracked apply gets its closing comment, which reports the given stacks as failed.
-func (r *Rollout) CloseApply(failed Members) {
+// CloseApply notes that the tracked apply gets its closing comment.
+func (r *Rollout) CloseApply() {
 	r.OpenApply = nil
 	r.Recorded = true
-	// The closing comment already gives the result, so no separate notification of the plans is needed.
-	if !r.Busy() || len(failed) > 0 {
-		r.AwaitsFirstPlans = false
-	}
 }

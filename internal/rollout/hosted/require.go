@@ -75,6 +75,17 @@ func (r *Rollout) awaitsComment(m *Member) bool {
 // Held returns the keys of the stacks whose first plan waits for an approval or a comment.
 func (r *Rollout) Held() []string { return r.Members.matchingKeys(r.Holds) }
 
+// ListAwaitedConsents names what the held stacks wait for, each once.
+func (r *Rollout) ListAwaitedConsents() (consents []string) {
+	if slices.ContainsFunc(r.Members, r.awaitsApproval) {
+		consents = append(consents, "plan_approval")
+	}
+	if slices.ContainsFunc(r.Members, r.awaitsComment) {
+		consents = append(consents, "plan_comment")
+	}
+	return consents
+}
+
 // onlyWaits reports whether no plan is running, and some stacks wait for an approval or a comment before they are planned.
 func (r *Rollout) onlyWaits() bool {
 	running := func(m *Member) bool { return m.isRunning() && !m.Undecided }
@@ -142,12 +153,24 @@ func (r *Rollout) MergeStatusRefusals(status forge.MergeStatus, selected []strin
 	}
 	var out refusals
 	unfinished := slices.Concat(unmet.Checks.Pending, unmet.Checks.Unreported)
-	out.addForChecks(unmet.Checks.Failed, failed, problem.Notice{Summary: "required checks failed", Hint: "fix them, or run them again"})
+	out.addForChecks(unmet.Checks.Failed, failed, problem.Notice{Code: ChecksFailed, Summary: "required checks failed", Hint: "fix them, or run them again"})
 	out.addForChecks(unfinished, missing, problem.Notice{Code: ChecksPending, Summary: "required checks have not finished", Hint: hint})
 	for _, rule := range unmet.Protection {
-		out = append(out, problem.Notice{Code: ProtectionUnmet, What: LayerReview, Message: "branch protection requires " + rule, Hint: "meet that rule on the forge"})
+		out = append(out, problem.Notice{Code: ProtectionUnmet, What: LayerReview, Subject: classifyProtection(rule),
+			Message: "branch protection requires " + rule, Hint: "meet that rule on the forge"})
 	}
 	return out
+}
+
+// classifyProtection returns the subject of the notice about an unmet rule of branch protection, or "".
+func classifyProtection(rule string) string {
+	switch {
+	case forge.AsksForApprovals(rule):
+		return ForgeApprovals
+	case rule == forge.OwnersRule:
+		return ForgeOwners
+	}
+	return ""
 }
 
 func (m *Member) selectedBy(selected []string) bool {

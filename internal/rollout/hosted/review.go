@@ -124,14 +124,20 @@ func (r *Rollout) PullRequestRefusals(pr forge.PullRequest, defaultBranch string
 	switch base := r.BaseBranch(defaultBranch); {
 	case pr.Base != base:
 		out.add(LayerReview, "change its base branch", "the pull request does not target %s", base)
+		out[0].Code = WrongBase
 	case pr.Merged && r.Rules.OnMerge: // a merged pull request may be applied on merge; ReviewRefusals still checks the approvals
 	case !pr.Open:
 		out.add(LayerReview, "open a pull request", "the pull request is closed")
 	case pr.Draft:
 		out.add(LayerReview, "mark it as ready for review", "the pull request is a draft")
+		out[0].Code = Draft
 	case r.Error != "": // the rollout's error names any conflicts
 	case pr.Mergeable != nil && !*pr.Mergeable:
 		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
+		out[0].Code = Conflicts
+		if !r.HeadOnly { // Assize has merged the commits without conflicts, so the forge is only slower
+			out[0].Code = MergeUnchecked
+		}
 	}
 	return out
 }

@@ -54,8 +54,6 @@ type Rollout struct {
 	OpenApply *OpenApply `json:"open_apply,omitempty"`
 	// Recorded means that an apply has got its closing comment. It keeps a replica of an older release from reporting the apply again.
 	Recorded bool `json:"recorded,omitempty"`
-	// AwaitsFirstPlans means that the pull request may still need a notification of the rollout's first plans.
-	AwaitsFirstPlans bool `json:"awaits_first_plans,omitempty"`
 
 	// Pushers are the users who have pushed to the pull request. They count as its authors under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`

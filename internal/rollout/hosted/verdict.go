@@ -75,8 +75,23 @@ func (r *Rollout) decideVerdict() (verdict, next string) {
 	return r.applyVerdict()
 }
 
+// WithdrawAdvice ends the next step of an apply that waits, and that a comment can cancel.
+const WithdrawAdvice = "To withdraw it, comment `assize cancel`."
+
 func (r *Rollout) busyVerdict() (verdict, next string) {
+	verdict, next = r.describeWork()
+	if r.Kind != v1.RolloutPullRequest || r.Selected == nil || len(r.ListLastingWaits()) == 0 {
+		return verdict, next
+	}
+	return verdict, cmp.Or(next, "The apply continues by itself once the obstacle below is removed.") + " " + WithdrawAdvice
+}
+
+func (r *Rollout) describeWork() (verdict, next string) {
 	switch {
+	case problem.HasNotice(r.Blockers, StackLocked) && r.Selected != nil:
+		return "Waiting for a lock", "The apply continues by itself when the lock below is released."
+	case problem.HasNotice(r.Blockers, RunsPaused) && r.Selected != nil:
+		return "Waiting for the server's operator: the apply is paused", "The apply starts by itself when the pause ends, however late that is."
 	case problem.HasNotice(r.Blockers, StackLocked):
 		return "Waiting for a lock", "It continues when the lock below is released."
 	case problem.HasNotice(r.Blockers, RunsPaused):

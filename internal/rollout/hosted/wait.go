@@ -3,6 +3,7 @@ package hosted
 import (
 	"slices"
 
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -25,8 +26,13 @@ func (m *Member) SetWait(w wait.Wait) {
 	case wait.Locked, wait.RunAhead:
 		notice.Code = StackLocked
 		notice.Stacks = []string{m.Key}
-	case wait.Held, wait.Stopping:
+	case wait.Held:
 		notice.Stacks = []string{m.Key}
+	case wait.Stopping:
+		notice.Code = RunStarting
+		notice.Stacks = []string{m.Key}
+	case wait.Starting:
+		notice.Code = RunStarting
 	}
 	m.Wait = notice
 }
@@ -49,4 +55,38 @@ func (members Members) Waits() bool {
 		blocked := m.Wait != nil && m.Wait.Code != SandboxesBusy
 		return blocked || m.Waiting != "" || m.LockedBy > 0
 	})
+}
+
+// findLastingWait returns the kind of obstacle that a person must remove before the stack's run goes on, or "".
+func (m *Member) findLastingWait() string {
+	switch {
+	case m.Waiting != "":
+		return string(wait.Agent)
+	case m.Wait == nil || m.Wait.Code == SandboxesBusy || m.Wait.Code == RunStarting:
+		return ""
+	}
+	return string(m.Wait.Code)
+}
+
+// ListLastingWaits returns, sorted, the kinds of obstacles that a person must remove before the rollout's runs go on.
+func (r *Rollout) ListLastingWaits() (kinds []string) {
+	for _, m := range r.Members {
+		if kind := m.findLastingWait(); kind != "" && r.Busy() {
+			kinds = append(kinds, kind)
+		}
+	}
+	return rollout.Union(kinds, nil)
+}
+
+// IsSettled reports whether the rollout stays as it is until a person acts: it has its result, or all its work is held up.
+func (r *Rollout) IsSettled() bool {
+	if !r.IsLive() {
+		return false
+	}
+	if !r.Busy() {
+		return true
+	}
+	advances := func(m *Member) bool { return m.isRunning() && !m.Undecided && m.findLastingWait() == "" }
+	isHeldUp := len(r.ListLastingWaits())+len(r.Held()) > 0
+	return isHeldUp && len(r.YieldsTo) == 0 && !slices.ContainsFunc(r.Members, advances)
 }

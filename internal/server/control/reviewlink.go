@@ -16,7 +16,7 @@ import (
 )
 
 // IssueReviewLink returns a link whose bearer can read the review of one rollout of a pull request until it expires
-// (docs/reference/pull-requests.md#read-a-shortened-review). The link is stored nowhere.
+// (docs/reference/pull-request-comments.md#read-a-shortened-review). The link is stored nowhere.
 func (c *Control) IssueReviewLink(ctx context.Context, rollout string) (link string, expires time.Time, _ error) {
 	expires = time.Now().Add(c.runs.ReviewLinks)
 	secret, err := c.encryptURLToken(ctx, urlToken{Expires: expires.UTC()}, toReadReview, rollout)

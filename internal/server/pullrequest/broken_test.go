@@ -54,7 +54,7 @@ func TestBrokenDirectoryFailsOnlyWhatAffectsIt(t *testing.T) {
 	}
 	p.postComment("ann", "assize apply", "configuration has errors in: old")
 	p.postComment("ann", "assize apply net app")
-	p.awaitComment("`app` | [applied]")
+	p.awaitComment("`app`** · [applied]")
 	w.expectApplied("net=n2", "app=a1n2")
 }
 

@@ -36,6 +36,10 @@ func (p *publisher) publishChecks(ctx context.Context) (err error) {
 			err = cmp.Or(err, failed)
 		}
 	}
+	if err == nil {
+		p.readClock()
+		p.state.ObserveChecks()
+	}
 	return err
 }
 

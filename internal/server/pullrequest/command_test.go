@@ -15,7 +15,10 @@ func TestApplyDoesNotCoverLaterPlans(t *testing.T) {
 	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "new/main.tf": stackFile("x", "")})
 	planDNS()
 	planNew()
-	p.awaitComment("Planning")
+	w.waitUntil("the announcement", func() (any, bool) {
+		check := p.Check(p.head, "assize/plan")
+		return check, check.Title == "Planning 2 stacks · dns, new"
+	})
 
 	// Without webhooks, the server reads this when the last plan ends.
 	w.gh.SetDeliveries(0)

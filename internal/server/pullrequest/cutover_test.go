@@ -26,7 +26,7 @@ func TestCutover(t *testing.T) {
 	p.awaitComment("Ready", "only after app")
 	p.postComment("ann", "assize apply net", "Apply refused", "app may still use")
 	p.postComment("ann", "assize apply")
-	p.awaitComment("`app` | [failed]", "`net` | [planned]")
+	p.awaitComment("`app`** · [failed]", "`net`** · [planned]")
 	w.awaitOutput(w.server.Token, "state pull net", `"n2"`)
 	p.Close(p.number)
 	w.awaitIdle()

@@ -4,8 +4,11 @@ package pullrequest_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 )
 
@@ -17,7 +20,7 @@ func withLookup(value, wanted string) files {
 func TestFailedDependentIsDeferred(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": oneApproval, "app/main.tf": ""})
 	p := w.openPull("change", withLookup("n2", "n2"))
-	p.awaitComment("ready for review", "`user` | [deferred]", "the lookup found nothing", "review of 1 deferred stack")
+	p.awaitComment("ready for review", "`user`** · [deferred]", "the lookup found nothing", "review of 1 deferred stack")
 	p.awaitChecks(forge.Success, forge.Pending)
 	w.Review(p.number, "bob", "APPROVED")
 	p.postComment("ann", "assize apply net")
@@ -59,7 +62,10 @@ func TestNamedApplyPassesUnrelatedStacks(t *testing.T) {
 	planning, applying := w.pauseAt("plan slow"), w.pauseAt("apply free")
 	p := w.openPull("change", files{"dns/main.tf": stackFile("d3", ""), "denied/main.tf": stackFile("bad", ""), "slow/main.tf": stackFile("s", ""), "free/main.tf": stackFile("f", "")})
 	planning()
-	p.awaitComment("`free` | [planned]")
+	w.waitUntil("the plan of free", func() (any, bool) {
+		stacks := p.latestRollout().Stacks
+		return stacks, slices.ContainsFunc(stacks, func(s v1.RolloutStack) bool { return s.Key == "free" && s.Status == api.StackPlanned })
+	})
 	p.postComment("ann", "assize apply dns", fmt.Sprintf("locked by #%d", holder.number))
 	p.postComment("ann", "assize apply free")
 	applying()
@@ -67,7 +73,7 @@ func TestNamedApplyPassesUnrelatedStacks(t *testing.T) {
 	applying()
 	planning()
 	w.waitUntil("new plans after the release", func() (any, bool) { return nil, len(p.listRollouts()) == 2 })
-	p.awaitComment("Policy denies", "applied by name", "`free` | [unchanged]")
+	p.awaitComment("Policy denies", "applied by name", "`free`** · [unchanged]")
 	w.expectApplied("dns=d2", "free=f")
 	w.Close(p.number)
 	w.Close(holder.number)

@@ -84,7 +84,7 @@ func TestDestroyWithTofu(t *testing.T) {
 	p.awaitComment("Not planned", "app would lose a dependency")
 	p.pushChanges(files{"app": ""})
 	p.postComment("ann", "assize destroy app", "Planning")
-	p.assertLacks(p.awaitComment("Ready to apply 2", "Destroys every resource", "The stack is deleted", "| 1 | `app`", "| 2 | `net`"), "not destroyed", "no stack matches")
+	p.assertLacks(p.awaitComment("Ready to apply 2", "Destroys every resource", "The stack is deleted", "wave 1", "wave 2"), "not destroyed", "no stack matches")
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Not ready to merge", "would undo the destroy of: net")
 	p.awaitChecks(forge.Success, forge.Pending)
@@ -126,9 +126,10 @@ func TestNamedPlansAccumulate(t *testing.T) {
 	w.setCloud("app", "edited")
 	p := w.openPull("catch-up", files{"README.md": "text"})
 	p.awaitChecks(forge.Success, forge.Success)
-	p.postComment("ann", "assize plan", "name it")
+	p.postComment("ann", "assize plan")
+	p.awaitNotification("No stacks to plan", "name it")
 	p.postComment("ann", "atlantis apply", "`assize apply`")
-	p.postComment("ann", "atlantis plan")
+	p.postComment("ann", "atlantis plan", "`assize plan`")
 	p.postComment("ann", "assize aply", `did you mean "apply"`)
 	p.postComment("ann", "assize plan -p web", "no stack matches -p web", "app, dns, net")
 	p.postComment("ann", "assize plan -p dns")
@@ -184,7 +185,7 @@ func TestDestroyOfDeletedInstances(t *testing.T) {
 	p := w.openPull("delete", files{"dns": ""})
 	p.awaitComment("not destroyed")
 	p.postComment("ann", "assize destroy dns", "Planning")
-	p.assertLacks(p.awaitComment("`dns:dev` |", "`dns:prod` |"), "the same state")
+	p.assertLacks(p.awaitComment("`dns:dev`** ·", "`dns:prod`** ·"), "the same state")
 }
 
 func TestMergeWithoutTheDestroyIsReported(t *testing.T) {

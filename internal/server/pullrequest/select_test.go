@@ -52,7 +52,7 @@ func TestCycleBlocksOnlyAnUnclearOrder(t *testing.T) {
 func TestSyntaxErrorsAreQuoted(t *testing.T) {
 	w := newWorld(t, nil)
 	p := w.openPull("change", files{"dns/broken.tf": "locals {\n  a = 1 1\n}\n", "net/broken.tf": "\n\nmodule {}\n"})
-	p.awaitComment("2 stacks failed", "Push a fix", "Errors", "dns/broken.tf:2", "2:   a = 1 1", "net/broken.tf:3", "3: module {}")
+	p.awaitComment("2 stacks failed", "Push a fix", "dns/broken.tf:2", "2:   a = 1 1", "net/broken.tf:3", "3: module {}")
 	p.awaitChecks(forge.Failure, forge.Failure)
 	w.waitUntil("the stack's check", func() (any, bool) {
 		got := w.Check(p.head, "assize/plan: dns")

@@ -126,7 +126,7 @@ func TestPlansThatWait(t *testing.T) {
 	p.pushChanges(files{"dns/main.tf": stackFile("d3", ""), "new/main.tf": stackFile("x", "")})
 	p.awaitComment("Waiting to plan 2 stacks")
 	w.Review(p.number, "bob", "APPROVED")
-	p.awaitComment("Waiting to plan 1 stack", "`new` | [planned]")
+	p.awaitComment("Waiting to plan 1 stack", "`new`** · [planned]")
 	if n := w.queryCount("SELECT count(*) FROM runs"); n != 2 {
 		t.Errorf("got %d runs, want one of each commit", n)
 	}

@@ -68,7 +68,7 @@ func TestRemovedOutputHoldsItsStack(t *testing.T) {
 	p.awaitChecks(forge.Failure, forge.Failure)
 	p.postComment("ann", "assize apply n*", "Apply refused", "assize apply net")
 	p.postComment("ann", "assize apply net")
-	p.awaitComment("`net` | [applied]")
+	p.awaitComment("`net`** · [applied]")
 }
 
 func TestSharedObjectIsRefused(t *testing.T) {

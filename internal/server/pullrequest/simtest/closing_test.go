@@ -53,14 +53,14 @@ func (w *world) checkClosings() {
 	}
 }
 
-func reportsGoodPlans(c forge.Comment) bool {
-	return strings.HasPrefix(c.Body, flow.NotificationPrefix+"ready ")
+func reportsState(c forge.Comment) bool {
+	return strings.HasPrefix(c.Body, flow.NotificationPrefix+"state ")
 }
 
-// lastComment returns the newest comment that is not a notification of good plans, or the zero value.
+// lastComment returns the newest comment that is not a notification of a state, or the zero value.
 func (p *pull) lastComment() forge.Comment {
 	for _, c := range slices.Backward(p.comments) {
-		if !reportsGoodPlans(c) {
+		if !reportsState(c) {
 			return c
 		}
 	}

@@ -94,6 +94,7 @@ type pull struct {
 	pushers  timeline[string]
 	comments []forge.Comment
 	reviews  []review
+	reader   reader
 
 	plansShownOf map[*commit]bool // by head
 	plansStopped moment           // of the last comment that has cancelled plans
@@ -382,6 +383,8 @@ func (c client) CreateComment(_ context.Context, number int, body string) (id in
 	err = c.writeForge(func() {
 		id = c.addComment(c.pulls[number-1], forge.Comment{Author: "assize", Own: true, Body: body})
 		c.noteClosing(c.pulls[number-1], body, c.overtaken)
+		c.deliverMail(c.pulls[number-1], body, c.overtaken)
+		c.pulls[number-1].noteShownPlans()
 	})
 	if err != nil {
 		return 0, err
@@ -398,6 +401,7 @@ func (c client) EditComment(_ context.Context, _ int, id int64, body string) err
 		p.comments[i].Body = body
 		c.logComment(p, p.comments[i])
 		p.noteShownPlans()
+		p.reader.noteResolved(p.sticky())
 	})
 }
 

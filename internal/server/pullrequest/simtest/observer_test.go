@@ -25,7 +25,7 @@ var refusals = []string{
 	"required checks failed", "required checks have not finished", "Apply waiting", "Apply cancelled",
 	"does not target", "has conflicts", "behind its base", "applies on merge", "pull request is closed",
 	"has no plan yet", "before the plans were ready", "the last run failed", "dependencies must be applied first", "no planned stack matches",
-	"policy denies", "assize run override", "locked by #", "locked by the", "in progress",
+	"policy denies", "needs an override", "locked by #", "locked by the", "in progress",
 	"exceeds its preview", "the deferred stack", "differ from those before the merge", "would lose a dependency", "changes its outputs",
 	"this pull request skips", "rules out skipping", "after settings must be applied first",
 	"the other side of that move", "restored from a backup", "linked stacks run after the merge", "cannot approve your own", "the gate was not evaluated",
@@ -35,7 +35,7 @@ var refusals = []string{
 var outcomes = []string{
 	"applied before the merge", "applied after the merge", "applied from a branch", "linked stack applied", "destroyed", "deleted stack destroyed",
 	"applied with an override", "apply succeeded", "apply failed", "apply uncertain", "plan failed", "preview", "secrets withheld",
-	"merged automatically", "merged without an apply", "closing comment", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip", "plan kept", "object copied", "object released",
+	"merged automatically", "merged without an apply", "closing comment", "notified", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip", "plan kept", "object copied", "object released",
 	"permitted and applied", "unrelated change", "overridden by a policy owner", "applied beside a failure",
 	"apply canceled", "plans cancelled", "apply cancelled in time",
 	"approved by a rule", "applied by a rule", "reviewed by a rule", "merged by a rule",
@@ -112,11 +112,11 @@ func (o *observer) logComment(p *pull, c forge.Comment) {
 	}
 	if !c.Own {
 		o.logf("%s on #%d: %s", c.Author, p.number, c.Body)
+	} else if flow.IsNotification(c.Body) {
+		o.logf("    notification on #%d: %s", p.number, strings.Split(c.Body, "\n")[1])
 	} else if _, rest, found := strings.Cut(c.Body, "### "); found {
 		heading, _, _ := strings.Cut(rest, "\n")
 		o.logf("    #%d shows: %s", p.number, heading)
-	} else if flow.IsNotification(c.Body) {
-		o.logf("    notification on #%d: %s", p.number, strings.Split(c.Body, "\n")[1])
 	} else {
 		o.logf("    reply on #%d: %.200s", p.number, strings.Join(strings.Fields(c.Body), " "))
 	}

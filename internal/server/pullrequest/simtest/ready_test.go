@@ -114,10 +114,10 @@ var conditions = []condition{
 	{name: "dependencies", refusal: "dependencies must be applied first", setup: `{"OnMerge":false,"EnvBranch":false,"After":null,"Reads":{"app":"net"}}`,
 		steps: "push stack=net; review; apply user=dan stack=app variant=1"},
 	{name: "hard policy", refusal: "policy denies", setup: `{"Policy":2,"Reads":null}`, steps: "push variant=1; review"},
-	{name: "soft policy", refusal: "assize run override", setup: `{"Policy":1}`, steps: "push variant=1; review"},
-	{name: "soft policy: expired override", refusal: "assize run override", setup: `{"Policy":1}`,
+	{name: "soft policy", refusal: "needs an override", setup: `{"Policy":1}`, steps: "push variant=1; review"},
+	{name: "soft policy: expired override", refusal: "needs an override", setup: `{"Policy":1}`,
 		steps: "push variant=1; review; override user=bob; wait; wait"},
-	{name: "soft policy: an owner that the change adds", refusal: "assize run override", setup: `{"Policy":1,"NoSignIn":true}`,
+	{name: "soft policy: an owner that the change adds", refusal: "needs an override", setup: `{"Policy":1,"NoSignIn":true}`,
 		steps: "push variant=1; owners; review; override"},
 	{name: "none with an override", setup: `{"Policy":1}`, steps: "push variant=1; review; override user=bob"},
 	{name: "named check", refusal: "check scan failed", setup: `{"Reads":null}`, steps: "scan variant=2"},
@@ -158,7 +158,7 @@ func (w *world) breakCondition(c condition, slot int, fromBranch bool) {
 	}
 
 	for _, reply := range slices.Backward(w.seats[0].comments) {
-		if reply.Own && !strings.Contains(reply.Body, "###") && !reportsGoodPlans(reply) {
+		if reply.Own && !strings.Contains(reply.Body, "###") && !reportsState(reply) {
 			if hasOnlyReason(reply.Body, c.refusal) {
 				w.count(onlyReason, c.name)
 			}

@@ -240,6 +240,7 @@ func (w *world) checkTruth() {
 			w.checkRuleComment(p)
 			w.checkOwnReview(p)
 		}
+		w.checkReader(p)
 		if text := p.sticky(); p.state().open && text != "" && strings.Contains(text, "**Changes requested** by") != p.hasObjection(w.moment) {
 			w.violate("truth: objection", "the comment of #%d is wrong about requests for changes", p.number)
 		}

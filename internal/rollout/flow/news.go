@@ -1,0 +1,253 @@
+package flow
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// A forge notifies its users of new comments, but not of edits to the sticky comment. This file has the one rule for new
+// comments: whoever reads only those knows the gist of the sticky comment (docs/reference/pull-request-comments.md#notifications).
+
+// A gist is what a reader must know of a rollout. It holds none of Assize's own wording, so that an upgrade is no news.
+type gist struct {
+	Status   string `json:"status"`             // the rollout's status, or unsettled
+	Stacks   string `json:"stacks,omitempty"`   // the digest of the stacks that are not finished
+	Destroys string `json:"destroys,omitempty"` // the digest of their destroys and replacements
+	Errors   string `json:"errors,omitempty"`   // the digest of the errors and denials
+
+	// Needs counts, by kind, what people must do before the next step, such as an approval. The reader sees on the
+	// forge when that is done, so only a new need is news.
+	Needs map[string]int `json:"needs,omitempty"`
+	// Waits are the obstacles that others must remove, such as a pause. Both their start and their end are news.
+	Waits []string `json:"waits,omitempty"`
+
+	Holders []int `json:"holders,omitempty"` // the pull requests that hold the rollout's stacks until someone acts
+	// Queued means that another apply holds the stacks only until it ends. That is no news, but a reader who has been told of it waits for the end.
+	Queued bool `json:"queued,omitempty"`
+
+	Trial bool `json:"trial,omitempty"` // another tool applies the pull request
+	// Adopted means that an older release wrote the last comment. It told fewer kinds of needs apart, so only their number is known.
+	Adopted bool `json:"adopted,omitempty"`
+}
+
+// unsettled is the status of the gist of work in progress. Every result is news after it.
+const unsettled = "unsettled"
+
+// passingBlockers go away without a person, or repeat an error.
+var passingBlockers = []problem.NoticeCode{hosted.ChecksPending, hosted.BaseChanged, hosted.MergeUnchecked, hosted.RunFailed}
+
+// findGist returns the gist of a rollout, which may be nil.
+func findGist(r *hosted.Rollout) gist {
+	if !r.IsSettled() {
+		return gist{Status: unsettled}
+	}
+	g := gist{Status: r.Status, Needs: map[string]int{}, Waits: r.ListLastingWaits(), Trial: r.PlanOnly}
+	if r.Status == v1.RolloutApplied {
+		g.Status = v1.RolloutPlanned // with nothing left, the next step is the same
+	}
+
+	var stacks, destroys []string
+	errors := describeRolloutErrors(r)
+	unapplied := r.Unapplied()
+	for _, m := range r.Members {
+		if m.IsSkipped() || (m.Is(api.StackApplied, api.StackUnchanged) && !slices.Contains(unapplied, m.Key)) {
+			continue
+		}
+		stacks = append(stacks, m.Key)
+		destroys = append(destroys, listDestroys(m)...)
+		errors = append(errors, describeErrors(m)...)
+	}
+	for _, s := range r.Removed {
+		stacks = append(stacks, "removed "+s.Key)
+	}
+	g.Stacks = digestSet(stacks)
+	g.Destroys = digestSet(destroys)
+	g.Errors = digestSet(errors)
+
+	for _, n := range r.Blockers {
+		if n.What != hosted.LayerLock && !slices.Contains(passingBlockers, n.Code) {
+			g.Needs[n.What+" "+string(n.Code)]++
+		}
+	}
+	for _, consent := range r.ListAwaitedConsents() {
+		g.Needs[consent]++
+	}
+	if d := r.ApprovalRule; d != nil && d.Hold != "" && d.Hold != v1.HoldChecksPending {
+		g.Needs["rule "+d.Hold]++
+	}
+	if len(unapplied) > 0 && !r.Busy() && !r.AwaitsRuleApply() {
+		g.Needs["request"]++
+	}
+	g.noteLocks(r)
+	return g
+}
+
+func (g *gist) noteLocks(r *hosted.Rollout) {
+	if r.Busy() { // the comment names the holders only with the finished plans
+		return
+	}
+	for _, m := range r.Members.Needed(nil) {
+		switch {
+		case m.LockedBy == 0 || slices.Contains(g.Holders, m.LockedBy):
+		case m.LockedBy == v1.HeldByDefaultBranch || r.Rules.OnMerge:
+			g.Queued = true
+		default:
+			g.Holders = append(g.Holders, m.LockedBy)
+		}
+	}
+	slices.Sort(g.Holders)
+}
+
+// digestSet returns the same digest for the same items in any order, and "" for none.
+func digestSet(items []string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return rollout.ShortDigest(rollout.Union(items, nil))
+}
+
+// listDestroys identifies the destroys and replacements that a stack's plan has left to make.
+func listDestroys(m *hosted.Member) (destroys []string) {
+	if m.Summary == nil || m.Summary.Destroy == 0 || m.Is(api.StackApplied) {
+		return nil
+	}
+	for _, c := range m.Changes {
+		if c.Action == "delete" || c.Action == "replace" {
+			destroys = append(destroys, m.Key+"\n"+c.Action+" "+c.Address)
+		}
+	}
+	return append(destroys, rollout.ShortDigest(m.Key, m.Summary.Destroy)) // the count stands for the changes that are not stored
+}
+
+func describeRolloutErrors(r *hosted.Rollout) []string {
+	errors := describeDiagnostics("", r.Diagnostics)
+	if len(errors) == 0 && r.Error != "" {
+		errors = append(errors, r.Error)
+	}
+	if r.PolicyChange != nil && r.PolicyChange.Error != "" {
+		errors = append(errors, r.PolicyChange.Error)
+	}
+	return errors
+}
+
+// describeErrors identifies a stack's errors and denials. An overridden denial stays among them, because the override
+// is a step that the reader was asked for.
+func describeErrors(m *hosted.Member) (errors []string) {
+	errors = describeDiagnostics(m.Key, m.Diagnostics) // a deferred stack can have some too
+	if m.Is(api.StackFailed, v1.StackUncertain) {
+		if len(errors) == 0 {
+			errors = append(errors, m.Key+"\n"+m.Error)
+		}
+		errors = append(errors, rollout.ShortDigest(m.Key, m.Status, m.FailedInApply()))
+	}
+	if m.Difference != "" {
+		errors = append(errors, rollout.ShortDigest(m.Key, m.Run))
+	}
+	for _, f := range report.StoredFindings(&v1.RolloutStack{Findings: m.Findings, FindingLayout: m.FindingLayout}) {
+		if f.Blocks() || f.IsOverridden() {
+			_, unlabelled, _ := strings.Cut(f.Shorten().Text, " ")
+			errors = append(errors, m.Key+"\n"+unlabelled)
+		}
+	}
+	return errors
+}
+
+// describeDiagnostics leaves out the line numbers, because an error that has only moved is the same error.
+func describeDiagnostics(key string, diagnostics []api.Diagnostic) (errors []string) {
+	for _, d := range diagnostics {
+		if d.Severity == api.SeverityError {
+			errors = append(errors, strings.Join([]string{key, d.File, d.Address, d.Summary, d.Detail}, "\n"))
+		}
+	}
+	return errors
+}
+
+func (g gist) isLocked() bool { return g.Queued || len(g.Holders) > 0 }
+
+// isNewsAfter reports whether g differs from what a reader knows, other than by a step that the reader was asked for.
+func (g gist) isNewsAfter(known gist) bool {
+	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && g.Errors == known.Errors
+	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
+	isReleased := known.Queued && !g.Queued
+	return !sameResult || !sameWaits || isReleased || g.Trial != known.Trial || g.needsMoreThan(known)
+}
+
+func (g gist) needsMoreThan(known gist) bool {
+	if known.Adopted {
+		return g.countNeeds() > known.countNeeds()
+	}
+	for kind, count := range g.Needs {
+		if count > known.Needs[kind] {
+			return true
+		}
+	}
+	return false
+}
+
+func (g gist) countNeeds() (total int) {
+	for _, count := range g.Needs {
+		total += count
+	}
+	return total
+}
+
+// needsNotification reports whether a pull request whose rollout has settled with the gist g gets a new comment.
+func (st *State) needsNotification(g gist) bool {
+	r := st.Rollout
+	pub := &st.Published
+	switch {
+	case pub.Comment == 0 && hasContent(r): // the forge notifies its users of the sticky comment's first text
+		return false
+	case pub.Asked:
+		return true
+	case pub.Comment == 0:
+		return false
+	case r.PlanOnly || st.PullRequest.Fork: // a repository on trial gets its notifications from its other tool, and anyone can push to a fork
+		return false
+	case st.Cancelled != nil && r.OnlyCancelled(): // the reply to the cancel has said all but this
+		return g.Destroys != "" && g.Destroys != pub.Known.Destroys
+	}
+	return g.isNewsAfter(pub.Known)
+}
+
+// awaitsOwnApply reports whether an apply starts or is refused as soon as these plans allow, and then reports itself.
+func (st *State) awaitsOwnApply() bool {
+	awaitsPlans := st.Waiting != nil && st.Waiting.Seen != nil
+	return (st.MergeApply || awaitsPlans) && !st.Rollout.Busy()
+}
+
+// adoptGist takes the sticky comment as known on a pull request that an older release has stored. Call it before the
+// pass changes the rollout, so that the pass's own changes are still news.
+func (st *State) adoptGist() {
+	if st.Published.Known.Status == "" && st.Published.Comment != 0 {
+		g := findGist(st.Rollout)
+		g.Adopted = true
+		st.Published.observeNotified(g)
+	}
+}
+
+// observeNotified notes that a new comment gives the gist g, which also answers a request for new plans.
+func (pub *Publisher) observeNotified(g gist) {
+	pub.Known = g
+	pub.Asked = pub.Asked && g.Status == unsettled
+}
+
+// observeForetold notes a gist that is no news. A need that is met is thereby forgotten, so that its return is news.
+func (pub *Publisher) observeForetold(g gist) {
+	g.Queued = g.Queued && pub.Known.Queued
+	g.Adopted = pub.Known.Adopted
+	pub.Known = g
+}
+
+// forgetKnown makes the next result news, whatever it is.
+func (pub *Publisher) forgetKnown() { pub.Known = gist{Status: unsettled} }
+
+// setAsked records whether a user's command awaits the next result as its answer.
+func (pub *Publisher) setAsked(asked bool) { pub.Asked = asked }

@@ -1,0 +1,237 @@
+package simtest
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file has a user who reads only a forge's mail, which has each comment as it was first posted. The user compares
+// texts, and knows nothing of how the server decides on a new comment.
+
+// A mail is a comment of Assize as it was first posted.
+type mail struct {
+	body string
+	at   moment
+}
+
+// An impression is what a reader takes from a comment about a rollout.
+type impression struct {
+	text     string
+	failed   bool
+	waits    bool // the runs wait for someone
+	working  bool
+	next     string
+	stacks   []string // that are not finished
+	destroys []string
+	errors   []string
+	blockers []string
+	holders  []string
+}
+
+var (
+	headlineText = regexp.MustCompile(`(?m)^(?:### )?(❌|⛔|⏳|⚠️|📋|✅|⚪) (?:Assize: |\*\*)(.*)$`)
+	nextText     = regexp.MustCompile(`\*\*Next:\*\* (.*)`)
+	statusText   = regexp.MustCompile("^(?:- )?\\*\\*`([^`]+)`\\*\\*(?: in `[^`]+`)? · \\[?([a-z]+)")
+	destroyText  = regexp.MustCompile(`^- (?:destroy|replace)(?:, \w+)* thing\.\w+`)
+	errorText    = regexp.MustCompile(`^- (?:Error: .*|DENY .*|the \w+ (?:failed|was interrupted).*)`)
+	holderText   = regexp.MustCompile("locked by `?(#\\d+|the )")
+	// blockerText captures what a blocker asks for, without its counts and the stacks and names that follow.
+	blockerText = regexp.MustCompile(`^(?:- \*\*(?:review|plan|check):\*\*|\*\*Approved.*, but not applied:) ([^:;→\d]*)`)
+)
+
+// passingTexts are in the blockers that ask nothing of the reader, who only has to wait a moment.
+var passingTexts = []string{"required checks have not finished", "the base branch has changed"}
+
+func readComment(body string) (seen impression) {
+	seen.text, _, _ = strings.Cut(body, "### Preview of")
+	headline := headlineText.FindStringSubmatch(seen.text)
+	if headline == nil {
+		return impression{}
+	}
+	seen.failed = headline[1] == "❌"
+	seen.waits = strings.HasPrefix(headline[2], "Waiting") && !strings.HasPrefix(headline[2], "Waiting to plan again")
+	seen.working = headline[1] == "⚪" || (headline[1] == "⏳" && !seen.waits)
+	if next := nextText.FindStringSubmatch(seen.text); next != nil {
+		seen.next = next[1]
+	}
+
+	var current []string // the unfinished stacks that the following lines are about
+	afterStatus := false
+	for line := range strings.SplitSeq(seen.text, "\n") {
+		status := statusText.FindStringSubmatch(line)
+		if status != nil && !afterStatus {
+			current = nil
+		}
+		afterStatus = status != nil
+		if status != nil && !slices.Contains([]string{"applied", "destroyed", "unchanged", "skipped"}, status[2]) {
+			current = append(current, status[1])
+			seen.stacks = append(seen.stacks, status[1])
+		}
+		for _, key := range current {
+			if destroy := destroyText.FindString(line); destroy != "" {
+				seen.destroys = append(seen.destroys, key+" "+destroy)
+			} else if errorText.MatchString(line) {
+				seen.errors = append(seen.errors, key+" "+line)
+			}
+		}
+		if blocker := blockerText.FindStringSubmatch(line); blocker != nil && !containsAny(line, passingTexts...) {
+			seen.blockers = append(seen.blockers, strings.TrimSpace(blocker[1]))
+		}
+		if holder := holderText.FindStringSubmatch(line); holder != nil && strings.HasPrefix(line, "- **lock:**") && !seen.waits {
+			seen.holders = append(seen.holders, holder[1])
+		}
+	}
+	return seen
+}
+
+// isClosing reports whether the comment tells how an apply has ended. It names the stacks, but repeats no plan.
+func (seen impression) isClosing() bool {
+	return containsAny(seen.text, " · Requested by ", " · Requested on the server", " · Started by the rule")
+}
+
+// findMissing returns the first of the items that known lacks, or "".
+func findMissing(items, known []string) string {
+	for _, item := range items {
+		if !slices.Contains(known, item) {
+			return item
+		}
+	}
+	return ""
+}
+
+func isSameSet(a, b []string) bool { return findMissing(a, b) == "" && findMissing(b, a) == "" }
+
+// A reader follows one pull request.
+type reader struct {
+	mails []mail
+
+	last     impression // of the latest mail about the rollout
+	lastAt   moment
+	destroys []string // from the latest mail with plans, and from the closing comments since
+	pending  []string // the blockers of that mail that have not been resolved since
+}
+
+// deliverMail checks that a new comment is needed.
+func (w *world) deliverMail(p *pull, body string, overtaken bool) {
+	r := &p.reader
+	r.mails = append(r.mails, mail{body, w.moment})
+	seen := readComment(body)
+	if seen.text == "" || strings.HasPrefix(body, "**Merged without applying") {
+		return
+	}
+
+	asked := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.at >= r.lastAt && q.verb != "apply" })
+	switch {
+	case seen.working && !strings.Contains(body, "Assize: Applying"):
+		w.violate("notice: progress", "#%d gets a mail without a result:\n%s", p.number, body)
+	case asked || seen.isClosing() || r.last.text == "" || !r.knows(seen):
+	case w.exempt(commentLags, overtaken || w.disturbed), w.exempt(lostInRestore, w.resumed() >= r.lastAt):
+	default:
+		w.violate("notice: needless", "#%d gets\n%s\nwhich adds nothing to\n%s", p.number, body, r.last.text)
+	}
+
+	w.count("outcome", "notified")
+	if !seen.isClosing() {
+		r.destroys = nil
+	}
+	r.destroys = append(r.destroys, seen.destroys...)
+	r.last = seen
+	r.lastAt = w.moment
+	r.pending = seen.blockers
+}
+
+// knows reports whether a comment has the same result as the last mail, and asks for nothing new.
+func (r *reader) knows(seen impression) bool {
+	last := r.last
+	if last.isClosing() {
+		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
+		return isDone(last) && isDone(seen)
+	}
+	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && strings.Contains(last.next, "other tool") == strings.Contains(seen.next, "other tool")
+	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
+	sameCause := !seen.waits || last.next == seen.next
+	sameRemovals := strings.Count(last.text, "is removed from") == strings.Count(seen.text, "is removed from")
+	return sameVerdict && sameResult && sameCause && sameRemovals && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
+}
+
+// noteResolved follows the steps that people take on the forge, of which the forge itself tells the reader.
+func (r *reader) noteResolved(sticky string) {
+	if seen := readComment(sticky); !seen.working {
+		r.pending = slices.DeleteFunc(slices.Clone(r.pending), func(blocker string) bool { return !slices.Contains(seen.blockers, blocker) })
+	}
+}
+
+// checkReader checks, once the server has caught up, that the mails say what the main comment says, and answer each command.
+func (w *world) checkReader(p *pull) {
+	r := &p.reader
+	now := readComment(p.sticky())
+	if now.working {
+		return
+	}
+	for _, q := range w.requests {
+		answers := func(m mail) bool {
+			isLimited := strings.Contains(m.body, "Further ones are ignored") && q.written.Sub(w.times[m.at]) < time.Minute
+			return m.at >= q.at || isLimited
+		}
+		isCommand := q.pull == p && !q.written.IsZero() && q.user != stranger
+		if isCommand && p.state().open && !p.wasClosed(q.at, w.moment) && !slices.ContainsFunc(r.mails, answers) && !w.exempt(lostInRestore, w.resumed() >= q.at) {
+			w.violate("notice: answer", "the %s of %s on #%d gets no answer", q.verb, q.user, p.number)
+		}
+	}
+	if now.text == "" || !p.state().open {
+		return
+	}
+	if unknown := r.findUnknown(now, w.OnMerge); unknown != "" {
+		w.violate("notice: untold", "no mail of #%d tells of %s:\n%s\nThe last one is:\n%s", p.number, unknown, now.text, r.last.text)
+	}
+}
+
+// findUnknown returns the first fact of the main comment that the mails do not give, or "".
+func (r *reader) findUnknown(now impression, onMerge bool) string {
+	last := r.last
+	if missing := findMissing(now.destroys, r.destroys); missing != "" {
+		return missing
+	}
+	if strings.Contains(now.text, "Assize: Cancelled in") { // the reply to the cancel has the verdict and the next step
+		return ""
+	}
+	for _, key := range now.stacks {
+		if !strings.Contains(last.text, "`"+key+"`") {
+			return "the stack " + key
+		}
+	}
+	for _, stackError := range now.errors {
+		if _, line, _ := strings.Cut(stackError, " "); !strings.Contains(last.text, line) {
+			return stackError
+		}
+	}
+
+	// A lock that lasts only as long as another apply asks nothing of the reader.
+	lasting := slices.DeleteFunc(slices.Clone(now.holders), func(holder string) bool { return onMerge || holder == "the " })
+	// A comment lists the forge's rules for reviews only once Assize's own are met.
+	blockers := slices.DeleteFunc(slices.Clone(now.blockers), func(blocker string) bool { return strings.Contains(blocker, "more approving") })
+	switch {
+	case findMissing(blockers, r.pending) != "":
+		return "the blocker " + findMissing(blockers, r.pending)
+	case findMissing(lasting, last.holders) != "":
+		return "a lock"
+	case len(last.holders) > 0 && len(now.holders) == 0 && !now.waits:
+		return "the release of a lock"
+	case now.waits != last.waits:
+		return "the start or the end of a wait"
+	case last.isClosing():
+	case now.failed != last.failed:
+		return "the verdict"
+	case findMissing(last.destroys, now.destroys) != "":
+		return "the end of " + findMissing(last.destroys, now.destroys)
+	}
+
+	for _, step := range []string{"`assize apply`", "`assize plan`", "`assize cancel`", "`assize run recover`"} {
+		if strings.Contains(now.next, step) && !strings.Contains(last.text, step) && !strings.Contains(last.next, "Assize applies the plans") {
+			return "the next step " + step
+		}
+	}
+	return ""
+}
