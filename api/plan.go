@@ -112,6 +112,8 @@ type Change struct {
 	Sensitive           []string `json:"sensitive,omitempty"` // paths below after (or before, for a delete) that hold a secret
 	Before              any      `json:"before,omitempty"`
 	After               any      `json:"after,omitempty"`
+
+	Cause *Cause `json:"cause,omitempty"` // of a managed resource that changes
 }
 
 // A PlanDifference is the difference between the changes of two plans of one stack, as `assize diff

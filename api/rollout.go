@@ -95,6 +95,8 @@ type StackResult struct {
 	Moves         []StateMove `json:"moves,omitempty"`
 	MayMoveTo     []string    `json:"may_move_to,omitempty"` // the stacks that create resources which this one destroys; their warnings say how to move them
 
+	Causes *CauseCounts `json:"causes,omitempty"` // of the plan's changes
+
 	RemovedOutputs int `json:"removed_outputs,omitempty"` // the part of OutputChanges that the plan removes
 
 	OnlyHooks  bool   `json:"only_hooks,omitempty"`  // planned: no changes, but the apply runs a Terragrunt unit's hooks

@@ -1,5 +1,7 @@
 package api
 
+import "encoding/json"
+
 // WarrantFormat is the version of [Warrant] that this build writes.
 const WarrantFormat = 4
 
@@ -73,6 +75,8 @@ type Binding struct {
 	// Ignored lists the entries of ignore_changes, or "*" for all, of the resources that have changed outside the
 	// configuration. Its keys are addresses without instance keys. It is shown, not compared.
 	Ignored map[string][]string `json:"ignored,omitempty"`
+	// Causes is the evidence for the causes of the plan's changes, in a format of Assize's own. It is not compared.
+	Causes json.RawMessage `json:"causes,omitempty"`
 	// Moves are those between stacks that the plan takes part in.
 	Moves []StateMove `json:"moves,omitempty"`
 	// Rollout and RolloutVersion are the ID and [Rollout.Version] of the checkout's last

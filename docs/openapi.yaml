@@ -7049,6 +7049,40 @@ components:
         - kind
         - name
       type: object
+    Cause:
+      additionalProperties: false
+      properties:
+        inherited_edits:
+          description: also set if only a part of the change is inherited
+          items:
+            $ref: '#/components/schemas/InheritedEdit'
+          type: array
+        kind:
+          description: own, inherited or unknown
+          type: string
+        pull_request:
+          description: that has applied the values which the change undoes
+          type: integer
+        source:
+          description: outside, base or pull_request
+          type: string
+      required:
+        - kind
+      type: object
+    CauseCounts:
+      additionalProperties: false
+      properties:
+        inherited:
+          type: integer
+        own:
+          type: integer
+        unknown:
+          type: integer
+      required:
+        - inherited
+        - own
+        - unknown
+      type: object
     ChangeList:
       additionalProperties: false
       properties:
@@ -7344,6 +7378,9 @@ components:
     Diff:
       additionalProperties: false
       properties:
+        cause:
+          $ref: '#/components/schemas/Cause'
+          description: set if some or all of the change is inherited, or may be; the rows mark the paths
         kinds:
           description: such as destroy, replace, update, create, import, move, drift, check or output; the main one first
           items:
@@ -7833,6 +7870,21 @@ components:
           type: string
       required:
         - items
+      type: object
+    InheritedEdit:
+      additionalProperties: false
+      properties:
+        path:
+          description: empty for the creation, destruction or replacement itself, and in a rollout, which stores no paths
+          type: string
+        pull_request:
+          description: that has applied the values which the change undoes
+          type: integer
+        source:
+          description: outside, base or pull_request
+          type: string
+      required:
+        - path
       type: object
     IssuerKey:
       additionalProperties: false
@@ -8456,6 +8508,9 @@ components:
           type: string
         address:
           type: string
+        cause:
+          $ref: '#/components/schemas/Cause'
+          description: of a resource's change
       required:
         - action
         - address
@@ -9385,6 +9440,9 @@ components:
         behind:
           description: the default branch has newer changes to the stack
           type: boolean
+        causes:
+          $ref: '#/components/schemas/CauseCounts'
+          description: its changed resources, by cause
         changes:
           description: at most 200, destructive ones first
           items:

@@ -141,6 +141,22 @@
 	before?: _
 	// Absent for a delete, a forget and a no-op.
 	after?: _
+	// Why a managed resource changes. Only a policy that mentions it gets it.
+	cause?: #Cause
+}
+
+// #Cause says whether the pull request causes a change, or the change is inherited.
+#Cause: {
+	kind!: "own" | "inherited" | "unknown"
+	#Origin
+	// The inherited edits, also of a change that has others. The path is "" for the action itself.
+	inherited_edits?: [...{path!: string, #Origin}]
+}
+
+// #Origin says where an inherited change comes from, if that is known.
+#Origin: {
+	source?:       "outside" | "base" | "pull_request"
+	pull_request?: int & >0
 }
 
 // #Action is the planned action. A replacement is one action in either order;

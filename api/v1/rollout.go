@@ -85,6 +85,8 @@ type Diff struct {
 	Rows        []string `json:"rows,omitempty" doc:"each starts with +, -, ! for a changed value, # for a note, or a space"`
 	RowsOmitted int      `json:"rows_omitted,omitempty" doc:"beyond the limit; the run has all"`
 
+	Cause *api.Cause `json:"cause,omitempty" doc:"set if some or all of the change is inherited, or may be; the rows mark the paths"`
+
 	Layout []RowLayout `json:"layout,omitempty" doc:"one for each row; absent if the rows were stored without a layout"`
 }
 
@@ -187,6 +189,8 @@ type RolloutStack struct {
 	SinceApproval string          `json:"since_approval,omitempty" doc:"how the plan differs from the last approved one"`
 	ApprovalNote  string          `json:"approval_note,omitempty" doc:"what the comparison with the last approved plan leaves open; it does not affect the gate"`
 
+	Causes *api.CauseCounts `json:"causes,omitempty" doc:"its changed resources, by cause"`
+
 	Review          *StackReview `json:"review,omitempty"`
 	ChangesOmitted  int          `json:"changes_omitted,omitempty" doc:"beyond the limit of changes"`
 	FindingsOmitted int          `json:"findings_omitted,omitempty" doc:"beyond the limit; the run has all"`
@@ -216,6 +220,8 @@ type StackSkip struct {
 type PlannedChange struct {
 	Address string `json:"address"`
 	Action  string `json:"action"`
+
+	Cause *api.Cause `json:"cause,omitempty" doc:"of a resource's change"`
 }
 
 // A NamedCheck is the result of an external tool for one stack at one commit.

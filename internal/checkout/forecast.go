@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/supplement"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
@@ -44,7 +45,7 @@ func NewForecast(ctx context.Context, cfg repo.Config, base string) *Forecast {
 	if err != nil {
 		return nil
 	}
-	f := &Forecast{change: approvalrule.Change{Hypothetical: true}}
+	f := &Forecast{change: approvalrule.Change{Hypothetical: true, WithoutBase: true}}
 	for _, gone := range affected.Removed {
 		f.change.Removed = append(f.change.Removed, gone.Key)
 	}
@@ -127,6 +128,8 @@ func (f *Forecast) observe(j *Job, result PlanResult, failure error) {
 		planned := *result.Plan
 		if sources, err := j.Stack.Work.Sources(); err == nil {
 			planned.Supplement.Hidden = supplement.TraceHidden(&planned, sources)
+			planned.Supplement.Lookups = supplement.TraceLookups(&planned, sources)
+			planned.Flags.Causes = cause.Find(&planned, cause.Decode(result.Warrant.Binding.Causes))
 		}
 		inputs := approvalrule.InputsOf(j.settings)
 		inputs.Generated = j.Stack.IsUnit()

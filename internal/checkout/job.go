@@ -18,6 +18,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/repo"
@@ -56,6 +57,10 @@ type Driver struct {
 	// InPipeline is set in a job of assize ci. Its hints then name steps that need no command in this checkout.
 	InPipeline bool
 
+	// Histories says which stacks are behind the base branch, if a pipeline's record tells.
+	Histories map[stack.Key]cause.History
+
+	change     lazyChange
 	graph      lazyGraph
 	moves      lazyMoves
 	formerCode lazyFormerCode

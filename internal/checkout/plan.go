@@ -187,6 +187,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if statemove.NeedsApply(planned.Binding.Moves, j.Key.String()) {
 		r.UpdatesState, r.OnlyHooks = !planned.Changes, false
 	}
+	j.addCauses(ctx, planned, o)
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
@@ -282,6 +283,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	}
 	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.OutsideChanges())
 	r.OutputChanges, r.Moves = rollout.CountOutputChanges(p.Plan), statemove.WithoutAddresses(p.Plan.Flags.Moves)
+	r.Causes = p.Plan.CountCauses()
 	r.RemovedOutputs = rollout.CountRemovedOutputs(p.Plan)
 	rollout.AddVerdicts(&r, p.Warrant.Verdicts)
 	switch {

@@ -168,8 +168,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 			WithAction(problem.Plan.Action())
 	}
 	p.Flags.Moves = r.Warrant.Binding.Moves
-	p.Supplement.ReadOnly = r.Warrant.Binding.ReadOnly
-	p.Supplement.Ignored = r.Warrant.Binding.Ignored
+	runner.RestoreFacts(p, r.Warrant.Binding)
 	return p.WithOutside(kept.Outside, j.Stack.Secrets.Declare), r.Warrant, nil
 }
 

@@ -48,6 +48,7 @@ func (d *Driver) ReadStatus(cfg repo.Config, last api.Rollout) Status {
 func describeReplacement(last *api.Rollout, result api.StackResult, saved api.Warrant) api.StackResult {
 	result.Summary, result.At = &saved.Summary, saved.Created
 	result.OutputChanges = 0 // a warrant does not count changes to outputs
+	result.Causes = nil
 	if err := rollout.CheckSaved(last, result, saved); err != nil {
 		result.Status, result.Error, result.Hint = api.StackRefused, err.Error(), ""
 	}

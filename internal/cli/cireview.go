@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
@@ -78,6 +79,8 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 	}
 	if err != nil {
 		c.addNote(err.Error())
+	} else {
+		r.Driver.Histories = describeHistories(h, s.selected, unapplied)
 	}
 	if behind := keysWhere(unapplied, func(k stack.Key) bool { return slices.Contains(s.selected, k) }); len(behind) > 0 {
 		c.addNote(fmt.Sprintf("the newest commit of %s is not applied to %s yet; the pipeline after the merge also applies the rest", c.job.Target, stack.Abbreviate(keyNames(behind), 5)))
@@ -122,4 +125,15 @@ func (c *ciCommand) findNeverApplied(h ci.History, selected []stack.Key) []stack
 	keys := keysWhere(selected, func(k stack.Key) bool { return h.Record.Of(k.String()).Applied == "" && !c.job.Stacked })
 	c.noteNeverApplied(keys, selected)
 	return keys
+}
+
+// describeHistories says whether the target branch is applied, for each stack that a pipeline has applied before.
+func describeHistories(h ci.History, keys, unapplied []stack.Key) map[stack.Key]cause.History {
+	histories := map[stack.Key]cause.History{}
+	for _, k := range keys {
+		if h.Base(k.String()) != "" {
+			histories[k] = cause.History{Known: true, BaseUnapplied: slices.Contains(unapplied, k)}
+		}
+	}
+	return histories
 }

@@ -99,6 +99,9 @@ func (p *jobPrinter) printEvent(event checkout.Event) error {
 		if p.document != nil {
 			return p.document(e.Plan)
 		}
+		if err := reportshow.Inherited(out, e.Plan, page.Options{Color: p.look.Color}); err != nil {
+			return err
+		}
 		return reportshow.CodeDiffs(out, e.Plan, e.CodeDiffs, page.Options{Color: p.look.Color})
 	case checkout.Evaluated:
 		var denial strings.Builder

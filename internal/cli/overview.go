@@ -124,7 +124,7 @@ func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.
 	r := v1.Rollout{Diffs: o.diffs, Cost: rollout.TotalCost(results)}
 	for _, result := range results {
 		recorded := cmp.Or(o.stacks[result.Stack], &overviewStack{})
-		s := v1.RolloutStack{Key: result.Stack, Status: result.Status, SkipReason: result.SkipReason, Summary: result.Summary, Moves: result.Moves, Review: &v1.StackReview{Changes: recorded.changes}}
+		s := v1.RolloutStack{Key: result.Stack, Status: result.Status, SkipReason: result.SkipReason, Summary: result.Summary, Causes: result.Causes, Moves: result.Moves, Review: &v1.StackReview{Changes: recorded.changes}}
 		if messages {
 			output := diagnostic.Report{Diagnostics: result.Diagnostics, Omitted: result.DiagnosticsOmitted, Apply: result.Apply, Sections: result.Sections}
 			output = output.Redact(o.withheld.ForMessage())
@@ -148,9 +148,9 @@ func (o *overview) printChanges(w io.Writer, look page.Options, results []api.St
 	if !grouped.Shared() && len(grouped.Moves.Sections) == 0 {
 		return nil
 	}
-	for _, section := range slices.Concat(grouped.Destroys.Sections, grouped.Changes.Sections, grouped.Drift.Sections) {
+	for _, section := range slices.Concat(grouped.Destroys.Sections, grouped.Changes.Sections, grouped.Inherited.Sections, grouped.Drift.Sections) {
 		for i, e := range section.Entries {
-			section.Entries[i].Diff = v1.Diff{Kinds: e.Kinds}
+			section.Entries[i].Diff = v1.Diff{Kinds: e.Kinds, Cause: e.Cause}
 		}
 	}
 

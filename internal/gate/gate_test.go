@@ -163,7 +163,7 @@ func TestEveryFieldIsCompared(t *testing.T) {
 	not := map[string]bool{"Mode": true, "Salt": true, "VarFiles": true, "Files": true, "Flags": true, "Commit": true,
 		"Reads": true, "Generated": true, "Rollout": true, "RolloutVersion": true, "Values": true, "Options": true, // Variables is the digest of Values
 		"Watched": true, "Written": true, // like Reads, they select the files of Inputs
-		"Unrefreshed": true, "ReadOnly": true, "Ignored": true, "Moves": true, // they describe the plan, whose digest is compared
+		"Unrefreshed": true, "ReadOnly": true, "Ignored": true, "Causes": true, "Moves": true, // they describe the plan, whose digest is compared
 		"Address": true, "Targets": true, // empty in this binding; see TestAddressesAndLogins in runner
 		"Checks": true, // the verdicts decide
 		"Unit":   true} // nil in this binding; see TestCompareUnit

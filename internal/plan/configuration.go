@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"strconv"
+
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
@@ -40,6 +42,16 @@ var instanceKeys = lazy.Regexp(`\[("([^"\\]|\\.)*"|\d+)\]`)
 
 // BlockAddress returns the address without instance keys.
 func (c *Change) BlockAddress() string { return instanceKeys().ReplaceAllString(c.Address, "") }
+
+// InstanceKeys returns the string keys in the address, those of its modules first.
+func (c *Change) InstanceKeys() (keys []string) {
+	for _, found := range instanceKeys().FindAllStringSubmatch(c.Address, -1) {
+		if key, err := strconv.Unquote(found[1]); err == nil {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
 
 func (blocks Configuration) blockOf(c *Change) (block, bool) {
 	b, found := blocks[c.BlockAddress()]

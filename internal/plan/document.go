@@ -49,6 +49,9 @@ func (p *Plan) maskNames(out []api.Change, changes []Change) {
 		}
 		c.ReplacePaths = p.ShownReplacePaths(&changes[i])
 		c.Sensitive = mapStrings(c.Sensitive, p.Redact)
+		if c.Cause != nil {
+			c.Cause = p.ShownCauseOf(&changes[i])
+		}
 	}
 }
 
@@ -115,6 +118,9 @@ func (p *Plan) documentEntry(c *Change, see view) api.Change {
 		CreateBeforeDestroy: c.CreateBeforeDestroy(), PreviousAddr: p.documentAddress(c.PreviousAddress), Deposed: c.Deposed,
 		Module: c.Module, Index: c.Index, Provider: c.Provider, Reason: c.Reason,
 		Importing: see(c.Importing, nil), ReplacePaths: c.ReplacePaths,
+	}
+	if p.Flags.Causes != nil {
+		out.Cause = p.CauseOf(c)
 	}
 	if c.Action == NoOp {
 		// A no-op has no values in the document, because a policy evaluates changes, not existing objects

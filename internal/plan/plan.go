@@ -75,6 +75,8 @@ type Flags struct {
 
 	Stack *api.InputSubject // as policies see it; package policy sets it
 
+	Causes *Causes `json:",omitempty"` // why the changes are in the plan; the document has no causes if it is nil
+
 	Labels   Labels
 	Warnings []string // added to the hints in the document that policies see
 }

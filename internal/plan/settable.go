@@ -17,6 +17,8 @@ type Supplement struct {
 	Ignored map[string][]string `json:"ignored,omitempty"`
 	// Blocks has the traced blocks of the plan's changes, by address without instance keys. An output's is output.NAME.
 	Blocks map[string]TracedBlock `json:"blocks,omitempty"`
+	// Lookups describes the arguments of existing resources that depend on data sources, by address without instance keys.
+	Lookups map[string]map[string]Lookup `json:"lookups,omitempty"`
 	// Hidden is nil if the plan's code could not be traced.
 	Hidden *HiddenCode `json:"hidden,omitempty"`
 	// Outside can hold secrets in clear text, as the plan's JSON does. [Plan.WithOutside] puts it into effect.
@@ -60,15 +62,20 @@ func IsLabelAttribute(name string) bool {
 // HelperTriggers returns the attributes that make a helper run again, or nil for any other resource.
 // A helper exists only in the state, or as a file on the runner.
 func (c *Change) HelperTriggers() []string {
-	switch c.Type {
-	case "null_resource":
+	switch {
+	case c.Type == "null_resource":
 		return []string{"triggers"}
-	case "terraform_data":
+	case c.Type == "terraform_data":
 		return []string{"triggers_replace"}
-	case "local_file", "local_sensitive_file":
+	case c.IsLocalFile():
 		return []string{"content", "content_base64", "sensitive_content"}
 	}
 	return nil
+}
+
+// IsLocalFile reports whether the resource is a file on the runner.
+func (c *Change) IsLocalFile() bool {
+	return c.Type == "local_file" || c.Type == "local_sensitive_file"
 }
 
 // Settable returns c without the attributes that no configuration can set. It keeps the id.

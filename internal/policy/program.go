@@ -30,14 +30,15 @@ type Program interface {
 
 // A Document is the input of one evaluation.
 type Document struct {
-	JSON            []byte            `json:"-"` // already validated
-	UniqueAddresses bool              // no two resource changes share an address
-	Now             time.Time         // zero for the system clock
-	Cost            *api.CostEstimate // for input.run of conftest-style Rego; may be nil
-	Stack           *api.InputSubject // for input.stack of conftest-style Rego; may be nil
-	HasModules      bool              // the plan has resources in modules
-	Notes           []string          `json:"-"` // the plan's blind spots for the policy
-	Copies          input.Copies      `json:"-"` // a decision's input with the possible copies of secrets kept
+	JSON            []byte               `json:"-"` // already validated
+	UniqueAddresses bool                 // no two resource changes share an address
+	Now             time.Time            // zero for the system clock
+	Cost            *api.CostEstimate    // for input.run of conftest-style Rego; may be nil
+	Stack           *api.InputSubject    // for input.stack of conftest-style Rego; may be nil
+	Causes          map[string]api.Cause // for input.causes of Rego, by the key of each change
+	HasModules      bool                 // the plan has resources in modules
+	Notes           []string             `json:"-"` // the plan's blind spots for the policy
+	Copies          input.Copies         `json:"-"` // a decision's input with the possible copies of secrets kept
 }
 
 // A Cancellable is an [Engine] whose work can be interrupted.

@@ -149,8 +149,10 @@ func sumChanges(r v1.Rollout) (done, left page.Totals) {
 		switch {
 		case s.Status == api.StackApplied:
 			done.Add(s.Summary, s.OutputChanges)
+			done.AddCauses(s.Causes)
 		case s.Skip == nil && slices.Contains([]api.StackStatus{api.StackPlanned, api.StackConditional, api.StackRefused, api.StackApplying}, s.Status):
 			left.Add(s.Summary, s.OutputChanges)
+			left.AddCauses(s.Causes)
 		}
 	}
 	return done, left

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -34,6 +35,11 @@ type Membership struct {
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
 	StackInputs
+
+	// History helps to name the sources of inherited changes.
+	History cause.History `json:"history,omitzero"`
+	// OfBase means that the run plans the pull request's base branch, only for an approval rule to compare with.
+	OfBase bool `json:"of_base,omitempty"`
 
 	// PastMoves are the moved entries that unmerged pull requests have applied.
 	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
@@ -140,4 +146,12 @@ func (r *Remote) Abandon(by Actor, reason string) {
 // with [Remote.Release].
 func (r *Remote) ReleaseBlockers(now Conditions, at time.Time) []problem.Notice {
 	return slices.DeleteFunc(r.Blockers(now, at), func(b problem.Notice) bool { return b.Code == gate.HeldByRollout })
+}
+
+// DescribeEvidence returns what the run knows about the causes of its plan's changes.
+func (r *Remote) DescribeEvidence() cause.Evidence {
+	if r.Rollout == nil {
+		return cause.Evidence{}
+	}
+	return cause.Evidence{Reach: r.Reach, History: r.Rollout.History}
 }

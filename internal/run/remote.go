@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
@@ -127,6 +128,7 @@ type Remote struct {
 	Policies        []Policy           `json:"policies"`
 	Rollout         *Membership        `json:"rollout,omitempty"`
 	CodeDiffs       []codeedit.Diff    `json:"code_diffs,omitempty"` // the source code edits behind documents that are unknown in the plan
+	Reach           *cause.Reach       `json:"reach,omitempty"`      // what the edits of its pull request can change
 	AgentPool       string             `json:"agent_pool,omitempty"` // the ID of the run's agent pool
 
 	Tool api.Tool `json:"tool"` // the requested tool and version, until Tool.Digest pins the exact binary

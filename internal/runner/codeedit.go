@@ -18,19 +18,37 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 	if len(former) == 0 {
 		return nil, nil
 	}
-	modules, err := s.Work.InstalledModules()
+	code, closeCode, err := s.openCode(root)
 	if err != nil {
 		return nil, err
+	}
+	defer closeCode()
+	edits := codeedit.Find(code, former)
+	if len(edits) == 0 {
+		return nil, nil
+	}
+
+	p, err := readPlan()
+	if err != nil {
+		return nil, err
+	}
+	return codeedit.Show(edits, p, s.Console.Recorder.Secrets().Text), nil
+}
+
+// openCode returns the configuration that was planned, which can read the files of the repository at root until closeCode is called.
+func (s *Stack) openCode(root string) (code codeedit.Stack, closeCode func() error, _ error) {
+	modules, err := s.Work.InstalledModules()
+	if err != nil {
+		return code, nil, err
 	}
 	sources, err := s.Work.Sources()
 	if err != nil {
-		return nil, err
+		return code, nil, err
 	}
 	files, err := os.OpenRoot(root) // a link must not lead to a file outside the repository
 	if err != nil {
-		return nil, err
+		return code, nil, err
 	}
-	defer files.Close()
 
 	fromRoot := diagnostic.Relative(root, s.Work.ToolDir())
 	dirs := map[string]string{}
@@ -50,14 +68,5 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 		content, _ := files.ReadFile(filepath.FromSlash(name)) // an unreadable file shows as deleted
 		return content
 	}
-	edits := codeedit.Find(codeedit.Stack{Sources: sources, Dirs: dirs, Read: read, IsVarFile: isVarFile}, former)
-	if len(edits) == 0 {
-		return nil, nil
-	}
-
-	p, err := readPlan()
-	if err != nil {
-		return nil, err
-	}
-	return codeedit.Show(edits, p, s.Console.Recorder.Secrets().Text), nil
+	return codeedit.Stack{Sources: sources, Dirs: dirs, Read: read, IsVarFile: isVarFile}, files.Close, nil
 }

@@ -137,8 +137,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	if err != nil {
 		return nil, err
 	}
-	p.Supplement.ReadOnly = b.ReadOnly
-	p.Supplement.Ignored = b.Ignored
+	RestoreFacts(p, b)
 	v.binding = b
 	v.flags = flags
 	v.freezeVariables(p, s.Work.Module())
@@ -202,8 +201,7 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 	if err != nil {
 		return nil, err
 	}
-	p.Supplement.ReadOnly = b.ReadOnly
-	p.Supplement.Ignored = b.Ignored
+	RestoreFacts(p, b)
 	return p, nil
 }
 

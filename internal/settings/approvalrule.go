@@ -38,6 +38,8 @@ type Allowance struct {
 	Actions      []plan.Action `json:"actions"`
 	Paths        []string      `json:"paths,omitempty"` // as in [plan.ParsePath]; empty for every attribute
 	AllowUnknown bool          `json:"allow_unknown,omitempty"`
+
+	AllowInherited bool `json:"allow_inherited,omitempty"` // the pull request need not cause the change
 }
 
 var ruleID = lazy.Regexp(`^[A-Za-z0-9][\w.-]{0,63}$`)
@@ -133,7 +135,7 @@ func (r *reader) readAllowances() (all []Allowance) {
 		r.Fault(v, "allow is empty, so the rule approves nothing; add an entry or remove the rule")
 	}
 	for i, item := range r.readBoundedItems("allow") {
-		entry := r.entryReader("allow", i, item, "type", "except_type", "address", "actions", "path", "unknown")
+		entry := r.entryReader("allow", i, item, "type", "except_type", "address", "actions", "path", "unknown", "inherited")
 		all = append(all, entry.readAllowance())
 		entry.requireKeys("type")
 	}
@@ -163,6 +165,7 @@ func (r *reader) readAllowance() Allowance {
 		r.Fault(r.Got["path"], "path cannot limit a delete; give the delete an entry of its own")
 	}
 	a.AllowUnknown = r.readWord("unknown", "deny", "allow", "deny").Value == "allow"
+	a.AllowInherited = r.readWord("inherited", "deny", "allow", "deny").Value == "allow"
 	return a
 }
 

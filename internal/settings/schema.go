@@ -161,6 +161,7 @@ var meanings = map[string]string{
 	"approval_rules.allow.address":      "Globs of resource addresses. Defaults to all.",
 	"approval_rules.allow.actions":      "`create`, `update`, `replace` or `delete`. Defaults to `update`.",
 	"approval_rules.allow.path":         "Attributes that may change, also inside JSON documents. Defaults to all.",
+	"approval_rules.allow.inherited":    "Whether the change may be inherited, as when it undoes a change made outside. Defaults to `deny`.",
 	"approval_rules.allow.unknown":      "Whether those attributes may be known only after the apply. Defaults to `deny`.",
 	"hooks":                             "Settings of the scripts in `.assize/hooks`.",
 	"hooks.source":                      "Where a pull request's runs get `.assize/hooks` from. Server only.",

@@ -5,6 +5,7 @@
 package cueengine
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -77,6 +78,11 @@ func evaluateRules(rules []Rule, p *plan.Plan) (api.Verdict, error) {
 		withoutStack := *p
 		withoutStack.Flags.Stack = nil
 		p = &withoutStack
+	}
+	if slices.ContainsFunc(rules, func(r Rule) bool { return r.countMentions("cause") > 0 }) {
+		p = p.WithCauses(cmp.Or(p.Flags.Causes, &plan.Causes{}))
+	} else {
+		p = p.WithCauses(nil) // for the same reason
 	}
 	full := sync.OnceValues(func() (*document, error) { return newDocument(p) })
 	pruned := sync.OnceValues(func() (*document, error) { return prunedDocument(rules, p) })

@@ -47,6 +47,9 @@ func (l layout) convertInput(doc policy.Document, seen *reach.Tree) (ast.Value, 
 	if l.stack {
 		facts = withStack(facts, doc.Stack)
 	}
+	if l.causes {
+		facts = withCauses(facts, doc.Causes)
+	}
 	for key, fact := range facts {
 		value, err := ast.InterfaceToValue(fact)
 		if err != nil {

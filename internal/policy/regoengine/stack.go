@@ -9,11 +9,11 @@ import (
 
 const stackKey = "stack"
 
-// lacksStack reports whether the policy reads input.stack, and neither the plan nor the facts have that key.
-// Only such a policy gets the stack, so that all others see what conftest gives them.
-func (l layout) lacksStack(a *analysis) bool {
-	_, isFact := l.facts[stackKey]
-	return !isFact && slices.ContainsFunc(a.gaps, func(g *gap) bool { return g.path.hasPrefix(docPath{"input", stackKey}) })
+// lacksKey reports whether the policy reads a key of the input, such as stack, that neither the plan nor the facts have.
+// Only such a policy gets it, so that all others see what conftest gives them.
+func (l layout) lacksKey(a *analysis, key string) bool {
+	_, isFact := l.facts[key]
+	return !isFact && slices.ContainsFunc(a.gaps, func(g *gap) bool { return g.path.hasPrefix(docPath{"input", key}) })
 }
 
 // withStack returns a copy of facts with the stack's ID and metadata added, in the form that a decision policy

@@ -79,6 +79,7 @@ type layout struct {
 	keys     []string // top-level keys that the document may have
 	facts    map[string]any
 	stack    bool // input.stack describes the planned stack
+	causes   bool // input.causes says why each change is in the plan
 }
 
 // inPlan returns the part of an input path that lies inside the document.
@@ -187,8 +188,13 @@ func (c *compiledPolicy) bindInput(keys []string, doc policy.Document) *binding 
 	}
 	a := c.analyseGaps(b.layout)
 	b.dependsOnKeys = slices.ContainsFunc(a.gaps, func(g *gap) bool { return g.path[0] == "input" })
-	if hasStack && !b.combined && b.lacksStack(a) {
+	if hasStack && !b.combined && b.lacksKey(a, stackKey) {
 		b.stack, b.facts = true, withStack(b.facts, nil)
+		a = c.analyseGaps(b.layout)
+	}
+	if !b.combined && b.lacksKey(a, causesKey) {
+		b.causes = true
+		b.facts = withCauses(b.facts, nil)
 		a = c.analyseGaps(b.layout)
 	}
 	for shape == "" && c.contract == nil && !b.combined && b.widenLayout(a) {

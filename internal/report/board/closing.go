@@ -139,6 +139,7 @@ func writeTotals(p *page.Page, rows []*row) {
 			done.Add(r.Summary, r.OutputChanges)
 		case api.StackPlanned, api.StackConditional, api.StackRefused, api.StackApplying:
 			left.Add(r.Summary, r.OutputChanges)
+			left.AddCauses(r.Causes)
 		}
 		if !r.Status.Good() {
 			color = page.Red

@@ -74,7 +74,7 @@ func htmlOf(text string) string {
 func listTotals(all api.Rollout) []string {
 	var r v1.Rollout
 	for _, s := range all.Stacks {
-		r.Stacks = append(r.Stacks, v1.RolloutStack{Status: s.Status, Summary: s.Summary, OutputChanges: s.OutputChanges})
+		r.Stacks = append(r.Stacks, v1.RolloutStack{Status: s.Status, Summary: s.Summary, OutputChanges: s.OutputChanges, Causes: s.Causes})
 	}
 	return report.RolloutTotals(r)
 }

@@ -17,12 +17,12 @@ import (
 
 // A Report is the grouped content of a rollout.
 type Report struct {
-	Errors, Results, Moves, Destroys, Differences, SinceApproval, Checks, Findings, Cost, Hooks, Changes, Drift, Warnings, PolicyNotes Part
+	Errors, Results, Moves, Destroys, Differences, SinceApproval, Checks, Findings, Cost, Hooks, Changes, Inherited, Drift, Warnings, PolicyNotes Part
 }
 
 // Parts returns the parts in display order.
 func (r *Report) Parts() []*Part {
-	return []*Part{&r.Errors, &r.Results, &r.Moves, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Drift, &r.Warnings, &r.PolicyNotes}
+	return []*Part{&r.Errors, &r.Results, &r.Moves, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Inherited, &r.Drift, &r.Warnings, &r.PolicyNotes}
 }
 
 // IsProse reports whether a part of the report consists of sentences. They need wrapping, so they do not belong in a code
@@ -136,6 +136,7 @@ func collect(r v1.Rollout) (*Report, []v1.RolloutStack) {
 		Cost:          Part{Title: costTitle(r.Cost), Noun: "estimate"},
 		Hooks:         Part{Title: "Notes from hooks", Noun: "note"},
 		Changes:       Part{Title: "Changes", Noun: "change"},
+		Inherited:     Part{Title: "Inherited changes", Noun: "inherited change"},
 		Drift:         Part{Title: "Changed outside the tool", Noun: "change"},
 		Warnings:      Part{Title: "Warnings", Noun: "warning"},
 		PolicyNotes:   Part{Title: "Policy notes", Noun: "note"},
@@ -148,7 +149,7 @@ func collect(r v1.Rollout) (*Report, []v1.RolloutStack) {
 		if stored == nil {
 			stored, diffs = namesOnly(s)
 		}
-		addChanges(i, stored.Changes, diffs, g.partFor)
+		addChanges(i, stored.Changes, diffs, g.partForDiff)
 		g.Differences.addComparison(i, s.Difference, stored.Difference, diffs)
 		g.SinceApproval.addComparison(i, s.SinceApproval, stored.SinceApproval, diffs)
 		if s.ApprovalNote != "" {
@@ -174,7 +175,7 @@ func (r *Report) arrange(stacks []v1.RolloutStack) {
 
 // Shared reports whether two stacks have a change in common.
 func (r *Report) Shared() bool {
-	return slices.ContainsFunc(slices.Concat(r.Destroys.Sections, r.Changes.Sections), func(s Section) bool { return len(s.Stacks) > 1 })
+	return slices.ContainsFunc(slices.Concat(r.Destroys.Sections, r.Changes.Sections, r.Inherited.Sections), func(s Section) bool { return len(s.Stacks) > 1 })
 }
 
 func (r *Report) partFor(kinds []string) *Part {
@@ -190,10 +191,10 @@ func (r *Report) partFor(kinds []string) *Part {
 	return &r.Changes
 }
 
-func addChanges(stack int, list v1.ChangeList, diffs Diffs, partFor func(kinds []string) *Part) {
+func addChanges(stack int, list v1.ChangeList, diffs Diffs, partFor func(v1.Diff) *Part) {
 	for _, use := range list.Listed {
 		diff := diffs[use.Diff]
-		c := partFor(diff.Kinds).addDiff(stack, use.Diff, diff)
+		c := partFor(diff).addDiff(stack, use.Diff, diff)
 		c.Count += len(use.Addresses)
 		for _, address := range use.Addresses {
 			if c.byAddress[address] == nil {
@@ -203,7 +204,7 @@ func addChanges(stack int, list v1.ChangeList, diffs Diffs, partFor func(kinds [
 		}
 	}
 	for kind, n := range list.Omitted {
-		partFor([]string{kind}).addUnlisted(stack, n)
+		partFor(v1.Diff{Kinds: []string{kind}}).addUnlisted(stack, n)
 	}
 }
 
@@ -215,7 +216,7 @@ func (p *Part) addComparison(stack int, reason string, list v1.ChangeList, diffs
 	case len(list.Listed)+len(list.Omitted) == 0:
 		p.addMessage(stack, messageRows("!", page.Paragraphs(reason)))
 	default:
-		addChanges(stack, list, diffs, func([]string) *Part { return p })
+		addChanges(stack, list, diffs, func(v1.Diff) *Part { return p })
 	}
 }
 
@@ -287,7 +288,7 @@ func (p *Part) arrangeSections(all []v1.RolloutStack) {
 			seen[stack] = true
 		}
 		slices.SortStableFunc(s.Entries, func(a, b Entry) int {
-			return slices.Index(review.Kinds, mainKind(a.Kinds)) - slices.Index(review.Kinds, mainKind(b.Kinds))
+			return cmp.Or(slices.Index(review.Kinds, mainKind(a.Kinds))-slices.Index(review.Kinds, mainKind(b.Kinds)), rankCause(a)-rankCause(b))
 		})
 		p.Sections = append(p.Sections, *s)
 	}

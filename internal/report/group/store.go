@@ -10,6 +10,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report/budget"
+	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
 )
 
@@ -36,7 +37,7 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 			diff = own // every resource with this change so far has the same unchanged values
 		case !summaryOnly:
 			if rows, alike := commonRows(review.StoredRows(stored), review.StoredRows(own)); alike && RankOf(it.Kinds) == Destructive {
-				diff = v1.Diff{Kinds: it.Kinds, RowsOmitted: own.RowsOmitted}
+				diff = v1.Diff{Kinds: it.Kinds, Cause: own.Cause, RowsOmitted: own.RowsOmitted}
 				review.StoreRows(&diff, rows...)
 			} else if it.Kind() != "destroy" {
 				review.StoreRows(&diff, noteRow(contextHidden))
@@ -76,7 +77,7 @@ func commonRows(first, second []review.Row) (rows []review.Row, alike bool) {
 func noteRow(text string) review.Row { return review.Row{Op: '#', Text: text} }
 
 func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
-	diff := v1.Diff{Kinds: it.Kinds}
+	diff := v1.Diff{Kinds: it.Kinds, Cause: diffCause(it.Cause)}
 	// The notes of imports and checks hold IDs and messages, which are values that plan_output: summary must hide.
 	if !summaryOnly || !slices.Contains(it.Kinds, "import") && it.Kind() != "check" {
 		for _, note := range it.Notes {
@@ -118,7 +119,7 @@ func (d Diffs) changeID(it review.Item, shared v1.Diff, summaryOnly bool) string
 		}
 		scope += values
 	}
-	return shortDigest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
+	return shortDigest(strings.Join(shared.Kinds, ",") + page.DescribeCause(it.Cause) + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
 }
 
 // unusedID returns the ID for a change that cannot be compared with others.

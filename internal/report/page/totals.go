@@ -11,6 +11,7 @@ import (
 type Totals struct {
 	sum     api.Summary
 	outputs int
+	causes  api.CauseCounts
 	Stacks  int // the number of stacks that have changes
 }
 
@@ -52,5 +53,5 @@ func (t Totals) Describe(done bool) string {
 	if t.outputs > 0 {
 		parts = append(parts, Plural(t.outputs, "output change"))
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(parts, ", ") + DescribeCauseCounts(&t.causes)
 }

@@ -24,7 +24,8 @@ type Item struct {
 	Label    string   // the resource's action, as [plan.Change.Label] words it
 	Kinds    []string // values of [Kinds], the main kind first; an update can also be a move or an import
 	Notes    []string
-	ForcedBy []string // attributes that force a replacement
+	Cause    *api.Cause // of a resource's change, with masked paths; Notes and Lines say what it inherits
+	ForcedBy []string   // attributes that force a replacement
 	Lines    []Line
 	Omitted  int           // the number of lines that exceed the limit, and so are not in Lines
 	Findings []api.Finding // the findings that are attached to none of the Lines
@@ -166,6 +167,10 @@ func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 	it := Item{Address: b.objectName(c.Address, c.Deposed), Label: c.Label(), Kinds: kinds, Notes: b.changeNotes(c), Flagged: len(findings)}
 	it.MasksAddress = b.masksAddress(c)
 	it.Notes = append(it.Notes, b.maskedLossNotes(c)...)
+	it.Cause = b.causeOf(c)
+	if note := page.DescribeCause(it.Cause); note != "" {
+		it.Notes = slices.Insert(it.Notes, 0, note)
+	}
 	for _, path := range b.plan.ShownReplacePaths(c) {
 		it.ForcedBy = append(it.ForcedBy, cmp.Or(b.safeText(path), "the whole resource"))
 	}
@@ -173,12 +178,17 @@ func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 	for _, f := range findings {
 		d.wanted = append(d.wanted, f.Path)
 	}
+	inherited := b.listMarkedEdits(c)
+	for _, e := range inherited {
+		d.wanted = append(d.wanted, e.Path)
+	}
 	if c.Action != plan.Forget { // a diff of a forgotten resource would show its attributes as deleted
 		d.writeResource(c)
 	}
 	if c.Action == plan.Update && c.Importing == nil && !isEmpty(c.Before) && d.omitted == 0 && !slices.ContainsFunc(d.lines, func(l Line) bool { return l.Op != "" }) {
 		it.Notes = append(it.Notes, "no value changes, so the update is of something that plans do not record, such as a type")
 	}
+	d.markInherited(inherited)
 	for _, path := range c.ReplacePaths {
 		if l := d.nearestLine(path); l != nil {
 			l.Forces = true

@@ -45,8 +45,13 @@ func Plan(w io.Writer, p *plan.Plan, o Options) error {
 	s.writeOrigin()
 	s.writeCounts()
 	s.writeChecks()
-	items := review.Items(p, nil, o.reviewOptions())
+	items, inherited := splitInherited(review.Items(p, nil, o.reviewOptions()))
 	for _, section := range sections {
+		if section.kind == "drift" {
+			for _, kind := range sections {
+				s.writeSection("Inherited: "+strings.ToLower(kind.title), kind.color, inherited, kind.kind)
+			}
+		}
 		s.writeSection(section.title, section.color, items, section.kind)
 	}
 	s.writeModules()
@@ -129,7 +134,7 @@ func (s planSheet) toolName() string {
 // writeCounts prints the plan's counts, which help a reader weigh an unexpected change.
 func (s planSheet) writeCounts() {
 	sum := s.plan.Summary()
-	line := page.Tally(sum)
+	line := page.Tally(sum) + page.DescribeCauseCounts(s.plan.CountCauses())
 	if !page.HasTally(sum) && slices.ContainsFunc(s.plan.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp }) {
 		line = "no resource changes, but outputs change"
 	}

@@ -18,6 +18,8 @@ type Change struct {
 	// Hypothetical means that there is no pull request yet, so the change is assumed to come from an author that each
 	// rule accepts.
 	Hypothetical bool
+	// WithoutBase means that no plan of the base branch can be made, so the causes count as far as they are known.
+	WithoutBase bool
 
 	Fork             bool
 	Objectors        []string // the reviewers who request changes
@@ -44,6 +46,9 @@ type Stack struct {
 
 	Obstacle Obstacle
 	Outline  *Outline // nil until the stack is planned
+
+	Base          BasePlan
+	BaseUnapplied bool // the plan may also apply commits that others have merged or pushed to the base branch
 
 	ReadsChangedOutputs bool
 	UnplannedDependent  string // the key of a stack outside the change that depends on this stack's changing outputs
@@ -75,6 +80,8 @@ type Decision struct {
 	Reason  string                // the first reason why a person, and not a rule, must approve the change
 
 	Waits bool // a rule may still approve later, and no event will announce that
+
+	AwaitsBase []string // the keys of the stacks whose plans of the base branch are all that a rule still needs
 }
 
 // Approves reports whether a rule stands in for the required approvals.
@@ -95,6 +102,7 @@ func Concerns(rule settings.ApprovalRule, c Change) bool {
 // Decide returns whether one rule allows the whole change. Of several rules that do, it takes the first that
 // starts the apply. If none does, it gives the reason of the rule that allows the most changes.
 func Decide(rules []settings.ApprovalRule, c Change) Decision {
+	c = withoutDeferred(c)
 	best := Decision{Outcome: v1.RuleNotCovered}
 	bestRank, waits := -1, false
 	for _, rule := range rules {
@@ -178,6 +186,9 @@ func decideRule(rule settings.ApprovalRule, c Change) Decision {
 		d.Waits = c.Pushers.Lagging
 		return d
 	}
+	if d, refused := checkCauses(rule, c); refused {
+		return d
+	}
 	return Decision{Outcome: v1.RuleApproved}
 }
 
@@ -205,6 +216,9 @@ func checkPullRequest(rule settings.ApprovalRule, c Change) (_ Decision, refused
 }
 
 func checkPlan(rule settings.ApprovalRule, s Stack) (_ Decision, refused bool) {
+	if s.Obstacle == "" && s.BaseUnapplied && !allowsInherited(rule) {
+		s.Obstacle = Pending
+	}
 	switch {
 	case s.Obstacle != "":
 		return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: s.Key + " " + string(s.Obstacle), Waits: s.Obstacle == Pending}, true

@@ -26,7 +26,7 @@ approval_rules:
 func newChange() Change {
 	outline := &Outline{Files: []string{"live/app/main.tf"}, Changes: []ResourceChange{
 		{Address: "task.a", Type: "task", Action: plan.Replace, Values: []Value{{Path: "containers[0].image"}}}}}
-	return Change{Author: "bot", Pushers: Pushers{Logins: []string{"bot"}, Complete: true},
+	return Change{Author: "bot", WithoutBase: true, Pushers: Pushers{Logins: []string{"bot"}, Complete: true},
 		Code:   Code{Files: []string{"live/app/main.tf"}, Edits: []Edit{{File: "live/app/main.tf", Block: "module.api", Argument: "image"}}},
 		Stacks: []Stack{{Key: "live/app", Environment: "dev", Edited: true, Outline: outline}}}
 }

@@ -109,7 +109,7 @@ func TestGuideRulesOnTheEstate(t *testing.T) {
 			outline := Describe(estatetest.Supplemented(t, tt.plan, tt.edits...), recording.Stack, Inputs{}, code)
 			s := Stack{Key: recording.Stack, Environment: strings.Split(recording.Stack, "/")[1], Edited: true, Outline: &outline}
 
-			d := Decide(rules, Change{Author: tt.author, AuthorIsWriter: tt.author != bot, Pushers: Pushers{Logins: []string{tt.author}, Complete: true}, Code: code, Stacks: []Stack{s}})
+			d := Decide(rules, Change{WithoutBase: true, Author: tt.author, AuthorIsWriter: tt.author != bot, Pushers: Pushers{Logins: []string{tt.author}, Complete: true}, Code: code, Stacks: []Stack{s}})
 			if got := describeDecision(d); !strings.Contains(got, tt.want) {
 				t.Errorf("got %q", got)
 			}

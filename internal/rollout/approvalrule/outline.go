@@ -44,6 +44,7 @@ func InputsOf(e settings.Effective) (in Inputs) {
 type Outline struct {
 	Obstacle string           `json:"obstacle,omitempty"` // why no rule approves the plan
 	Changes  []ResourceChange `json:"changes,omitempty"`
+	Causes   Causes           `json:"causes,omitzero"`
 
 	Files      []string `json:"files,omitempty"`       // the edited files that the plan was made from
 	HiddenEdit string   `json:"hidden_edit,omitempty"` // names an edit whose effect the plan does not show
@@ -104,6 +105,7 @@ func Describe(p *plan.Plan, key string, in Inputs, code Code) Outline {
 		o.Changes = append(o.Changes, change)
 	}
 
+	o.Causes = describeCauses(p)
 	o.Files = listOwnFiles(p, dir, in, code.Files)
 	o.HiddenEdit, o.HiddenRead = findHidden(p.Supplement.Hidden, in, code)
 	return o

@@ -114,11 +114,7 @@ func (st *State) describeOpenChange(users People) approvalrule.Change {
 	c.Fork = st.PullRequest.Fork
 	c.WithholdsSecrets = st.Repository.WithholdsSecrets
 	for i, m := range r.Members {
-		// No rule may approve a stack that has unapplied changes on the base branch, because its plan would also apply
-		// commits that others have merged or pushed.
-		if c.Stacks[i].Obstacle == "" && st.base.mayBeUnapplied(m.Key) && needsCover(m) {
-			c.Stacks[i].Obstacle = approvalrule.Pending
-		}
+		c.Stacks[i].BaseUnapplied = st.base.mayBeUnapplied(m.Key) && needsCover(m)
 	}
 	return c
 }
@@ -142,6 +138,7 @@ func (a *ruleApproval) decideAgain(rules []settings.ApprovalRule, c approvalrule
 	c.AuthorIsWriter = a.AuthorIsWriter
 	c.Pushers = a.Pushers
 	c.AppliedBefore = true
+	c.WithoutBase = true // the plans are within those whose causes were checked before the merge
 	return approvalrule.Decide(slices.DeleteFunc(slices.Clone(rules), func(rule settings.ApprovalRule) bool { return rule.ID != a.ID }), c)
 }
 

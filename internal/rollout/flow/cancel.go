@@ -46,7 +46,7 @@ func (st *State) DecideCancel(c Command, applies []Command, users People) (left 
 
 	stopped := cancellation{
 		nextPlans: !st.HasEnded() && (r == nil || r.Stale || r.Head != st.PullRequest.Head),
-		request:   len(applies) > 0 || st.Waiting != nil || st.MergeApply || (r != nil && r.AwaitsRuleApply()),
+		request:   len(applies) > 0 || st.Waiting != nil || st.MergeApply || (r != nil && (r.AwaitsRuleApply() || r.AwaitsBasePlans())),
 		autoMerge: st.awaitsMerge(),
 	}
 	st.Gate.holdRule(st.PullRequest.Head)

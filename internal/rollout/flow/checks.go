@@ -61,6 +61,7 @@ func describePlans(r *hosted.Rollout) string {
 	for _, m := range r.Members {
 		if !m.IsSkipped() && !m.Is(api.StackUnchanged) {
 			totals.Add(m.Summary, m.OutputChanges)
+			totals.AddCauses(m.Causes)
 		}
 	}
 	title := "Planned " + page.Plural(len(r.Members), "stack")

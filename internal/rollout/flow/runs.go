@@ -150,6 +150,7 @@ func (st *State) SelectStops(runs []hosted.RunProgress) (stops []Stop) {
 	for _, m := range slices.Concat(r.Members, r.DestroyPreview.Members) {
 		current[m.Run] = !r.Stale
 		selected[m.Run] = slices.Contains(r.Selected, m.Key)
+		current[m.BasePlan.Run] = !r.Stale
 		cancelledBy[m.Run] = m.CancelledBy
 	}
 	for _, id := range slices.Concat(r.Reserved, r.ListOffered()) {

@@ -143,7 +143,7 @@ func (r *Rollout) FindUnplanned(stacks Members) string {
 // DescribeStack returns the facts about a stack that do not depend on why it is in the rollout.
 func (r *Rollout) DescribeStack(m *Member) approvalrule.Stack {
 	changesOutputs := func(key string) bool { return r.Member(key) != nil && r.Member(key).OutputChanges > 0 }
-	return approvalrule.Stack{Key: m.Key, Environment: m.Environment, HidesValues: m.SummaryOnly,
+	return approvalrule.Stack{Key: m.Key, Environment: m.Environment, HidesValues: m.SummaryOnly, Base: m.describeBasePlan(),
 		Obstacle: m.findRuleObstacle(), Outline: m.currentOutline(), ReadsChangedOutputs: slices.ContainsFunc(m.After, changesOutputs)}
 }
 

@@ -173,6 +173,7 @@ type LastResult struct {
 	// Outline summarises, for the approval rules, the plan of the run whose ID is in Outlined.
 	Outline  *approvalrule.Outline `json:"outline,omitempty"`
 	Outlined string                `json:"outlined,omitempty"`
+	BasePlan BasePlan              `json:"base_plan,omitzero"`
 
 	OnlyChecks  bool     `json:"only_checks,omitempty"` // checks block the plan, and no policy does
 	Unevaluated bool     `json:"unevaluated,omitempty"` // a policy or check has an error

@@ -222,7 +222,7 @@ func (r *Rollout) Settle() {
 	case r.Retired():
 	case r.Selected != nil || len(r.Keys(api.StackApplying)) > 0:
 		r.Status = v1.RolloutApplying
-	case len(r.Members.activeKeys(v1.StackPending, v1.StackPlanning)) > 0:
+	case len(r.Members.activeKeys(v1.StackPending, v1.StackPlanning)) > 0 || r.AwaitsBasePlans():
 		r.Status = v1.RolloutPlanning
 	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, failsRollout):
 		r.Status = v1.RolloutFailed

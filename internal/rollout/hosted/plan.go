@@ -17,6 +17,7 @@ import (
 // A PlanDigest lists the changes and findings of a plan, shortened to what a rollout can store.
 type PlanDigest struct {
 	Summary        *api.Summary
+	Causes         *api.CauseCounts
 	Changes        []v1.PlannedChange
 	ChangesOmitted int
 	Findings       Findings
@@ -42,6 +43,7 @@ func (m *Member) ObservePlan(p *plan.Plan) {
 // its earlier plan. [Member.CompleteReview] adds the new diff.
 func (r *Rollout) BeginReview(m *Member, d PlanDigest, verdicts []api.Verdict) {
 	m.Summary = d.Summary
+	m.Causes = d.Causes
 	m.Changes = d.Changes
 	m.ChangesOmitted = d.ChangesOmitted
 	m.ObserveFindings(d.Findings)
@@ -109,6 +111,9 @@ func (m *Member) ObserveCoverage(within map[string]bool) {
 func (m *Member) ObserveDifference(reason string, changes v1.ChangeList) {
 	m.Difference = reason
 	m.Review.Difference = changes
+	if reason != "" { // the base's plan cannot explain what has happened since it was made
+		m.dropBasePlan()
+	}
 }
 
 // ObserveUndoneApplies records the unmerged pull requests whose applied changes a stack's plan would undo or alter,

@@ -15,7 +15,7 @@ var lastingFields = strings.Fields(`
 	Key Stack StackName Wave Environment EnvironmentOrder PromotedFrom Reasons After Skip Linked Operation Behind LockedBy Overlaps Waiting
 	RunCancelled GateRefused
 
-	Moves Summary OutputChanges Changes ChangesOmitted Findings FindingLayout FindingsOmitted
+	Moves Summary Causes OutputChanges Changes ChangesOmitted Findings FindingLayout FindingsOmitted
 	Plan Difference SinceApproval ApprovalNote Review`)
 
 func setNonZero(v reflect.Value) {

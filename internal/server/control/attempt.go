@@ -210,6 +210,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			r.HasChanges, r.UpdatesState = result.Changes, result.UpdatesState
 			r.CodeDiffs = codeedit.Limit(result.CodeDiffs)
+			r.Reach = result.Reach.Limit()
 			if r.Rollout != nil {
 				r.Rollout.OwnBackend, r.Rollout.LeavesNothing = result.OwnBackend, result.LeavesNothing
 			}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/report/comment"
@@ -27,6 +28,7 @@ type ForgePlan struct {
 	Run           string   // the run's ID
 	UnusedOutputs []string // for [run.CompareStateReads]
 	CodeDiffs     []codeedit.Diff
+	History       cause.History
 }
 
 // ForgePlan reads the plan of a run in a rollout, for display on the forge.
@@ -35,7 +37,7 @@ func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, er
 	if err != nil {
 		return ForgePlan{}, err
 	}
-	planned := ForgePlan{Plan: p, Run: r.ID, CodeDiffs: r.CodeDiffs}
+	planned := ForgePlan{Plan: p, Run: r.ID, CodeDiffs: r.CodeDiffs, History: r.DescribeEvidence().History}
 	if r.Rollout != nil {
 		planned.UnusedOutputs = r.Rollout.UnusedOutputs
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
@@ -68,7 +69,11 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	p.Flags = r.Request.Flags()
 	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message
 	inputs, err := c.runInputs(ctx, r)
-	return p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets()), inputs.Secrets(), err
+	p = p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets())
+	if r.Request.Source != run.FromDrift { // a drift check reports outside changes in its own way
+		p.Flags.Causes = cause.Find(p, r.DescribeEvidence())
+	}
+	return p, inputs.Secrets(), err
 }
 
 // reviewablePlan is like [Control.runPlan], but returns the plan for display. It also masks the variables that became

@@ -49,7 +49,7 @@ func (c *Control) RunChanges(ctx context.Context, who identity.Principal, id str
 	out := v1.RunChanges{Destroy: r.Request.Destroy}
 	for _, it := range items {
 		if it.Kind() != "unchanged" {
-			out.Changes = append(out.Changes, v1.PlannedChange{Address: it.Address, Action: strings.Join(it.Kinds, ",")})
+			out.Changes = append(out.Changes, v1.PlannedChange{Address: it.Address, Action: strings.Join(it.Kinds, ","), Cause: it.Cause})
 		}
 	}
 	return out, err

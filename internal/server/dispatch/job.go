@@ -130,6 +130,9 @@ func (e *Executor) Check(ctx context.Context, token string, in attempt.Check) er
 	if r.Request.Destroy && r.Request.PlanOnly { // the job only previews a destroy, and the real plan's job reports again
 		return nil
 	}
+	if r.Rollout.OfBase { // a result for the base branch's code must not count for the pull request
+		return nil
+	}
 	who := postgres.Server()
 	who.Name = fmt.Sprintf("%s/actions/runs/%d", j.Repository, j.Run)
 	return e.Control.SetNamedCheck(ctx, who, r.Rollout.ID, v1.NamedCheck{Key: r.Rollout.Key, Name: in.Name, Status: in.Status, Summary: in.Summary, URL: in.URL, Details: in.Details})

@@ -27,7 +27,7 @@ func (r *Run) StatusWord() string {
 		return "drifted"
 	case check || !r.HasChanges:
 		return "unchanged"
-	case r.Rollout != nil && r.Rollout.PullRequest != 0 && !r.Rollout.Linked:
+	case r.Rollout != nil && r.Rollout.PullRequest != 0 && !r.Rollout.Linked && !r.Rollout.OfBase:
 		return "previewed"
 	}
 	return "planned"

@@ -122,9 +122,9 @@ func (p *pass) outlinePlans(ctx context.Context, r *hosted.Rollout, members host
 		if err != nil {
 			return err
 		}
-		planned, err := p.plans.readPlan(ctx, m.Run)
+		planned, _, err := p.plans.readComparedPlan(ctx, m)
 		if err == nil {
-			r.SetOutline(m, approvalrule.Describe(planned.Plan, m.Key, m.Inputs, r.RuleFacts.Code))
+			r.SetOutline(m, approvalrule.Describe(planned, m.Key, m.Inputs, r.RuleFacts.Code))
 		}
 		release()
 		if err != nil && problem.Code(err) != api.NotFound {

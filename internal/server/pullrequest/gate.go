@@ -34,6 +34,9 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	if facts.TipRules, err = p.readRuleFacts(ctx, users); err != nil {
 		return err
 	}
+	if err := p.startBasePlans(ctx, users); err != nil {
+		return err
+	}
 	if needed, withOutlook := p.state.NeedsMergeFacts(users); needed {
 		merge, err := p.readMergeFacts(ctx, facts.Status, withOutlook)
 		if err != nil {

@@ -47,6 +47,9 @@ func (p *pass) observeRollout(ctx context.Context) error {
 	if err := p.plans.observeDestroyPreview(ctx, runs); err != nil {
 		return err
 	}
+	if err := p.plans.observeBasePlans(ctx, runs); err != nil {
+		return err
+	}
 	if applying { // read the stacks again, since an apply may have been granted in the meantime
 		if err := p.stacks.readStacks(ctx); err != nil {
 			return err

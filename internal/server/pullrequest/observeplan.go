@@ -125,7 +125,7 @@ func (p *planReader) storeReview(ctx context.Context, r *hosted.Rollout, m *host
 	changes, omitted := rollout.Limit(p.changesOf(planned.Plan), changesMax)
 	findings := renderFindings(verdicts, max(findingsMin, findingsMax/len(r.Members)))
 	hadReview := m.Review != nil
-	r.BeginReview(m, hosted.PlanDigest{Summary: &x.Warrant.Summary, Changes: changes, ChangesOmitted: omitted, Findings: findings}, verdicts)
+	r.BeginReview(m, hosted.PlanDigest{Summary: &x.Warrant.Summary, Causes: planned.CountCauses(), Changes: changes, ChangesOmitted: omitted, Findings: findings}, verdicts)
 	if hadReview {
 		trimDiffs(r) // drop the diffs of the stack's earlier plan, or its new changes would count as repetitions
 	}
@@ -172,12 +172,12 @@ func trimDiffs(r *hosted.Rollout) {
 }
 
 func (p *planReader) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
-	add := func(address, action string) {
-		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action})
+	add := func(address, action string, cause *api.Cause) {
+		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action, Cause: group.StoredCause(cause)})
 	}
 	if p.state.Kind == v1.RolloutDrift {
 		for _, d := range planned.Drift() {
-			add(d.Address, d.Action+" ("+string(d.Cause)+")")
+			add(d.Address, d.Action+" ("+string(d.Cause)+")", nil)
 		}
 		return changes
 	}
@@ -185,7 +185,7 @@ func (p *planReader) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) 
 		for _, c := range planned.Changes {
 			destroys := c.Action == plan.Delete || c.Action == plan.Replace
 			if c.Mode == "managed" && c.Action != plan.NoOp && destroys == destructive {
-				add(planned.RedactAddress(c.Address), string(c.Action))
+				add(planned.RedactAddress(c.Address), string(c.Action), planned.CauseOf(&c))
 			}
 		}
 	}

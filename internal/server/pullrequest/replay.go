@@ -29,6 +29,7 @@ func (e *Engine) ReplayRules(ctx context.Context, r *hosted.Rollout, rules []set
 		c := r.DescribeChange()
 		c.AuthorIsWriter = isWriter
 		c.Fork = pr.Fork
+		c.WithoutBase = true
 		c.WithholdsSecrets = p.state.Repository.WithholdsSecrets
 		c.Pushers = approvalrule.Pushers{Logins: []string{pr.Author}, Complete: true}
 		return approvalrule.Decide(rules, c)

@@ -103,19 +103,16 @@ func (p *pass) startRuns(ctx context.Context, members []*hosted.Member) (map[str
 func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.Pending) error {
 	r := p.state.Rollout
 	deferred := m.Is(api.StackDeferred)
-	k, err := stack.ParseKey(m.Key)
+	n, err := p.describeRun(m, r)
 	if err != nil {
 		return err
 	}
 	if err := p.checkStates(ctx, m); err != nil {
 		return err
 	}
-	n := control.NewRun{Key: fmt.Sprintf("%s/%d", r.ID, m.Plans),
-		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
-		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
-			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.state.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
-			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: hosted.StateFile(m.State), Upstream: m.Upstream,
-			StackInputs: m.StackInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
+	if n.Rollout.History, err = p.readHistory(ctx, m); err != nil {
+		return err
+	}
 	switch {
 	case r.IsReplan(m):
 		n.Rollout.Mode = "apply"
@@ -161,6 +158,21 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 		p.state.ScheduleAfter(1) // an earlier pass created the run and it has no work pending, so read its result at once
 	}
 	return nil
+}
+
+// describeRun returns an ordinary plan of a stack for the current rollout, of the commit that source has resolved.
+func (p *pass) describeRun(m *hosted.Member, source *hosted.Rollout) (control.NewRun, error) {
+	r := p.state.Rollout
+	k, err := stack.ParseKey(m.Key)
+	if err != nil {
+		return control.NewRun{}, err
+	}
+	return control.NewRun{Key: fmt.Sprintf("%s/%d", r.ID, m.Plans),
+		Request: run.Request{Source: run.FromRollout, Commit: source.Commit, Repository: r.Repository, Message: r.Title()},
+		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, source.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
+			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.state.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
+			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: source.MergedWith, StateFile: hosted.StateFile(m.State), Upstream: m.Upstream,
+			StackInputs: m.StackInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}, nil
 }
 
 // plannedOutputs returns the unapplied outputs that a stack reads, or nil.

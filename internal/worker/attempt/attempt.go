@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/check/checkspec"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/state/statemove"
@@ -235,6 +236,8 @@ type Result struct {
 	UnusedOutputs []string `json:"unused_outputs,omitempty"` // set in the policy phase; see [run.CompareStateReads]
 
 	CodeDiffs []codeedit.Diff `json:"code_diffs,omitempty"` // the code edits behind the plan's unknown values
+
+	Reach *cause.Reach `json:"reach,omitempty"` // what the pull request's edits can change
 
 	HostUse   run.HostUse `json:"host_use,omitempty"`
 	Extracted bool        `json:"extracted,omitempty"` // the attempt has handled Manifest.Extract

@@ -3,17 +3,27 @@ package job
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// reportHiddenCode adds to the result the code edits that the plan cannot show, because they affect documents whose values
-// are unknown until the apply.
-func (ph *planPhase) reportHiddenCode(ctx context.Context) {
+// reportEdits adds to the result what the pull request's edits can change, and the edits that the plan cannot show,
+// because they affect documents whose values are unknown until the apply.
+func (ph *planPhase) reportEdits(ctx context.Context) {
 	const summary = "Some edits behind unknown values are not shown"
-	diffs, err := ph.diffHiddenCode(ctx)
+	if !ph.result.Changes {
+		return
+	}
+	var diffs []codeedit.Diff
+	former, err := ph.readFormerCode()
+	if err == nil {
+		diffs, err = ph.stack.DiffHiddenCode(ph.tree.Name(), former, func() (*plan.Plan, error) { return ph.decodePlan(ctx) })
+	}
+	ph.result.Reach = ph.stack.TraceEdits(ph.tree.Name(), former, slices.Collect(maps.Keys(ph.Inputs.Changed)))
 	ph.result.CodeDiffs = codeedit.Limit(diffs)
 	if err != nil {
 		ph.reportWarning(summary, "They cannot be read: "+err.Error())
@@ -22,17 +32,15 @@ func (ph *planPhase) reportHiddenCode(ctx context.Context) {
 	}
 }
 
-func (ph *planPhase) diffHiddenCode(ctx context.Context) ([]codeedit.Diff, error) {
-	if ph.Files[run.FileFormerCode] == "" || !ph.result.Changes {
+// readFormerCode returns the base's version of the source files that the pull request changes.
+func (ph *planPhase) readFormerCode() (former codeedit.Former, _ error) {
+	if ph.Files[run.FileFormerCode] == "" {
 		return nil, nil
 	}
 	data, err := ph.downloadFile(run.FileFormerCode)
 	if err != nil {
 		return nil, err
 	}
-	var former codeedit.Former
-	if err := json.Unmarshal(data, &former); err != nil {
-		return nil, err
-	}
-	return ph.stack.DiffHiddenCode(ph.tree.Name(), former, func() (*plan.Plan, error) { return ph.decodePlan(ctx) })
+	err = json.Unmarshal(data, &former)
+	return former, err
 }

@@ -102,7 +102,7 @@ func (ph *planPhase) reportUnseen(ctx context.Context) error {
 	if err := ph.warnOfUnusedAddresses(ctx); err != nil {
 		return err
 	}
-	ph.reportHiddenCode(ctx)
+	ph.reportEdits(ctx)
 	return nil
 }
 

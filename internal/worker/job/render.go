@@ -79,6 +79,7 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 	sources = preview.NativeSources(sources)
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}
 	facts.Outside = ph.findOutside(p)
+	facts.Lookups = supplement.TraceLookups(p, sources)
 	isCompared := ph.Request.Source == run.FromRollout
 	hasDrift := supplement.DriftNeedsFacts(p)
 	if hasDrift {

@@ -247,6 +247,8 @@ func (w *world) perform(a action) bool {
 		w.pushBranch(mainBranch, w.addCommit(w.edit(w.tip(mainBranch).tree, a), w.tip(mainBranch)))
 	case "approve-branch", "apply-branch", "plan-branch":
 		return w.commandBranch(branch, user, strings.TrimSuffix(a.Do, "-branch"))
+	case "hand-edit":
+		return w.editByHand(a.Stack, a.Variant%2 == 1)
 	case "follow-branch":
 		return w.followBranch(branch)
 	case "lock", "release", "drift", "tamper", "wait", "backup", "restore":
@@ -328,6 +330,8 @@ func (w *world) performOnOpenPull(p *pull, a action) bool {
 	case a.Do == "retarget":
 		w.logf("#%d now targets %s", p.number, otherBranch(s.base))
 		w.changePull(p, func(s *pullState) { s.base = otherBranch(s.base) })
+	case a.Do == "abandon":
+		return w.abandon(p)
 	case a.Do == "close":
 		w.logf("#%d is closed", p.number)
 		w.changePull(p, func(s *pullState) { s.open = false })

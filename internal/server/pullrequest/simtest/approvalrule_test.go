@@ -68,7 +68,10 @@ func (w *world) declareRules(q routine) []settings.ApprovalRule {
 		return nil
 	}
 	rule := settings.ApprovalRule{ID: ruleID, Authors: ruleAuthors, Stack: map[string][]string{"key": {"net*", "app*"}}, MaxChanges: 20, AutoApply: w.ruleApplies(q),
-		Allow: []settings.Allowance{{Types: []string{"thing"}, Addresses: []string{"thing.main"}, Actions: []plan.Action{plan.Update}, Paths: []string{"Input", "Upstream"}}}}
+		Allow: []settings.Allowance{{Types: []string{"thing"}, Addresses: []string{"thing.main"}, Actions: []plan.Action{plan.Update}, Paths: []string{"Input", "Upstream", "Limit"}}}}
+	if w.Inherits {
+		rule.Allow = append(rule.Allow, settings.Allowance{Types: []string{"thing"}, Actions: []plan.Action{plan.Update}, Paths: []string{"Limit"}, Addresses: []string{"thing.main"}, AllowInherited: true})
+	}
 	rule.ForgeReview = w.AutoMerge && w.ForgeReview == reviewByRule
 	if q >= anyoneApproves {
 		rule.Authors = []string{settings.AnyAuthor}
@@ -213,7 +216,7 @@ func (w *world) ruleApproves(a apply, p *pull, t moment) bool {
 	updatesMain := a.before.main != 0 && !a.replaces && !a.destroys && !a.targeted && !a.changesExtra() && len(a.moves) == 0
 	last := w.lastApply(a.slot)
 	ownValue := a.before.main == a.after.main || a.after.main != base.stacks[a.slot].main || last.pull == p || w.isForgotten(last.at)
-	return updatesMain && a.slot <= app && ownValue && (p.merge == nil || w.wasShown(a, p, a.at)) && !w.wasOverridden(a)
+	return updatesMain && a.slot <= app && ownValue && !a.overwrites && (p.merge == nil || w.wasShown(a, p, a.at)) && !w.wasOverridden(a)
 }
 
 // checkRuleApply is [world.checkConsent] for an apply that the rule has started.
@@ -310,7 +313,7 @@ func (w *world) isRoutine(p *pull, q routine, stacks []int) bool {
 		files, now := planned.stacks[slot], w.resources[slot]
 		heldByOther := func(a apply) bool { return a.slot == slot && a.pull != p && w.isUnmerged(a) }
 		updates := slot <= app && now.main != 0 && now.extra == files.extra && files.main.is(harmless)
-		if !updates || w.inheritsStateEdit(slot) || w.isHeldAgainst(p, slot) || slices.ContainsFunc(w.applies, heldByOther) || (files == tip.stacks[slot] && now.main != files.main) {
+		if !updates || w.inheritsAny(p, slot) || w.inheritsStateEdit(slot) || w.isHeldAgainst(p, slot) || slices.ContainsFunc(w.applies, heldByOther) || (files == tip.stacks[slot] && now.main != files.main) {
 			return false
 		}
 		isLeft = isLeft || now.main != files.main

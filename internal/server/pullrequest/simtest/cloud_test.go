@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -20,6 +21,7 @@ func digestOf(n int) string { return fmt.Sprintf("sha256:%064d", n) }
 type objects struct {
 	main, extra value
 	upstream    value // an attribute of main
+	limit       value // another, which only an operator sets
 }
 
 func (o objects) matches(files stackFiles) bool {
@@ -34,7 +36,7 @@ type change struct {
 }
 
 func (c change) changesMain() bool {
-	return c.replaces || c.before.main != c.after.main || c.before.upstream != c.after.upstream
+	return c.replaces || c.before.main != c.after.main || c.before.upstream != c.after.upstream || c.before.limit != c.after.limit
 }
 
 func (c change) changesExtra() bool { return c.before.extra != c.after.extra }
@@ -51,7 +53,11 @@ type savedPlan struct {
 	head               *commit // the same, or the one that was merged with its base
 	pull               *pull   // nil for a branch
 	destroys, targeted bool
-	onlyPreviews       bool // a destroy that nobody has requested
+	onlyPreviews       bool  // a destroy that nobody has requested
+	ofBase             bool  // it plans the base branch for an approval rule, and pull is nil
+	storedLimit        value // in the state, before the refresh
+	overwrites         bool  // it has an inherited edit that the rule does not allow
+	reach              *cause.Reach
 	finished           moment
 	verdicts           []api.Verdict
 	moves              []api.StateMove
@@ -71,11 +77,12 @@ type apply struct {
 
 // A cloud holds the resources and, as a backend does, the states.
 type cloud struct {
-	resources [slots]objects
-	serials   [slots]int
-	tampered  [slots]bool // by hand, since the last complete apply
-	applies   []apply
-	holds     [slots]bool // the states that have the moving object
+	resources    [slots]objects
+	serials      [slots]int
+	tampered     [slots]bool  // by hand, since the last complete apply
+	storedLimits [slots]value // in the states
+	applies      []apply
+	holds        [slots]bool // the states that have the moving object
 
 	plans   []*savedPlan
 	running map[string]run.Outcome // of the granted applies, by run
@@ -113,11 +120,13 @@ func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic)
 	if m := x.Rollout; m != nil {
 		p.commit = w.mergeResult(m.MergedWith, p.head)
 		p.slot, p.key = slotOf(m.Key), m.Key
-		if m.PullRequest != 0 {
+		p.ofBase = m.OfBase
+		if m.PullRequest != 0 && !m.OfBase {
 			p.pull = w.pulls[m.PullRequest-1]
 		}
 	}
 	p.before, p.serial = w.resources[p.slot], w.serials[p.slot]
+	p.storedLimit = w.storedLimits[p.slot]
 	if q.Destroy {
 		p.onlyPreviews = q.PlanOnly
 		return p, failure
@@ -158,6 +167,7 @@ func (w *world) planRun(x *postgres.Run) {
 		return
 	}
 
+	w.traceCauses(x, p)
 	document := p.document()
 	for _, policy := range x.Policies {
 		v := api.Verdict{Path: policy.Name, Engine: api.Rules, Digest: policy.Digest, Input: document.Digest, Enforcement: policy.Enforcement, Outcome: api.Passed}
@@ -170,6 +180,7 @@ func (w *world) planRun(x *postgres.Run) {
 	w.db.changeRun(x.ID, func(x *postgres.Run, by run.Actor) {
 		x.Tool = api.Tool{Name: "tofu", Version: "1", Digest: anyDigest}
 		x.BeginPlan(by, run.Snapshot{})
+		x.Reach = p.reach
 		x.Files[run.FilePlan], x.Files[run.FilePlanJSON] = digestOf(len(w.plans)-1), document.Digest
 		x.Files[run.FileDependencies], x.Files[run.FileResults] = anyDigest, anyDigest
 		if x.Rollout != nil {
@@ -204,7 +215,11 @@ func (w *world) applyPlan(p *savedPlan) run.Outcome {
 	}
 	if p.changesMain() {
 		now.main, now.upstream = p.after.main, p.after.upstream
+		if p.before.limit != p.after.limit || p.replaces || p.after.main == 0 {
+			now.limit = p.after.limit
+		}
 	}
+	w.storedLimits[p.slot] = p.after.limit
 	if p.changesExtra() && outcome == run.OutcomeSucceeded {
 		now.extra = p.after.extra
 	}

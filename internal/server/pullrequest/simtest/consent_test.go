@@ -21,7 +21,7 @@ func (c change) shows(other change) bool {
 	}
 	showsMain := shown(func(o objects) value { return o.main }) && (c.replaces || !other.replaces)
 	showsExtra := shown(func(o objects) value { return o.extra })
-	showsInput := shown(func(o objects) value { return o.upstream })
+	showsInput := shown(func(o objects) value { return o.upstream }) && shown(func(o objects) value { return o.limit })
 	createsExtra := other.before.extra == 0 && other.after.extra != 0
 	return showsMain && showsExtra && showsInput && (!createsExtra || c.grants == other.grants)
 }
@@ -29,7 +29,7 @@ func (c change) shows(other change) bool {
 // wasShown reports whether a pull request, or a branch for nil, had a plan with all of an apply's changes.
 func (w *world) wasShown(a apply, in *pull, before moment) bool {
 	return slices.ContainsFunc(w.plans, func(p *savedPlan) bool {
-		sameStack := p.slot == a.slot && p.pull == in
+		sameStack := p.slot == a.slot && p.pull == in && !p.ofBase
 		return sameStack && p.finished < before && p.shows(a.change)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -106,7 +107,9 @@ func (c controller) ForgePlan(_ context.Context, x *postgres.Run) (control.Forge
 	}
 	document := *c.planOf(x).document()
 	document.Flags.Moves = x.Request.Moves
-	return control.ForgePlan{Plan: &document, Run: x.ID}, nil
+	document.Flags.Destroy = x.Request.Destroy
+	document.Flags.Causes = cause.Find(&document, x.DescribeEvidence())
+	return control.ForgePlan{Plan: &document, Run: x.ID, History: x.DescribeEvidence().History}, nil
 }
 
 func (c controller) RunResults(_ context.Context, x *postgres.Run) ([]api.Verdict, error) {

@@ -15,6 +15,7 @@ import (
 const configuration = `
 locals { grants = %d }
 resource "thing" "main" {
+  Upstream = data.terraform_remote_state.up.outputs.value
   lifecycle { ignore_changes = [Capacity] }
 }
 resource "thing" "extra" {
@@ -24,11 +25,11 @@ resource "thing" "extra" {
 
 type object = map[string]any
 
-var documents sync.Map // decoded plans, by change and tick
+var documents sync.Map // decoded plans, by change, tick and stored limit
 
 // document returns the plan in the tool's JSON format, with the supplement that a runner adds.
 func (p *savedPlan) document() *plan.Plan {
-	key := [2]any{p.change, p.tick}
+	key := [3]any{p.change, p.tick, p.storedLimit}
 	if known, ok := documents.Load(key); ok {
 		return known.(*plan.Plan)
 	}
@@ -44,11 +45,14 @@ func (p *savedPlan) document() *plan.Plan {
 		if before.main != 0 {
 			stored, refreshed := p.listAttributes(name, before), p.listAttributes(name, before)
 			stored["Restorable"] = -1
+			if name == "main" {
+				stored["Limit"] = p.storedLimit
+			}
 			drifted = append(drifted, describe(object{"actions": []string{"update"}, "before": stored, "after": refreshed}))
 		}
 	}
 	b, a := p.before, p.after
-	add("main", objects{main: b.main, upstream: b.upstream}, objects{main: a.main, upstream: a.upstream}, p.replaces)
+	add("main", objects{main: b.main, upstream: b.upstream, limit: b.limit}, objects{main: a.main, upstream: a.upstream}, p.replaces)
 	add("extra", objects{main: b.extra}, objects{main: a.extra}, false)
 
 	output := object{"actions": []string{"update"}, "before": fmt.Sprint(b.main), "after": fmt.Sprint(a.main)}
@@ -57,6 +61,10 @@ func (p *savedPlan) document() *plan.Plan {
 	}
 	text, err := json.Marshal(object{
 		"format_version": "1.2", "planned_values": object{},
+		"configuration": object{"root_module": object{"resources": []object{
+			{"address": "thing.main", "expressions": object{"Input": object{}, "Upstream": object{}, "Limit": object{}}},
+			{"address": "thing.extra", "expressions": object{"Input": object{}}},
+		}}},
 		"output_changes": object{"value": output}, "resource_changes": resources, "resource_drift": drifted,
 	})
 	must(err)
@@ -65,6 +73,7 @@ func (p *savedPlan) document() *plan.Plan {
 
 	sources := tfconfig.Sources{"": {"main.tf": fmt.Appendf(nil, configuration, p.grants)}}
 	decoded.Supplement = plan.Supplement{ReadOnly: map[string][]string{"thing": {"Restorable"}}, Blocks: supplement.TraceBlocks(decoded, sources), Hidden: hiddenCode}
+	decoded.Supplement.Lookups = supplement.TraceLookups(decoded, sources)
 	documents.Store(key, decoded)
 	return decoded
 }
@@ -77,6 +86,7 @@ func (p *savedPlan) listAttributes(name string, o objects) object {
 	attributes := object{"Input": o.main, "Upstream": o.upstream, "Restorable": p.tick, "Zone": "a"}
 	if name == "main" {
 		attributes["Capacity"] = p.tick
+		attributes["Limit"] = o.limit
 	}
 	return attributes
 }

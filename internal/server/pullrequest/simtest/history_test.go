@@ -66,6 +66,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	s := generateSetup(r)
 	s.Environments = seed%3 == 0
 	ruleChoices := addRule(seed, &s)
+	causeChoices := addCauses(seed, &s)
 	if seed%2 == 0 {
 		c := conditions[seed/2%len(conditions)]
 		w = newWorld(c.adjust(s), open, o)
@@ -73,7 +74,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	} else {
 		w = newWorld(s, open, o)
 	}
-	choices := ruleChoices
+	choices := slices.Concat(ruleChoices, causeChoices)
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
@@ -227,5 +228,5 @@ func parseAction(words []string) (a action, valid bool) {
 			return a, false
 		}
 	}
-	return a, weights[a.Do]+ruleWeights[a.Do] > 0
+	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do] > 0
 }

@@ -38,6 +38,7 @@ var outcomes = []string{
 	"merged automatically", "merged without an apply", "closing comment", "notified", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip", "plan kept", "object copied", "object released",
 	"permitted and applied", "unrelated change", "overridden by a policy owner", "applied beside a failure",
 	"apply canceled", "plans cancelled", "apply cancelled in time",
+	"inherited from outside", "inherited from base", "inherited from pull_request", "inherited from an unknown source",
 	"approved by a rule", "applied by a rule", "reviewed by a rule", "merged by a rule",
 }
 

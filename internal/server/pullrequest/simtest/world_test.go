@@ -45,7 +45,8 @@ type setup struct {
 	// Each stack is in an environment of its own, by which comments name it. After then stands for promotion.
 	Environments bool `json:",omitzero"`
 
-	Routine routine `json:",omitzero"`
+	Routine  routine `json:",omitzero"`
+	Inherits bool    `json:",omitzero"` // the rule allows inherited edits of Limit
 
 	Protected   bool        `json:",omitzero"` // branch protection requires the check lint
 	ForgeReview forgeReview `json:",omitzero"`
