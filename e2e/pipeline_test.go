@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -109,9 +110,15 @@ func (s *pipelineSite) startCommentAPI() string {
 			var sent struct{ Body string }
 			_ = json.NewDecoder(r.Body).Decode(&sent) // the test finds what is missing
 			if r.Method == http.MethodPost {
-				written = append(written, object{"body": sent.Body, "user": object{"login": "github-actions[bot]"}})
+				written = append(written, object{"id": len(written) + 1, "body": sent.Body, "user": object{"login": "github-actions[bot]"}})
+			} else if id, err := strconv.Atoi(filepath.Base(path)); err == nil {
+				written[id-1]["body"] = sent.Body
 			}
 			fmt.Fprint(w, "{}")
+		case strings.HasSuffix(path, "/approvals"): // act starts each job at once, as if it were approved
+			fmt.Fprint(w, `[{"state": "approved", "user": {"type": "User"}, "environments": [{"name": "production"}, {"name": "prod"}, {"name": "staging"}, {"name": "shared"}]}]`)
+		case strings.Contains(path, "/environments/"):
+			fmt.Fprint(w, `{"protection_rules": [{"type": "required_reviewers"}], "deployment_branch_policy": {}}`)
 		case path == "/oidc":
 			fmt.Fprintf(w, `{"value":"token-for-%s"}`, r.URL.Query().Get("audience"))
 		case strings.HasSuffix(path, "/comments"):

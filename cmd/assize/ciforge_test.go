@@ -64,6 +64,7 @@ func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 		}
 		fmt.Fprintf(w, `[{"iid": %s, "state": "merged"}]`, number)
 	})
+	mux.HandleFunc("/repos/a/b/actions/runs/{run}/approvals", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") })
 	mux.Handle("/api/v4/", http.StripPrefix("/api/v4", mux))
 	server := httptest.NewServer(mux)
 	ts.Defer(server.Close)

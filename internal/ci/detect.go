@@ -16,8 +16,15 @@ type service struct {
 	jobURL     string
 	byHand     bool
 	disposable bool
+	run        workflowRun
 	// event is set for the services that [git.ReadEvent] does not know. They name no default branch.
 	event git.Event
+}
+
+// A workflowRun is a run of a workflow in GitHub Actions.
+type workflowRun struct {
+	id      int64
+	attempt int // from 1; 0 if it is unknown
 }
 
 // The addresses of the APIs that have only one.
@@ -53,6 +60,8 @@ func readActions(getenv func(string) string) service {
 		return s
 	}
 	s.forge = Forge{Kind: forge.GitHub, API: getenv("GITHUB_API_URL"), Repository: name}
+	s.run.id, _ = strconv.ParseInt(getenv("GITHUB_RUN_ID"), 10, 64) // 0 names no run
+	s.run.attempt, _ = strconv.Atoi(getenv("GITHUB_RUN_ATTEMPT"))
 	s.jobURL += "/runs/" + getenv("GITHUB_RUN_ID")
 	s.disposable = getenv("RUNNER_ENVIRONMENT") == "github-hosted"
 	return s

@@ -57,7 +57,7 @@ func TestComments(t *testing.T) {
 		for _, j := range []Job{{PullRequest: 7, Head: "old"}, {PullRequest: 7, Head: "new"}, {Branch: "main", Commit: "m"}} {
 			j.Dir, j.Forge = ".", connectForge(t, kind, server.URL)
 			j.Checkout = git.At(t.TempDir())
-			if err := j.Comment(t.Context(), Report{Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); err != nil {
+			if err := j.Comment(t.Context(), Report{Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); (err != nil) != (j.Head == "old") {
 				t.Errorf("%s: %v", kind, err)
 			}
 		}

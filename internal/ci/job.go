@@ -28,6 +28,9 @@ const (
 	AcceptVariable = "ASSIZE_ACCEPT"
 )
 
+// SubjectVariable passes the subject of a job's OIDC tokens from its login to its later steps.
+const SubjectVariable = "ASSIZE_OIDC_SUBJECT"
+
 // queuedBranch matches a branch of GitHub's merge queue, and captures its target and its pull request.
 var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-(\d+)-\w+$`)
 
@@ -55,6 +58,7 @@ type Job struct {
 	Top      string // the top directory of the checkout
 
 	event         git.Event
+	run           workflowRun
 	awaitsDefault bool // the job's work depends on the default branch, which the service does not name
 	disposable    bool // the runner is known to end with the job
 	defaultBranch string
@@ -80,6 +84,7 @@ func (j *Job) Detect(getenv func(string) string) (err error) {
 	j.defaultBranch = j.event.DefaultBranch
 	j.ByHand = s.byHand
 	j.disposable = s.disposable
+	j.run = s.run
 	j.URL = cmp.Or(j.URL, s.jobURL)
 	if !j.awaitsDefault {
 		if err := j.chooseWork(); err != nil {

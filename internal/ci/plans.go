@@ -46,6 +46,8 @@ type Manifest struct {
 	// may lack the variables that they came from.
 	Withheld []string `json:"withheld,omitempty"`
 	Left     []string `json:"left,omitempty"` // describes each deleted stack that has or may have resources
+
+	Approval ManualApproval `json:"approval,omitzero"`
 }
 
 // LacksWork reports whether the manifest is in the format of an earlier release, which has no Work field.

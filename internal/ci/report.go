@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/forge/gitlab"
 	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Report is the outcome of a job.
@@ -108,38 +109,16 @@ const markerStart = "<!-- assize:ci "
 // Comment reports on the job's pull request, or on those that were merged since the base.
 func (j *Job) Comment(ctx context.Context, r Report) error {
 	switch {
-	case j.Forge.Token == "":
 	case len(j.Queued) > 0: // in a merge queue, do not comment, so that the existing comment keeps the plan that was reviewed
 	case j.PullRequest != 0:
 		return j.commentOnProposal(ctx, r)
+	case j.Forge.Token == "":
 	case j.Branch != "":
 		return j.commentOnMerges(ctx, r)
+	case j.event.Name == "" || j.event.Name == pullEvent:
+		return problem.New(api.Invalid, "the job does not know its pull request").WithHint("pass --pull-request NUMBER")
 	}
 	return nil
-}
-
-// commentOnProposal keeps one comment on the open pull request up to date. The comment includes a hidden record of the
-// changes that it shows.
-func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
-	p, err := readPatiently(ctx, j.Forge.client.PullRequest, j.PullRequest)
-	// Do not comment on a merged pull request, because a plan made after the merge was not reviewed.
-	if err != nil || p.Merged {
-		return err
-	}
-	p.Head = j.Checkout.ExpandCommit(ctx, p.Head)
-	current := p.Head == j.Head
-	if j.Head == "" {
-		current, err = j.Checkout.Contains(ctx, j.Commit, p.Head)
-	}
-	if !current { // the pull request has a newer commit, whose job writes the comment
-		return err
-	}
-
-	record, whole := shown.Record{Head: p.Head, Base: j.Tip, Target: j.Target, Dir: j.Dir, Stacks: r.Shown, Variables: r.Variables}.Encode()
-	if !whole {
-		r.Warnings = append(r.Warnings, "there are too many changes to record them all, so some will count as unreviewed after the merge")
-	}
-	return j.saveComment(ctx, j.PullRequest, "", record+"\n", r)
 }
 
 // commentOnMerges comments on the merged pull requests that the job applies. Each applied commit gets a new comment, so
@@ -159,8 +138,13 @@ func (j *Job) commentOnMerges(ctx context.Context, r Report) error {
 	return err
 }
 
+// marker returns the first line of the job's comment about an applied commit, or about the review for "".
+func (j *Job) marker(commit string) string {
+	return markerStart + url.QueryEscape(commit+":"+j.Dir+j.Selection) + " -->"
+}
+
 func (j *Job) saveComment(ctx context.Context, number int, commit, record string, r Report) error {
-	marker := markerStart + url.QueryEscape(commit+":"+j.Dir+j.Selection) + " -->"
+	marker := j.marker(commit)
 	text := record + comment.PullRequestWithin(r.Rollout, comment.PullRequestMax-len(marker)-len(record))
 	text = j.Manual.LinkMarkdown(text, comment.LinkedMax-len(marker))
 	hasNews := r.HasNotices || len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed)+len(r.Diagnostics) > 0

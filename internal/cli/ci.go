@@ -110,10 +110,13 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 		}
 	}
 
+	c.noteSubject()
 	r.MaskMessages(c.withheld.ForMessage())
 	if !c.silent {
-		if err := c.job.Comment(context.WithoutCancel(ctx), *r); err != nil {
-			c.g.printWarnings("cannot comment on the pull request: " + err.Error())
+		if unrecorded := c.comment(ctx); err == nil {
+			err = unrecorded
+		} else if unrecorded != nil {
+			c.g.printError(unrecorded)
 		}
 	}
 	return cmp.Or(err, c.job.WriteReports(c.out, c.report))

@@ -47,6 +47,7 @@ func newCIApplyCmd(g *globals) *cobra.Command {
 		},
 	}
 	c.addRolloutFlags(cmd)
+	cmd.Flags().StringVar(&c.approvalFor, "require-approval", "", "change nothing unless a reviewer of the GitHub `ENVIRONMENT`, or a manual run, has approved the job")
 	cmd.Flags().BoolVar(&c.job.RecordInBranch, "record-in-branch", false, "create the record of applied commits as a branch, for a host that accepts no other refs")
 	return cmd
 }
@@ -57,12 +58,17 @@ type ciApply struct {
 	manifest ci.Manifest
 	limit    ci.TimeLimit
 
+	approvalFor string // the forge's environment whose approval the job needs, or ""
+
 	mu      sync.Mutex // guards history while stacks run
 	history ci.History
 }
 
 func (c *ciApply) applyMerge(ctx context.Context) error {
 	if err := c.readPlans(ctx); err != nil {
+		return err
+	}
+	if err := c.checkApproval(ctx); err != nil {
 		return err
 	}
 	c.report.Verdict = "Applied"
@@ -84,6 +90,21 @@ func (c *ciApply) applyMerge(ctx context.Context) error {
 		return fmt.Errorf("the apply has ended, but the job %w", err)
 	}
 	return c.reportLeft(finished, failure)
+}
+
+// checkApproval tells the pull requests if their changes wait for a manual run.
+func (c *ciApply) checkApproval(ctx context.Context) error {
+	m := c.manifest
+	if c.approvalFor == "" || len(m.Work.Changing) == 0 {
+		return nil
+	}
+	warning, err := c.job.CheckApproval(ctx, c.approvalFor, m.Approval)
+	c.g.printWarnings(warning)
+	if err != nil {
+		c.report.Rollout, c.silent, c.job.Selection = m.Rollout, false, m.Selection
+		c.nextStep = "Approve these plans with a manual run that has accept set to " + report.Code(m.Approval.Accept) + "."
+	}
+	return err
 }
 
 func (c *ciApply) readPlans(ctx context.Context) (err error) {

@@ -76,6 +76,11 @@ func logInJob(ctx context.Context, g *globals, environment string, purpose login
 	l.Set(ci.MaskedVariable, l.SecretInputs())
 	fmt.Fprintf(g.Err, "Variables of %s: %s\n", environment, page.Visible(stored))
 
+	if subject := l.FindSubject(ctx, chooseTokenSource()); subject != "" {
+		l.Set(ci.SubjectVariable, subject)
+		fmt.Fprintf(g.Err, "OIDC subject: %s\n", page.Disarm([]byte(page.Visible(subject))))
+	}
+
 	if err := exportLogin(g, l); err != nil {
 		return err
 	}

@@ -284,6 +284,7 @@ func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, top string, befo
 	if err != nil {
 		return err
 	}
+	m.Approval = c.job.FindManualApproval(m.Work.Changing, c.report.Shown, len(splitList(c.stacks)) > 0, c.holds.Accepted)
 	if err := c.plans.Write(m, os.DirFS(top), names); err != nil {
 		return err
 	}

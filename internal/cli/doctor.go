@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/credentials"
 	"github.com/assize-iac/assize/internal/cli/doctor"
@@ -28,6 +29,7 @@ import (
 
 func newDoctorCmd(g *globals) *cobra.Command {
 	r, strict := &command.Connection{Version: g.Version}, false
+	var apiURL string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check the installation and suggest fixes",
@@ -37,16 +39,19 @@ owner, and the server's connection, pauses and webhooks. Connections time out
 after 20 seconds. Exit with 1 if a check fails.
 
 Problems that mainly affect servers and agents are warnings. On those machines,
-use --strict with the service's user and environment.`,
+use --strict with the service's user and environment.
+
+In a checkout with a pipeline from assize init --ci, and with $` + ci.TokenVariable + `,
+also check the forge's approvals, required checks, secrets and OIDC subjects.`,
 		Example: `  assize doctor
   assize doctor --strict --json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			results := runChecks(cmd.Context(), r)
+			results := append(runChecks(cmd.Context(), r), checkPipeline(cmd.Context(), apiURL)...)
 			var failed []string
 			for _, c := range results {
 				if c.Status == doctor.Failed || strict && c.Status == doctor.Warning {
-					failed = append(failed, c.Name)
+					failed = slices.Compact(append(failed, c.Name))
 				}
 			}
 			if !r.JSON {
@@ -62,6 +67,7 @@ use --strict with the service's user and environment.`,
 	}
 	r.AddServerFlag(cmd)
 	cmd.Flags().BoolVar(&r.JSON, "json", false, "print JSON")
+	cmd.Flags().StringVar(&apiURL, "api-url", "", "`URL` of the forge's API, if it is not the usual one for the host of origin")
 	cmd.Flags().BoolVar(&strict, "strict", false, "treat warnings as failures")
 	return cmd
 }
@@ -79,6 +85,12 @@ func runChecks(ctx context.Context, r *command.Connection) []doctor.Result {
 		run("postgres", doctor.Postgres), run("server", func(ctx context.Context) doctor.Result { return checkConnection(ctx, r) }),
 		run("providers", doctor.ProviderHost), run("data", doctor.Data)}
 	return slices.Concat(results, listPauses(ctx, r), checkWebhooks(ctx, r))
+}
+
+func checkPipeline(ctx context.Context, apiURL string) []doctor.Result {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	return doctor.Pipeline(ctx, apiURL)
 }
 
 // checkWebhooks reports when the server last received a webhook, and why some repositories send none. Such problems are

@@ -13,7 +13,7 @@ import (
 
 // variables lists the environment variables that this version recognises.
 var variables = []string{
-	command.TokenVariable, ci.AcceptVariable, ci.StacksVariable, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", command.CAVariable, ci.TokenVariable, "ASSIZE_IMPORT_TOKEN", ci.MinutesVariable, ci.StartedVariable, ci.MaskedVariable, command.OrganisationVariable, "ASSIZE_ORGANIZATION", ci.PlainVariable, ci.KeyVariable, "ASSIZE_PROVIDER_HOST", command.ServerURLVariable, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TERRAGRUNT_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
+	command.TokenVariable, ci.AcceptVariable, ci.StacksVariable, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", command.CAVariable, ci.TokenVariable, "ASSIZE_IMPORT_TOKEN", ci.MinutesVariable, ci.StartedVariable, ci.MaskedVariable, ci.SubjectVariable, command.OrganisationVariable, "ASSIZE_ORGANIZATION", ci.PlainVariable, ci.KeyVariable, "ASSIZE_PROVIDER_HOST", command.ServerURLVariable, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TERRAGRUNT_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
 }
 
 // serverVariables returns the environment variables that a server reads; docs/operations/server.md lists them.

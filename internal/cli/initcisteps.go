@@ -34,6 +34,7 @@ func printPipelineSteps(w io.Writer, path string, p workflow.Pipeline, repositor
 	}
 	steps = append(steps,
 		"Set tool and tool_version in assize.yaml, so that all jobs run the same version.",
+		"Check the forge's settings: run assize doctor with an administrator's token in "+ci.TokenVariable+".",
 		"Open a pull request. The first one plans every stack.")
 
 	fmt.Fprintln(w, manual.WithCommands("Next (see docs/guides/ci.md):"))
@@ -52,19 +53,23 @@ func listGitHubSteps(p workflow.Pipeline) []string {
 			approved = append(approved, e.Name)
 		}
 	}
-	reviewers := "Add required reviewers to the environment " + joinWithAnd(approved) + ", or it is applied unattended."
+	reviewers := "Add required reviewers to the environment " + joinWithAnd(approved)
 	if len(approved) > 1 {
-		reviewers = "Add required reviewers to each of the environments " + joinWithAnd(approved) + ", or they are applied unattended."
+		reviewers = "Add required reviewers to each of the environments " + joinWithAnd(approved)
 	}
 	steps := []string{
 		planKeyStep,
-		reviewers,
+		reviewers + ". Without them, each apply needs a manual run.",
+		"Limit each environment's deployment branches to " + page.Visible(joinWithAnd(p.Branches)) + ", or any branch can ask for its credentials.",
 		"Require " + joinWithAnd(checks) + " for merges, or a denied change can be merged.",
 		"Store each environment's variables as NAME=VALUE lines, which its plans and applies share:" +
 			listByEnvironment(p, func(e workflow.Environment) string {
 				return "the repository variable " + e.Names().Plain + ", and the repository secret " + e.Names().Secrets
 			}),
 		describeLogins(p, "the secret ENV with NAME=VALUE lines, as in "+p.Environments[0].Names().PlanPrefix+"ENV"),
+	}
+	if p.IsEnterpriseServer() && p.Clouds.Google {
+		steps = append(steps, "Make google-github-actions/auth available, with GitHub Connect or actions-sync. The server does not bundle it.")
 	}
 	if p.Submodules {
 		steps = append(steps, "For private submodules, store a token that can read them and this repository as the secret CHECKOUT_TOKEN.")
@@ -84,7 +89,8 @@ func joinWithAnd(names []string) string {
 func listGitLabSteps(p workflow.Pipeline) []string {
 	steps := []string{
 		planKeyStep,
-		"Store a Developer's token with the scope api as " + ci.TokenVariable + ". Mask both variables, and protect the key.",
+		"Store a Developer's token with the scope api as " + ci.TokenVariable + ". Mask both variables.\n" +
+			`Untick "Protect variable" for the token, or merge requests record no review. Leave it ticked for the key.`,
 		`Turn on "Pipelines must succeed", or a denied change can be merged.`,
 		"Store each environment's variables, which its plans and applies share. Protect none of them:" +
 			listByEnvironment(p, func(e workflow.Environment) string {
@@ -126,11 +132,15 @@ func describeSubjects(p workflow.Pipeline, repository string) string {
 			text += "\n    " + subject
 		}
 	}
+	if p.Clouds.Azure {
+		text += "\n" + manual.WithCommands("On Azure, a subject with * also needs the repository's ID; see docs/guides/azure.md#log-in-from-ci")
+	}
 	if p.IsGitLab() {
 		return text + "\nA subject does not name the environment, so also require the claim environment where the cloud can."
 	}
 	if p.IsEnterpriseServer() {
 		return text
 	}
-	return text + "\nA repository that was created, renamed or transferred after 15 July 2026 appears as OWNER@ID/NAME@ID."
+	return text + "\n" + workflow.SubjectPrefix + " has IDs that only GitHub knows. Get it from assize doctor, or with:\n" +
+		"  gh api repos/" + repository + "/actions/oidc/customization/sub --jq .sub_claim_prefix"
 }

@@ -182,7 +182,11 @@ func (c Change) asPlan(resource *facts) *plan.Plan {
 func AcceptCode(key, base string, losses []Change) string {
 	var lines []string
 	for _, c := range losses {
-		lines = append(lines, c.String()+" "+c.Object+c.planned.maskedObject)
+		line := c.String() + " " + c.Object
+		if c.planned != nil {
+			line += c.planned.maskedObject
+		}
+		lines = append(lines, line)
 	}
 	slices.Sort(lines)
 	return digest(key, base, strings.Join(lines, "\n"))

@@ -64,6 +64,15 @@ func (j Job) PlanCommand() string {
 	return j.Command("ci plan", slices.Concat([]string{"--require-review", "--affected"}, j.selection())...)
 }
 
+// ApplyCommand returns the command that applies the environment's plans. GitHub starts a job at once if its environment
+// has no reviewers, so there the command checks the approval.
+func (j Job) ApplyCommand() string {
+	if j.Unattended || j.IsGitLab() {
+		return j.Command("ci apply")
+	}
+	return j.Command("ci apply", "--require-approval", j.Name)
+}
+
 // DriftCommand returns the command that checks the environment's stacks of the default branch.
 func (j Job) DriftCommand() string {
 	args := []string{"--lock=false"}

@@ -1,5 +1,9 @@
 package workflow
 
+// SubjectPrefix stands for the start of a subject on github.com. That has the IDs of the owner and the repository unless
+// the repository is old, so only GitHub can tell it.
+const SubjectPrefix = "PREFIX"
+
 // A Trust lists the OIDC subjects that the cloud identity of one login must accept.
 type Trust struct {
 	Prefix   string // the prefix of the names of the login's variables
@@ -37,7 +41,10 @@ func (p Pipeline) listGitLabSubjects(repository string) (plan, apply []string) {
 // If a job has a GitHub environment, the subject of its OIDC token names the environment instead of the event or
 // branch.
 func (p Pipeline) listGitHubSubjects(repository string, e Environment) (plan, apply []string) {
-	start := "repo:" + repository + ":"
+	start := SubjectPrefix + ":"
+	if p.IsEnterpriseServer() {
+		start = "repo:" + repository + ":"
+	}
 	plan = []string{start + "pull_request"}
 	for i, branch := range p.Branches {
 		checksDrift := p.Drift && i == 0

@@ -109,9 +109,9 @@ func (p Pipeline) Render() (path string, content []byte, _ error) {
 	var template string
 	switch p.Service {
 	case GitHub, GitHubEnterpriseServer:
-		path, template = ".github/workflows/assize.yml", "github.yml.tmpl"
+		path, template = gitHubPath, "github.yml.tmpl"
 	case GitLab:
-		path, template = ".gitlab-ci.yml", "gitlab.yml.tmpl"
+		path, template = gitLabPath, "gitlab.yml.tmpl"
 	default:
 		return "", nil, problem.New(api.Invalid, "invalid --ci %.50q: must be github, ghes or gitlab", p.Service).WithHint("for other services, see docs/guides/ci.md")
 	}

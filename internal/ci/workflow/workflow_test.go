@@ -57,7 +57,7 @@ func TestSubjects(t *testing.T) {
 	const queue = "repo:a/b:ref:refs/heads/gh-readonly-queue/main/*"
 	environments := []Environment{{Name: "dev", Unattended: true}, {Name: "live"}}
 	for service, want := range map[string][]string{
-		GitHub: {
+		GitHubEnterpriseServer: {
 			"repo:a/b:pull_request " + queue, "repo:a/b:environment:dev",
 			"repo:a/b:pull_request repo:a/b:ref:refs/heads/main " + queue, "repo:a/b:environment:live",
 		},

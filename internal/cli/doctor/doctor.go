@@ -28,7 +28,7 @@ const (
 	OK      Status = "ok"
 	Skipped Status = "skipped"
 	Note    Status = "note"    // the condition may be deliberate, so it never fails the command
-	Warning Status = "warning" // matters only to a server or an agent
+	Warning Status = "warning" // matters only to a server or an agent, or weakens a pipeline
 	Failed  Status = "failed"
 )
 

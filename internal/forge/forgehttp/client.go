@@ -2,6 +2,7 @@ package forgehttp
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -41,7 +42,21 @@ func Refusal(host string, r *http.Request, status int, message string) error {
 	case status < http.StatusInternalServerError:
 		code, hint = api.Refused, "check the forge's credentials and permissions; see docs/guides/forges.md"
 	}
-	return problem.New(code, "%s responded to %s with %d: %.300q", host, request, status, message).WithHint("%s", hint)
+	response := responseError{status: status, text: fmt.Sprintf("%s responded to %s with %d: %.300q", host, request, status, message)}
+	return problem.New(code, "%w", response).WithHint("%s", hint)
+}
+
+type responseError struct {
+	status int
+	text   string
+}
+
+func (e responseError) Error() string { return e.text }
+
+// IsUnauthorized reports whether a forge has rejected a token, or denied it a permission.
+func IsUnauthorized(err error) bool {
+	e, ok := errors.AsType[responseError](err)
+	return ok && (e.status == http.StatusUnauthorized || e.status == http.StatusForbidden)
 }
 
 const itemsMax = 50_000
