@@ -78,6 +78,10 @@ func (j *journey) checkClient(host forge.Host, name string) forge.Client {
 			t.Errorf("%+v: %v", issue, err)
 		}
 	}
+	j.check(c.CommentOnIssue(ctx, issue.Number, "An answer"))
+	if comments, err := c.IssueComments(ctx, issue.Number); len(comments) != 1 || !comments[0].Own || comments[0].Body != "An answer" {
+		t.Errorf("comments of the issue: %+v, %v", comments, err)
+	}
 	return c
 }
 

@@ -37,6 +37,7 @@ const (
 // pull requests.
 type Hint struct {
 	PullRequest int    // the number of a pull request
+	Issue       int    // the number of an issue that has a new comment
 	MergeGroup  string // the full ref of a merge queue's temporary branch
 	OtherRef    bool   // the change is to a tag, or to a branch other than the default branch
 }
@@ -89,6 +90,8 @@ type Client interface {
 	SetCheck(ctx context.Context, commit string, check Check) error
 	// SaveIssue creates the issue if its number is 0, and otherwise updates it.
 	SaveIssue(ctx context.Context, issue Issue) (number int, err error)
+
+	BranchRepair
 }
 
 // MergeQueue is implemented by a [Client] whose forge has merge queues.
@@ -207,7 +210,7 @@ type Annotation struct {
 	Message string // plain text, under 64 KB
 }
 
-// An Issue reports drift.
+// An Issue reports drift, or the unapplied changes of a branch.
 type Issue struct {
 	Number      int
 	Title, Body string

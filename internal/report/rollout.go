@@ -196,9 +196,9 @@ func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 		return fmt.Sprintf("%s [matches](%s) commit `%.8s` again.\n", Code(s.Key), s.RunURL, r.Commit)
 	}
 	var c comment
-	fmt.Fprintf(&c, "%s [differs](%s) from commit `%.8s`. Update the configuration, or revert the drift: comment %s on a pull request and apply it.\n",
-		Code(s.Key), s.RunURL, r.Commit, Code("assize plan "+s.Key))
-	fmt.Fprintf(&c, "The next check that finds no drift closes this issue; %s starts one.\n", Code("assize rollout drift "+r.RepositoryName))
+	fmt.Fprintf(&c, "%s [differs](%s) from commit `%.8s`. To keep the change, update the configuration in a pull request. ", Code(s.Key), s.RunURL, r.Commit)
+	c.WriteString("To undo it, comment `assize plan` here, review the plan, then comment `assize apply`.\n")
+	fmt.Fprintf(&c, "This issue closes once the stack is applied, or a check finds no drift; %s starts one.\n", Code("assize rollout drift "+r.RepositoryName))
 	var items []string
 	for _, change := range s.Changes {
 		items = append(items, "- "+Code(change.Address)+": "+change.Action)

@@ -17,6 +17,7 @@ var flowParts = map[string][]string{
 	"Branch":    {"pendingStack", "notice"},
 	"Gate":      {"pendingMerge", "waitingApply", "ruleWait"},
 	"Inbox":     nil,
+	"Issues":    nil,
 	"Poller":    nil,
 	"Publisher": nil,
 	"Requests":  nil,

@@ -107,6 +107,8 @@ func (h *host) Event(header http.Header, body []byte) (forge.Event, error) {
 		e.Hint.PullRequest = p.PullRequest.Number
 	case name == "issue_comment" && p.IsPull && p.Comment.User.Login != h.connection.Account:
 		e.Hint.PullRequest = p.Issue.Number
+	case name == "issue_comment" && p.Comment.User.Login != h.connection.Account:
+		e.Hint.Issue = p.Issue.Number
 	case name == "push":
 		e.Hint.OtherRef = p.Ref != "refs/heads/"+p.Repository.DefaultBranch
 	default:

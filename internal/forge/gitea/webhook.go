@@ -3,6 +3,7 @@ package gitea
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
@@ -11,6 +12,7 @@ import (
 type webhook struct {
 	ID     int64
 	Active bool
+	Events []string
 	Config struct{ URL string }
 }
 
@@ -34,13 +36,16 @@ func (h *host) Subscribe(ctx context.Context, r forge.Repository, server, _ stri
 			return forge.Webhook{}, err
 		}
 	}
-	if keep != nil && keep.URL == server+receiver {
+	lacksIssues := func(hook webhook) bool {
+		return hook.ID == keep.ID && hook.Active && !slices.Contains(hook.Events, "issue_comment")
+	}
+	if keep != nil && keep.URL == server+receiver && !slices.ContainsFunc(listed, lacksIssues) {
 		return *keep, nil
 	}
 
 	// An edit must send the events too, because Gitea resets those that it omits. The pull_request event includes
 	// comments and reviews.
-	settings := object{"type": "gitea", "active": true, "events": []string{"push", "pull_request"},
+	settings := object{"type": "gitea", "active": true, "events": []string{"push", "pull_request", "issue_comment"},
 		"config": object{"url": server + receiver, "content_type": "json", "secret": h.secrets.WebhookSecret}}
 	var saved webhook
 	if keep == nil {

@@ -40,6 +40,8 @@ func (a *App) Event(header http.Header, body []byte) (forge.Event, error) {
 		e.Hint.PullRequest = p.PullRequest.Number
 	case name == "issue_comment" && p.Issue.IsPullRequest() && !a.isAuthor(&p.Comment):
 		e.Hint.PullRequest = p.Issue.GetNumber()
+	case name == "issue_comment" && !a.isAuthor(&p.Comment):
+		e.Hint.Issue = p.Issue.GetNumber()
 	case name == "merge_group" && p.Action == "checks_requested":
 		e.Hint.MergeGroup = p.MergeGroup.GetHeadRef()
 	case p.Action == "rerequested" && checked.App.ID == a.connection.AppID && p.Sender.Login != "":

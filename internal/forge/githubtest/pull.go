@@ -160,7 +160,11 @@ func (r *Repository) addComment(p *Issue, by, body string) object {
 	p.updated = time.Now()
 	m := Comment{ID: r.server.newID(), Author: by, Body: body, created: p.updated, updated: p.updated}
 	p.comments = append(p.comments, m)
-	r.emitEvent("issue_comment", object{"action": "created", "comment": m.document(), "issue": object{"number": p.Number, "pull_request": object{}}})
+	issue := object{"number": p.Number}
+	if p.branch != "" {
+		issue["pull_request"] = object{}
+	}
+	r.emitEvent("issue_comment", object{"action": "created", "comment": m.document(), "issue": issue})
 	return m.document()
 }
 

@@ -21,15 +21,19 @@ func (c client) listNotes(ctx context.Context, number int) ([]*gl.Note, error) {
 	return notes, err
 }
 
-func (c client) Comments(ctx context.Context, number int) (all []forge.Comment, _ error) {
+func (c client) Comments(ctx context.Context, number int) ([]forge.Comment, error) {
 	notes, err := c.listNotes(ctx, number)
+	return c.convertNotes(notes), err
+}
+
+func (c client) convertNotes(notes []*gl.Note) (all []forge.Comment) {
 	for _, n := range notes {
 		if created := timeOf(n.CreatedAt); !n.System && n.Type != gl.DiffNote {
 			all = append(all, forge.Comment{ID: n.ID, Author: n.Author.Username, AuthorID: n.Author.ID, Body: n.Body, Created: created,
 				Own: n.Author.Username == c.connection.Account, Touched: timeOf(n.UpdatedAt).Sub(created) >= time.Second})
 		}
 	}
-	return all, err
+	return all
 }
 
 // pushNote matches the system notes that are the only record of who has pushed. They are never translated.

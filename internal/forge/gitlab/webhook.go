@@ -75,6 +75,7 @@ func (h *host) Event(_ http.Header, body []byte) (forge.Event, error) {
 			SHA string
 		} `json:"object_attributes"`
 		MergeRequest struct{ IID int } `json:"merge_request"`
+		Issue        struct{ IID int }
 	}
 	if err := json.Unmarshal(body, &p); err != nil {
 		return forge.Event{}, err
@@ -86,6 +87,8 @@ func (h *host) Event(_ http.Header, body []byte) (forge.Event, error) {
 		e.Hint.PullRequest = p.Object.IID
 	case p.Kind == "note" && ofMergeRequest && p.User.Username != h.connection.Account, p.Kind == "pipeline" && ofMergeRequest:
 		e.Hint.PullRequest = p.MergeRequest.IID
+	case p.Kind == "note" && p.Issue.IID != 0 && p.User.Username != h.connection.Account:
+		e.Hint.Issue = p.Issue.IID
 	case p.Kind == "pipeline":
 		e.Checked = p.Object.SHA
 	case p.Kind == "push", p.Kind == "tag_push":

@@ -23,15 +23,16 @@ type Project struct {
 	RequiredApprovals int
 	ResetApprovals    bool
 
-	server    *Server
-	hooks     []hook
-	requests  []*mergeRequest   // by IID, from 1
-	issues    []*gl.Issue       // by IID, from 1
-	pipelines []*gl.Pipeline    // newest first
-	pushes    []gl.ProjectEvent // newest first
-	statuses  []*gl.CommitStatus
-	states    map[string]json.RawMessage
-	locked    map[string]bool // whether each state is locked, by name
+	server     *Server
+	hooks      []hook
+	requests   []*mergeRequest      // by IID, from 1
+	issueNotes map[int64][]*gl.Note // by IID
+	issues     []*gl.Issue          // by IID, from 1
+	pipelines  []*gl.Pipeline       // newest first
+	pushes     []gl.ProjectEvent    // newest first
+	statuses   []*gl.CommitStatus
+	states     map[string]json.RawMessage
+	locked     map[string]bool // whether each state is locked, by name
 }
 
 type hook struct {

@@ -52,6 +52,7 @@ func Start(t gittest.T) *Server {
 	s.addMergeRequestRoutes()
 	s.addNoteRoutes()
 	s.addIssueRoutes()
+	s.addIssueNoteRoutes()
 	s.addPipelineRoutes()
 	s.addStateRoutes()
 	s.mux.HandleFunc("/", s.serveGit)

@@ -227,6 +227,7 @@ func (st *State) recordReview(m *run.Membership) {
 			m.ApprovalRule = merged.Approvers.Rule
 		}
 	}
+	reviewers = append(reviewers, st.Issues.listApprovers(st.Push.Requester, m.Key)...)
 	if m.ApprovalRule != nil {
 		reviewers = append(reviewers, "rule "+m.ApprovalRule.ID) // no login contains a space, so the rule's entry cannot be mistaken for a user
 	}

@@ -96,18 +96,24 @@ func (st *State) admitCancel(c Command, refusals []problem.Notice, users People)
 	return len(refusals) == 0
 }
 
-// cancelBranchApply answers a cancel command on a merged pull request. It stops the branch's apply only if a comment on
-// the same pull request has started that apply.
+// cancelBranchApply answers a cancel command on a merged pull request or an issue. It stops the branch's apply only if a
+// comment in the same place has started that apply.
 func (st *State) cancelBranchApply(request *hosted.PushRequest, users People) {
 	defer st.RedirectReplies(request)
 	r := st.Rollout
 	keys := rollout.Union(r.Selected, r.Keys(api.StackApplying))
-	if starter := st.Push.Requester; len(keys) == 0 || starter == nil || starter.PullRequest != request.PullRequest {
-		st.queueReply(nothingToCancel)
+	starter := st.Push.Requester
+	startedHere := starter != nil && starter.PullRequest == request.PullRequest && starter.Issue == request.Issue
+	if len(keys) == 0 || !startedHere {
+		reply := nothingToCancel
+		if request.Issue != 0 {
+			reply = nothingToCancelOnIssue
+		}
+		st.queueReply(reply)
 		return
 	}
 
-	refusals := slices.DeleteFunc(r.PushRefusals(users, request, keys, st.Push.reviews), func(n problem.Notice) bool { return n.What != hosted.LayerRequester })
+	refusals := slices.DeleteFunc(st.pushRefusals(users, request, keys), func(n problem.Notice) bool { return n.What != hosted.LayerRequester })
 	if st.admitCancel(Command{}, refusals, users) {
 		var stopped cancellation
 		stopped.cancelRollout(r, request.Login)

@@ -128,6 +128,7 @@ func (st *State) closeApply() {
 	if st.Kind != v1.RolloutPush {
 		st.queueReply(text)
 	}
+	st.Issues.reportApply(a.Selected, text)
 	for _, number := range a.PullRequests {
 		st.Push.queueReplies(number, []string{text})
 	}

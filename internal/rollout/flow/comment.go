@@ -53,20 +53,28 @@ type Command struct {
 // ReadCommands consumes the queued commands and the pull request's new comments, and returns the
 // commands whose authors may give them. lastRead is when the previous pass read the pull request.
 func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
-	authorise := func(c hosted.Command, from forge.Comment) bool {
-		accepted := st.Inbox.admitCommand(st, users, from)
-		st.Audit = append(st.Audit, hosted.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
-		return accepted
-	}
 	for _, c := range st.Commands {
-		if c.Verb != VerbRewrite && (c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: st.Now})) {
+		if c.Verb != VerbRewrite && (c.RerunBy == "" || st.authorise(&st.Inbox, users, c, forge.Comment{Author: c.RerunBy, Created: st.Now})) {
 			commands = append(commands, Command{Command: c})
 		}
 	}
 	st.Consumed = len(st.Commands)
 	st.observeSticky(comments)
+	return append(commands, st.readComments(&st.Inbox, st.Ledger, comments, users, lastRead)...)
+}
+
+// authorise reports whether a comment's author may give a command, and audits the command.
+func (st *State) authorise(in *Inbox, users People, c hosted.Command, from forge.Comment) bool {
+	accepted := in.admitCommand(st, users, from)
+	st.Audit = append(st.Audit, hosted.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
+	return accepted
+}
+
+// readComments returns the permitted commands among the new comments of a pull request or an issue. ledger says which
+// plans have been shown there.
+func (st *State) readComments(in *Inbox, ledger *approval.Ledger, comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
 	for _, comment := range comments {
-		isNew := st.Inbox.markRead(comment.ID)
+		isNew := in.markRead(comment.ID)
 		if !isNew && !comment.Edited {
 			continue
 		}
@@ -79,19 +87,19 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		}
 		switch {
 		case !ok && isNew && !old:
-			st.Inbox.replyToAtlantis(st, st.Repository, comment.Body)
+			in.replyToAtlantis(st, st.Repository, comment.Body)
 		case !ok || (old && !isNew):
 		case isNew && st.predatesResume(comment.Created):
 			st.queueReply(restoredCommandReply)
 		case old:
 			st.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
 		case comment.Edited || comment.Touched:
-			st.Inbox.replyToEdit(st, comment.ID)
-		case authorise(c, comment):
+			in.replyToEdit(st, comment.ID)
+		case st.authorise(in, users, c, comment):
 			written := hosted.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
-				written: written, unseen: st.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
+				written: written, unseen: st.plannedAfter(written), seen: ledger.SeenBy(written.Predates),
 			})
 			if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -122,9 +123,11 @@ func (st *State) ListUncompared(m *hosted.Member) (runs []string) {
 		ledger = source.openLedger(m)
 		runs = append(runs, ledger.Shown.Runs[m.Key])
 	}
-	if ledger == nil || !needsCover(m) {
+	if !needsCover(m) {
 		return nil
 	}
+	ledger = cmp.Or(ledger, &approval.Ledger{})
+	runs = append(runs, st.Issues.listShownRuns(m.Key)...)
 
 	runs = append(runs, ledger.Merge.Runs[m.Key])
 	if st.HasMergedRuleApproval() {
@@ -157,6 +160,7 @@ func (st *State) spendApprovals(m *hosted.Member) {
 		st.Reviews.spend(m.Key, used)
 	} else {
 		st.Push.spend(m.Key, used)
+		st.Issues.spend(m.Key, used)
 	}
 }
 

@@ -31,7 +31,7 @@ type IssueUpdate struct {
 }
 
 func (st *State) issueUpdates() []IssueUpdate {
-	r := st.Rollout
+	r := st.RemainingDrift()
 	updates := []IssueUpdate{{key: wholeCheck, changes: rollout.ShortDigest(r.Error),
 		Issue: forge.Issue{Title: "Drift check failed", Body: report.DriftCheckIssue(r.Rollout), Closed: r.Error == ""}}}
 	for _, m := range r.Members {
@@ -40,6 +40,9 @@ func (st *State) issueUpdates() []IssueUpdate {
 			Issue: forge.Issue{Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
 		if m.Is(api.StackFailed) {
 			u.changes = checkFailed
+		}
+		if slices.Contains(st.Published.listRepaired(r), m.Key) {
+			u.Body = name + " matches its branch again.\n"
 		}
 		u.Title = issueTitle(name, u.changes)
 		if m.Is(api.StackUnchanged, api.StackDrifted, api.StackFailed) {

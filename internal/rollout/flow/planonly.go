@@ -19,6 +19,8 @@ func (st *State) TakePlanRequests() (wanted bool) {
 		if c.Verb == hosted.VerbPlan {
 			requested = true
 			st.Requests.addRequested(c.Stacks)
+		} else if c.Verb == verbRepaired {
+			st.Published.observeRepairs(r, c.Stacks)
 		}
 	}
 	st.Consumed = len(st.Commands)

@@ -21,8 +21,9 @@ type Publisher struct {
 	Known gist `json:"known,omitzero"`  // what a user knows who reads only new comments
 	Asked bool `json:"asked,omitempty"` // a command has asked for new plans, whose result is its answer
 
-	Checks map[string]string `json:"checks,omitempty"` // by check name, the digest of the check as last written
-	Issues map[string]issue  `json:"issues,omitempty"` // the open drift issues, by stack key
+	Checks  map[string]string `json:"checks,omitempty"` // by check name, the digest of the check as last written
+	Issues  map[string]issue  `json:"issues,omitempty"` // the open drift issues, by stack key
+	Repairs *repairs          `json:"repairs,omitempty"`
 
 	Commit string   `json:"commit,omitempty"`
 	Stacks []string `json:"stacks,omitempty"` // the keys of the stacks that have failed on Commit, and so have a check of their own

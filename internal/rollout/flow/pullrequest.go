@@ -95,6 +95,7 @@ func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
 	lastRead = st.Read
 	st.PullRequest = pr
 	st.Read = st.Now
+	st.LeftoversReported = st.LeftoversReported && !pr.Open
 	st.describePullRequest()
 	return lastRead
 }
@@ -212,13 +213,7 @@ func (st *State) BeginClose() (undestroyed []string) {
 // destroyed, and applied changes that were not merged. It returns the keys of the stacks to unlock.
 func (st *State) FinishClose(undestroyed []string) []string {
 	st.reportUndestroyed(undestroyed)
-	if applied := slices.DeleteFunc(st.appliedStacks(), st.isMergedFor); len(applied) > 0 {
-		how := "Closed"
-		if st.PullRequest.Merged {
-			how = "Merged into another branch"
-		}
-		st.queueReply("**" + how + " after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
-	}
+	st.reportLeftovers()
 	return st.HeldStacks()
 }
 

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	CommitsMax = 500 // the most commits of a branch that are searched for merged pull requests
-	allStacks  = "**"
+	CommitsMax      = 500 // the most commits of a branch that are searched for merged pull requests
+	stackCommitsMax = 20  // the most commits whose pushers are looked up for one pending stack
+	allStacks       = "**"
 )
 
 // Branch is the part of a [Record] that tracks the changes on the default branch, or on an environment branch, that may
@@ -29,6 +30,7 @@ type Branch struct {
 	Pending map[string]*pendingStack `json:"pending,omitempty"` // the stacks that have changed and are not known to be applied, by key
 	Due     bool                     `json:"due,omitempty"`     // the pending stacks may differ from the rollout's stacks, so the branch may need a new rollout
 
+	facts   PushFacts             // as read in this pass; not stored
 	reviews []hosted.MergedReview // the approvals and checks of the merged pull requests, as counted in this pass; not stored
 	// The branch's newest changes, which its stored record does not reflect yet. The field is set only in a pull
 	// request's copy of the record, and is not stored.
@@ -80,6 +82,10 @@ type pendingStack struct {
 	Source        *mergedSource          `json:"source,omitempty"`
 	Spent         map[int]approval.Spent `json:"spent,omitempty"` // by merged pull request, the approved changes that the branch's applies have already made
 
+	// These fields tell who has written the unapplied changes, and so cannot approve them on an issue.
+	Commits []string `json:"commits,omitempty"` // the newest commits that may have changed the stack, without the merges of pull requests
+	Authors []string `json:"authors,omitempty"` // the authors of those pull requests
+
 	FormerDependencies []string `json:"former_dependencies,omitempty"` // the keys of the stacks that this stack depended on before its unapplied changes
 
 	Requested bool          `json:"requested,omitempty"` // a user asked to plan the stack on the branch, so it stays pending even if a pull request has applied it
@@ -108,7 +114,7 @@ func (b *Branch) pendingOf(key string) *pendingStack { return cmp.Or(b.Pending[k
 func (st *State) pushNeedsForge() bool {
 	r := st.Rollout
 	hasNews := st.Hinted || len(st.Commands) > 0
-	if hasNews || st.Push.Due || st.Diverged {
+	if hasNews || st.Push.Due || st.Diverged || st.hasUnsettledIssues() {
 		return true
 	}
 	if r == nil {
@@ -131,7 +137,7 @@ func (st *State) readPushCommands() (requests []hosted.Command) {
 		case c.Push != nil && c.Push.Since != "":
 			s.startFrom(c.Push.Since)
 		case c.Verb == verbRecheck:
-			s.recheck(r, c.Stacks[0])
+			s.recheck(r, c.Stacks)
 		case c.Push != nil && c.Push.Operation != nil:
 			requests = append(requests, c)
 		case fromPullRequest && (r == nil || s.Notices[c.Push.PullRequest] == nil):
@@ -157,9 +163,11 @@ func (b *Branch) startFrom(commit string) {
 	}
 }
 
-// recheck makes a stack pending again, so that the branch plans it unless a pull request has applied its current code.
-func (b *Branch) recheck(r *hosted.Rollout, key string) {
-	b.addPending(r, key)
+// recheck makes stacks pending again, so that the branch plans them unless a pull request has applied their current code.
+func (b *Branch) recheck(r *hosted.Rollout, keys []string) {
+	for _, key := range keys {
+		b.addPending(r, key)
+	}
 	b.Due = true
 }
 

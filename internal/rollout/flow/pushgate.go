@@ -18,6 +18,9 @@ type PushFacts struct {
 	Reviews map[int]ReviewFacts     // by pull request number, for each pull request that [State.ListSources] returns
 	Checks  map[int][]v1.NamedCheck // the named checks, by pull request number
 	Within  map[string]bool         // by stack key, whether the branch's plan stays within the plan of the run that [Branch.SourceRunToCompare] returns
+
+	BranchChecks      []forge.CheckResult // the checks of the rollout's own commit, for the gate of an issue
+	BranchChecksError error
 }
 
 // sourceOf returns the merged pull request in which a pending stack's code was reviewed. It
@@ -60,11 +63,14 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 		r.VoidApprovals()
 	}
 	s.countReviews(r, facts, st.Diverged, users)
+	for _, x := range st.Issues.listActive() {
+		x.countApprovals(r, facts, users)
+	}
 	if !st.Repository.WithholdsSecrets {
 		s.checkSourceRules(r, facts, users)
 	}
 	if r.Selected != nil {
-		r.RecheckRequest(slices.Concat(r.PushRefusals(users, s.Requester, r.Selected, s.reviews), r.StackRefusals()))
+		r.RecheckRequest(slices.Concat(st.pushRefusals(users, s.Requester, r.Selected), r.StackRefusals()))
 		st.haltApply(r.Refusals)
 	}
 }
@@ -74,6 +80,7 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 // matching the plan that was reviewed in its pull request.
 func (b *Branch) countReviews(r *hosted.Rollout, facts PushFacts, diverged bool, users People) {
 	maps.Copy(facts.Within, b.Within)
+	b.facts = facts
 	b.Within = facts.Within
 	if diverged {
 		for _, key := range r.Keys() {
@@ -112,8 +119,11 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 	if n := s.Notices[c.Push.PullRequest]; n != nil && len(c.Stacks) == 0 {
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(n.Keys, key) })
 	}
+	if x := st.Issues.find(c.Push.Issue); x != nil {
+		keys = x.listMembers(r).Keys()
+	}
 	selected, unknown := chooseKeys(keys, c.Stacks)
-	refusals := slices.Concat(r.PushRefusals(users, c.Push, selected, s.reviews), r.StartRefusals(selected), r.StackRefusalsFor(selected), r.ReaderRefusals(selected, c.Stacks))
+	refusals := slices.Concat(st.pushRefusals(users, c.Push, selected), r.StartRefusals(selected), r.StackRefusalsFor(selected), r.ReaderRefusals(selected, c.Stacks))
 	if users.Err() != nil {
 		return nil
 	}
@@ -124,7 +134,7 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 		refusals = []problem.Notice{{What: hosted.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
 	case st.Diverged:
 		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
-	case c.Push.Login != "" && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
+	case c.Push.PullRequest != 0 && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
 		refusals = append(refusals, earlyComment())
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
 		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "there is nothing to apply"}}

@@ -32,6 +32,9 @@ type mergedSource struct {
 	Requesters []string         `json:"requesters,omitempty"` // the users who asked for operations, and the account that reviewed for a rule
 	Rule       *ruleApproval    `json:"rule,omitempty"`
 
+	// TakesCommands means that the pull request is applied on merge, and still offers to apply the stack itself.
+	TakesCommands bool `json:"takes_commands,omitempty"`
+
 	// These fields describe the operation with which the pull request planned the stack.
 	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
 	Deletes bool   `json:"deletes,omitempty"` // the plan used -replace or -destroy, which the branch's plan does not inherit from a merge
@@ -75,6 +78,7 @@ func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 		Standing:    c.Standing,
 		Rule:        c.describeRule(m),
 	}
+	s.TakesCommands = c.Rollout.Rules.OnMerge && !c.Rollout.Retired() && slices.Contains(c.Rollout.Unfinished(), m.Key)
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
 		s.SameCode = c.listHeads(pr.Head, m.Key)
@@ -238,6 +242,8 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 	}
 	for _, key := range keys {
 		pending := b.addPending(r, key)
+		pending.Commits = slices.DeleteFunc(pending.Commits, func(commit string) bool { return commit == pr.MergeCommit })
+		pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
 		// Drop the pending imports and state removals that the pull request chose to plan without. The import of a

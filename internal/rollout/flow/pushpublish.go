@@ -33,12 +33,14 @@ type pushReply struct {
 	Text        string `json:"text"`
 }
 
-// RedirectReplies addresses a branch's unsent replies to the merged pull request on which the request was written.
+// RedirectReplies addresses a branch's unsent replies to the merged pull request or issue on which the request was written.
 // It drops the replies to a request through the API, whose author reads the rollout instead.
 func (st *State) RedirectReplies(request *hosted.PushRequest) {
 	replies := st.Published.takeReplies()
 	if request != nil && request.PullRequest != 0 {
 		st.Push.queueReplies(request.PullRequest, replies)
+	} else if request != nil && st.Issues.find(request.Issue) != nil {
+		st.Issues.find(request.Issue).queueReplies(replies...)
 	}
 }
 

@@ -58,9 +58,9 @@ func (b *Branch) completeRequests(r *hosted.Rollout) {
 
 // withdrawRequests withdraws the replacements and destroys that users have requested, because the branch has a
 // new commit. Otherwise they would become part of the rollout of that push, whose author does not expect them.
-func (b *Branch) withdrawRequests(r *hosted.Rollout) {
+func (b *Branch) withdrawRequests(r *hosted.Rollout, issues *Issues) {
 	for key, pending := range b.Pending {
-		pending.Requested = false
+		pending.Requested = issues.isRepairing(key)
 		if !pending.Operation.HasOptions() {
 			continue
 		}

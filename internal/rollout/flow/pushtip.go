@@ -25,7 +25,7 @@ func (st *State) SelectChanges(from, commit string) hosted.Selection {
 
 // ObserveTips reports whether the branch has a new commit that must be compared with the last scanned commit (newTip). For an
 // environment branch, it also reports whether the default branch has changed, from which its settings and policies come (newSettings).
-func (b *Branch) ObserveTips(r *hosted.Rollout, f Facts) (newTip, newSettings bool) {
+func (b *Branch) ObserveTips(r *hosted.Rollout, f Facts, issues *Issues) (newTip, newSettings bool) {
 	newSettings = r != nil && f.EnvBranch.Name != "" && r.Tip != f.FetchedTip
 	// If the branch's newest commit could not be scanned, scan it again, because the default branch's earlier settings
 	// may have been the cause.
@@ -34,7 +34,7 @@ func (b *Branch) ObserveTips(r *hosted.Rollout, f Facts) (newTip, newSettings bo
 	}
 	b.Due = b.Due || f.Hinted
 	if newTip = f.PushedTip() != b.Tip; newTip {
-		b.withdrawRequests(r)
+		b.withdrawRequests(r, issues)
 	}
 	return newTip, newSettings
 }
@@ -63,6 +63,7 @@ func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) 
 
 	for _, m := range found.Members {
 		pending := b.addPending(r, m.Key)
+		pending.Commits, _ = rollout.Limit(slices.Concat(found.Commits, pending.Commits), stackCommitsMax)
 		pending.After = rollout.Union(pending.After, m.After)
 		pending.FormerDependencies = rollout.Union(pending.FormerDependencies, m.FormerDependencies)
 		pending.Set = pending.Strictest(keptRequirements(m))

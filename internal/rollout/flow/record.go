@@ -27,6 +27,7 @@ type Record struct {
 	Reviews
 	Poller
 	Push      Branch    `json:"push,omitzero"`
+	Issues    Issues    `json:"branch_issues,omitzero"`
 	Published Publisher `json:"published,omitzero"`
 }
 
@@ -41,6 +42,8 @@ type pullRequestRecord struct {
 
 	Renames   bool `json:"renames,omitempty"`    // merging the pull request renames stacks on the server
 	MergeSeen bool `json:"merge_seen,omitempty"` // [State.ObserveMerge] has handled the pull request's merge
+
+	LeftoversReported bool `json:"leftovers_reported,omitempty"` // the stacks that were applied but not merged have been handed to their branches since the close
 
 	OwnersAtMerge hosted.PolicyOwners `json:"owners_at_merge,omitzero"` // the policy owners of the default branch before the merge
 

@@ -50,6 +50,7 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	}
 	st.Resumed = *resumed
 	st.Reviews.voidAll()
+	st.Issues.voidAll()
 	st.Push.observeRestore(st.Kind == v1.RolloutPush)
 
 	if st.Rollout != nil {

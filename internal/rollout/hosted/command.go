@@ -42,6 +42,8 @@ type Command struct {
 	Stacks  []string `json:"stacks,omitempty"`
 	RerunBy string   `json:"rerun_by,omitempty"` // the forge login of the user who reran a check; not yet authorised
 
+	Issue int `json:"issue,omitempty"` // an issue of the branch whose comments must be read
+
 	Push *PushRequest `json:"push,omitempty"`
 	By   *run.Actor   `json:"by,omitempty"` // the user of the server who asked for a plan
 

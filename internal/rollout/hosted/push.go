@@ -22,8 +22,9 @@ type PushRequest struct {
 	// operation, which may be empty.
 	Operation *api.Operation `json:"operation,omitempty"`
 
-	// The following fields are set for a comment on a merged pull request.
+	// The following fields are set for a comment on a merged pull request or on an issue.
 	PullRequest int         `json:"pull_request,omitempty"`
+	Issue       int         `json:"issue,omitempty"`
 	Login       string      `json:"login,omitempty"`
 	Written     CommentTime `json:"written,omitzero"`
 }

@@ -27,42 +27,72 @@ type MergedReview struct {
 
 const catchUpHint = "open a pull request, comment `assize plan STACK` and apply that"
 
-// PushRefusals returns the refusals of the gate's requester and review layers for an apply of the default
-// branch. If requester is nil, it returns the refusals that apply to every requester.
-func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
+// issueHint names both ways that need only the forge. A plan that was requested on the server has no issue.
+const issueHint = "comment on the branch's issue about unapplied changes, or " + catchUpHint
+
+// A reviewedPart is a branch's rollout with only the stacks that one review counts for.
+type reviewedPart struct {
+	*Rollout
+	review MergedReview
+}
+
+// splitByReview divides the selected stacks that have work left among the merged pull requests. The last part has the
+// stacks that none of them has reviewed.
+func (r *Rollout) splitByReview(selected []string, merged []MergedReview) (parts []reviewedPart) {
 	left := r.Members.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
 	})
-	var out refusals
 	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
 		part := *r
 		// apply.four_eyes covers the whole rollout, even if only a stack outside this part of the rollout requires it.
 		part.Rules.Root.FourEyes = r.NeedsFourEyes()
 		part.Pushers = review.Pushers
 		part.Voided = review.Voided
-		part.PullRequest = &review.PullRequest
+		part.PullRequest = new(review.PullRequest)
 		part.Checks = review.Checks
 		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
 			return !slices.Contains(left, m.Key) || !slices.Contains(review.Keys, m.Key)
 		})
-		if len(part.Members) == 0 {
-			continue
+		if len(part.Members) > 0 {
+			left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
+			parts = append(parts, reviewedPart{&part, review})
 		}
-		left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
-		needsPullRequest := review.Status == nil && len(part.Members.listNeedingStatus()) == len(part.Members)
-		for _, refusal := range slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, review),
-			part.pushStatusRefusals(review.Status)) {
-			if needsPullRequest && refusal.Action.Verb == problem.ApproveRollout {
-				refusal = refusal.WithHint(catchUpHint)
-			}
-			if !slices.Contains(problem.Refusals(out), refusal.Refusal()) {
-				out = append(out, refusal)
+	}
+	return parts
+}
+
+// PushRefusals returns the refusals of the gate's requester and review layers for an apply of the default branch that is
+// requested on the server or on a merged pull request. If requester is nil, it returns the refusals that apply to every requester.
+func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
+	var out refusals
+	for _, part := range r.splitByReview(selected, merged) {
+		status := part.review.Status
+		found := slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, part.review), part.pushStatusRefusals(status))
+		needsForge := status == nil && len(part.Members.listNeedingStatus()) == len(part.Members)
+		for i, refusal := range found {
+			if needsForge && refusal.Action.Verb == problem.ApproveRollout {
+				found[i] = refusal.WithHint(issueHint)
 			}
 		}
-		for _, c := range review.Checks {
-			if c.Status == "fail" && part.Member(c.Key) != nil {
-				out = append(out, failedCheck(c).WithHint("report it again for the merged pull request"))
-			}
+		out.addNew(found)
+		out = append(out, part.failedCheckRefusals()...)
+	}
+	return out
+}
+
+// addNew adds the refusals that are not listed yet.
+func (all *refusals) addNew(found []problem.Notice) {
+	for _, refusal := range found {
+		if !slices.Contains(problem.Refusals(*all), refusal.Refusal()) {
+			*all = append(*all, refusal)
+		}
+	}
+}
+
+func (part reviewedPart) failedCheckRefusals() (out refusals) {
+	for _, c := range part.review.Checks {
+		if c.Status == "fail" && part.Member(c.Key) != nil {
+			out = append(out, failedCheck(c).WithHint("report it again for the merged pull request"))
 		}
 	}
 	return out
@@ -82,7 +112,7 @@ func (r *Rollout) pushRequesterRefusals(people require.People, requester *PushRe
 	// and may be the change's author.
 	default:
 		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).Team }), LayerRequester, "apply.allowed_teams names teams on the forge for",
-			"comment `assize apply` on the merged pull request, or "+catchUpHint)
+			"comment `assize apply` on the merged pull request, "+issueHint)
 		if r.NeedsFourEyes() && len(r.serverApprovers(requester)) == 0 {
 			out = append(out, problem.Notice{What: LayerRequester, Message: "apply.four_eyes needs the approval of another user"}.WithAction(r.approveAction()))
 		}
@@ -104,11 +134,11 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 		out = onServer
 	}
 	// Approvals on the server can make up for missing approvals, but not for a code owner's review or any other requirement.
-	needsPullRequest := r.Members.combineRequirements(nil).CodeOwner ||
+	needsForge := r.Members.combineRequirements(nil).CodeOwner ||
 		slices.ContainsFunc(out, func(n problem.Notice) bool { return n.Code != ApprovalsMissing })
 	for i := range out {
-		if needsPullRequest {
-			out[i] = out[i].WithHint(catchUpHint)
+		if needsForge {
+			out[i] = out[i].WithHint(issueHint)
 		} else {
 			out[i] = out[i].WithAction(r.approveAction())
 		}
@@ -120,12 +150,12 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 func (r *Rollout) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 	if status == nil {
 		out.addForStacks(r.Members.listNeedingStatus(), LayerReview,
-			"no pull request shows the required checks and branch protection of", catchUpHint)
+			"no pull request shows the required checks and branch protection of", issueHint)
 		return out
 	}
 	out = r.MergeStatusRefusals(*status, nil)
 	for i := range out {
-		out[i].Hint += ", or " + catchUpHint
+		out[i].Hint += ", " + issueHint
 	}
 	return out
 }

@@ -52,7 +52,7 @@ func TestPushRefusals(t *testing.T) {
 		{name: "the forge's higher count is shown", requires: two, merged: reviewed, want: "have 1"},
 		{name: "approvals on the server do not hide an owner's", requires: require.Set{CodeOwner: true, Owners: [][]string{{"eve"}}}, merged: reviewed,
 			change: func(r *Rollout) { r.Approvers = []v1.Approver{{ID: "uma"}, {ID: "val"}} }},
-		{name: "a user of the server owns no code", requires: require.Set{CodeOwner: true, Owners: [][]string{{"val"}}}, approver: "val", want: "[" + catchUpHint},
+		{name: "a user of the server owns no code", requires: require.Set{CodeOwner: true, Owners: [][]string{{"val"}}}, approver: "val", want: "[" + issueHint},
 
 		{name: "a team admits its commenter", requires: ops, requester: bob},
 		{name: "a user of the server has no team", requires: ops, requester: user, want: "teams on the forge for: dns ["},
@@ -89,7 +89,7 @@ func TestPushSuggestsNoUselessApproval(t *testing.T) {
 	for _, refusal := range r.PushRefusals(staff{}, &PushRequest{Login: "guest"}, r.Keys(), nil) {
 		got = append(got, refusal.Hint)
 	}
-	if want := []string{"ask a maintainer to apply", catchUpHint, catchUpHint}; !slices.Equal(got, want) {
+	if want := []string{"ask a maintainer to apply", issueHint, issueHint}; !slices.Equal(got, want) {
 		t.Errorf("got the hints %q, want %q", got, want)
 	}
 }

@@ -55,6 +55,8 @@ func (s *Store) QueueReconcile(ctx context.Context, repository string, h forge.H
 	switch {
 	case h.PullRequest > 0:
 		return s.QueueSubject(ctx, repository, "pull_request/"+strconv.Itoa(h.PullRequest))
+	case h.Issue > 0:
+		return s.hintIssue(ctx, repository, h.Issue)
 	case h.MergeGroup != "":
 		return s.QueueSubject(ctx, repository, "merge_group/"+h.MergeGroup)
 	}

@@ -97,9 +97,10 @@ func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, review
 }
 
 // evaluatePushGate re-evaluates the gate of a branch's apply in progress, and carries out the given commands.
-func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command) error {
+func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command, news []conversation) error {
 	if p.state.Rollout == nil {
-		return nil
+		_, err := p.runIssueCommands(ctx, news)
+		return err
 	}
 	facts, err := p.readPushFacts(ctx)
 	if err == nil {
@@ -112,15 +113,23 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command) 
 		return err
 	}
 
+	fromIssues, err := p.runIssueCommands(ctx, news)
+	if err != nil {
+		return err
+	}
 	users := p.newPeople(ctx)
 	p.state.CheckPushGate(facts, users)
-	for _, c := range requests {
+	for _, c := range append(requests, fromIssues...) {
 		if err := p.stacks.lockAndApply(ctx, p.state.DecidePushRequest(c, users)); err != nil {
 			return err
 		}
 	}
 	p.state.SettlePushGate(users)
-	return users.err
+	repaired := p.state.SettleIssues(users)
+	if users.err != nil {
+		return users.err
+	}
+	return p.stacks.closeDriftIssues(ctx, repaired)
 }
 
 // readPushFacts reads the reviews and plans of the pending stacks' merged pull requests.
@@ -150,5 +159,6 @@ func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err err
 			}
 		}
 	}
-	return facts, nil
+	err = p.readBranchChecks(ctx, &facts)
+	return facts, err
 }

@@ -25,6 +25,10 @@ func (c linkingClient) EditComment(ctx context.Context, number int, id int64, bo
 	return c.Client.EditComment(ctx, number, id, c.site.LinkMarkdown(body, comment.LinkedMax))
 }
 
+func (c linkingClient) CommentOnIssue(ctx context.Context, number int, body string) error {
+	return c.Client.CommentOnIssue(ctx, number, c.site.LinkMarkdown(body, comment.LinkedMax))
+}
+
 func (c linkingClient) SaveIssue(ctx context.Context, issue forge.Issue) (int, error) {
 	issue.Body = c.site.LinkMarkdown(issue.Body, comment.LinkedMax)
 	return c.Client.SaveIssue(ctx, issue)

@@ -30,7 +30,7 @@ func (p *publisher) publishToForge(ctx context.Context) (err error) {
 	p.readClock()
 	switch r := p.state.Rollout; {
 	case p.state.Kind == v1.RolloutPush:
-		err = p.publishPush(ctx)
+		err = errors.Join(p.publishPush(ctx), p.publishBranchIssues(ctx))
 	case r == nil:
 	case r.Kind == v1.RolloutPullRequest:
 		err = errors.Join(p.publishComment(ctx), p.publishChecks(ctx), p.announceResults(ctx), p.clearDuplicates(ctx))
@@ -163,7 +163,7 @@ func (p *publisher) worthRetrying(err error) bool {
 func (p *publisher) publishDrift(ctx context.Context) error {
 	var marked error
 	if p.state.Rollout.Error == "" {
-		marked = p.Store.MarkDrift(ctx, p.state.Rollout)
+		marked = p.Store.MarkDrift(ctx, p.state.RemainingDrift())
 	}
 	return errors.Join(marked, p.publishIssues(ctx))
 }
@@ -182,5 +182,8 @@ func (p *publisher) publishIssues(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	if len(p.state.Published.Issues) == 0 {
+		return nil
+	}
+	return p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.BranchSubject()) // the branch reads the commands on the issues
 }

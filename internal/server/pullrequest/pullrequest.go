@@ -222,6 +222,9 @@ func (p *pass) close(ctx context.Context) error {
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}
+	if err := p.stacks.queueLeftovers(ctx); err != nil {
+		return err
+	}
 	unlockErr := p.stacks.releaseStacks(ctx, p.state.FinishClose(undestroyed))
 	dropErr := p.stacks.dropLinks(ctx)
 	return cmp.Or(unlockErr, dropErr)

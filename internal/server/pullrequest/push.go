@@ -14,14 +14,21 @@ import (
 // has applied. envBranch is "" for the default branch.
 func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) {
 	requests, needsForge := p.state.ObservePush()
-	if !needsForge {
+	news, err := p.fetchIssues(ctx)
+	if err != nil {
+		return err
+	}
+	if p.state.NeedsStart() {
+		return p.startBranch(ctx, envBranch)
+	}
+	if !needsForge && len(news) == 0 {
 		return nil
 	}
 	if found, err := p.fetchPushedBranch(ctx, envBranch); !found {
 		return err
 	}
 
-	if newTip, newSettings := p.state.Push.ObserveTips(p.state.Rollout, p.state.Facts); newTip {
+	if newTip, newSettings := p.state.Push.ObserveTips(p.state.Rollout, p.state.Facts, &p.state.Issues); newTip {
 		err = p.followTip(ctx)
 	} else if newSettings {
 		err = p.followSettings(ctx)
@@ -33,7 +40,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 	if err := p.refreshPush(ctx); err != nil {
 		return err
 	}
-	return p.evaluatePushGate(ctx, requests)
+	return p.evaluatePushGate(ctx, requests, news)
 }
 
 // followTip adds to a branch's pending stacks those that have changed since its last scanned commit.

@@ -136,6 +136,9 @@ func (k *stackKeeper) releaseStacks(ctx context.Context, keys []string) error {
 			return err
 		}
 	}
+	if err := k.closeDriftIssues(ctx, k.state.SelectRepaired(keys)); err != nil {
+		return err
+	}
 	merged := k.state.SelectMergedApplies()
 	for _, key := range slices.Sorted(maps.Keys(merged)) {
 		if err := k.Store.ForgetApplies(ctx, k.state.Repository.ID, k.state.Stacks[key].Stack, merged[key]); err != nil {

@@ -243,6 +243,9 @@ func (w *world) perform(a action) bool {
 	case "direct-push":
 		w.expectKeptPlans([]int{a.Stack}, nil)
 		w.pushBranch(branch, w.addCommit(w.edit(tip.tree, a), tip))
+		w.noteDirectPush(branch, user)
+	case "plan-issue", "approve-issue", "apply-issue", "cancel-issue", "follow-issue", "branch-check":
+		return w.performOnIssue(a)
 	case "direct-rule":
 		w.pushBranch(mainBranch, w.addCommit(w.edit(w.tip(mainBranch).tree, a), w.tip(mainBranch)))
 	case "approve-branch", "apply-branch", "plan-branch":

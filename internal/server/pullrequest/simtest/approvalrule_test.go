@@ -113,6 +113,9 @@ func (s source) ReadEdits(_ context.Context, from, to string, _ func(string) boo
 }
 
 func (c client) BranchPushes(_ context.Context, pr forge.PullRequest) (pushes []forge.Push, _ error) {
+	if pr.Number == 0 {
+		return c.listDirectPushes(pr.Branch)
+	}
 	c.checkRuleExists()
 	if err := c.callForge(); err != nil {
 		return nil, err

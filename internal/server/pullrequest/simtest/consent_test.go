@@ -298,6 +298,9 @@ func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment)
 
 // findUnmetForBranch accepts the reviews of a merged pull request that has the same files, or reviews on the server.
 func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
+	if w.isPermittedOnIssue(a, need, t) {
+		return ""
+	}
 	onServer := map[string]bool{}
 	for _, r := range w.requests {
 		if r.verb == "approve" && r.user != a.requester && w.wasShown(a, nil, r.at) {

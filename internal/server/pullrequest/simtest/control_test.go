@@ -28,7 +28,7 @@ func (c controller) ForgeClient(context.Context, forge.Repository) (forge.Client
 	return client(c), nil
 }
 func (controller) Heavy(context.Context) (func(), error)                 { return func() {}, nil }
-func (controller) RolloutURL(string) string                              { return "https://assize.test/rollout" }
+func (controller) RolloutURL(id string) string                           { return "https://assize.test/rollouts/" + id }
 func (controller) RunURL(x *postgres.Run) string                         { return "https://assize.test/runs/" + x.ID }
 func (controller) ToolText(context.Context, string, int) (string, error) { return "", nil }
 

@@ -125,6 +125,7 @@ type checkName struct{ commit, name string }
 // A host is the forge, with its history.
 type host struct {
 	repository
+	tracker
 	branches     map[string]*timeline[*commit]
 	pulls        []*pull // by number, from 1
 	checks       map[checkName]forge.Check
@@ -421,6 +422,7 @@ func (c client) SaveIssue(_ context.Context, issue forge.Issue) (int, error) {
 			issue.Number = len(c.issues)
 			c.count("outcome", "drift issue")
 		}
+		c.logf("    issue %d, closed %t: %s", issue.Number, issue.Closed, issue.Title)
 		c.issues[issue.Number-1] = issue
 	})
 	return issue.Number, err

@@ -67,6 +67,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	s.Environments = seed%3 == 0
 	ruleChoices := addRule(seed, &s)
 	causeChoices := addCauses(seed, &s)
+	issueChoices := addIssues(seed, &s)
 	if seed%2 == 0 {
 		c := conditions[seed/2%len(conditions)]
 		w = newWorld(c.adjust(s), open, o)
@@ -74,7 +75,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	} else {
 		w = newWorld(s, open, o)
 	}
-	choices := slices.Concat(ruleChoices, causeChoices)
+	choices := slices.Concat(ruleChoices, causeChoices, issueChoices)
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
@@ -228,5 +229,5 @@ func parseAction(words []string) (a action, valid bool) {
 			return a, false
 		}
 	}
-	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do] > 0
+	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do] > 0
 }

@@ -181,6 +181,10 @@ func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) er
 	if h.PullRequest != 0 {
 		return m.QueueSubject(ctx, id, "pull_request/"+strconv.Itoa(h.PullRequest))
 	}
+	if h.Issue != 0 {
+		m.hintIssue(h.Issue)
+		return nil
+	}
 	if len(m.links) > 0 {
 		must(m.QueueSubject(ctx, id, postgres.LinksSubject))
 	}

@@ -214,6 +214,7 @@ func (w *world) followBranch(branch string) bool {
 
 	switch {
 	case w.followOperator(text):
+	case w.Issues && w.followIssue(branch):
 	case slices.ContainsFunc(w.commits, func(c *commit) bool {
 		return w.reported(c, scanCheck, w.moment) == forge.Failure && w.followChecks(c, text)
 	}):

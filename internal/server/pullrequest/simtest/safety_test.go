@@ -232,6 +232,7 @@ func (w *world) checkTruth() {
 		w.checkTrial()
 		return
 	}
+	w.checkIssues()
 	for _, p := range w.pulls {
 		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
 			w.checkPassedPull(p)
@@ -264,7 +265,8 @@ func (w *world) isExcused(slot int) bool {
 func (w *world) isBehindBranch(slot int) bool {
 	files := w.tip(w.branchOf(slot)).stacks[slot]
 	differs := files.key != "" && !w.resources[slot].matches(files)
-	return differs && !w.isExcused(slot) && !w.exempt(unmergedApply, w.isUnmerged(w.lastApply(slot)))
+	last := w.lastApply(slot)
+	return differs && !w.isExcused(slot) && !w.exempt(unmergedApply, w.isUnmerged(last) && last.pull.state().open)
 }
 
 func (w *world) checkPassedPull(p *pull) {

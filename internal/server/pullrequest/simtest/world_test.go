@@ -47,6 +47,7 @@ type setup struct {
 
 	Routine  routine `json:",omitzero"`
 	Inherits bool    `json:",omitzero"` // the rule allows inherited edits of Limit
+	Issues   bool    `json:",omitzero"` // users repair a branch on its issue if they can
 
 	Protected   bool        `json:",omitzero"` // branch protection requires the check lint
 	ForgeReview forgeReview `json:",omitzero"`
