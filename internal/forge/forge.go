@@ -92,6 +92,7 @@ type Client interface {
 	SaveIssue(ctx context.Context, issue Issue) (number int, err error)
 
 	BranchRepair
+	Members
 }
 
 // MergeQueue is implemented by a [Client] whose forge has merge queues.

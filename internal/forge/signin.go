@@ -19,6 +19,7 @@ type IdentityProvider interface {
 // A User is an account on a forge.
 type User struct {
 	ID     int64 // unlike the login, it is never reused
+	Login  string
 	Emails []Email
 }
 

@@ -16,7 +16,10 @@ func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code str
 		return forge.User{}, err
 	}
 	visitor := newHost(h.connection, forge.Credentials{Token: token}, h.oauth.Transport)
-	var account struct{ ID int64 }
+	var account struct {
+		ID    int64
+		Login string
+	}
 	if err := visitor.callAPI(ctx, "GET", "/user", nil, &account); err != nil {
 		return forge.User{}, err
 	}
@@ -27,7 +30,7 @@ func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code str
 	if err := visitor.callAPI(ctx, "GET", "/user/emails", nil, &emails); err != nil { // not paginated
 		return forge.User{}, err
 	}
-	u := forge.User{ID: account.ID}
+	u := forge.User{ID: account.ID, Login: account.Login}
 	for _, e := range emails {
 		u.Emails = append(u.Emails, forge.Email{Address: e.Email, Primary: e.Primary, Verified: e.Verified})
 	}

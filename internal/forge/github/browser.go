@@ -103,7 +103,7 @@ func (a *App) SignedInUser(ctx context.Context, flow forge.SignInFlow, code stri
 		return forge.User{}, describeError(err)
 	}
 	emails, err := listAll(func(o gh.ListOptions) ([]*gh.UserEmail, *gh.Response, error) { return users.ListEmails(ctx, &o) })
-	user := forge.User{ID: account.GetID()}
+	user := forge.User{ID: account.GetID(), Login: account.GetLogin()}
 	for _, e := range emails {
 		user.Emails = append(user.Emails, forge.Email{Address: e.GetEmail(), Primary: e.GetPrimary(), Verified: e.GetVerified()})
 	}

@@ -124,10 +124,19 @@ func (s *Server) appRoutes() {
 		if strings.HasSuffix(c.PathValue("username"), "[bot]") {
 			return http.StatusOK, object{"role_name": "", "permission": "none"}
 		}
-		if !ok {
+		if !ok && c.Repository.public {
+			role = "read"
+		} else if !ok {
 			return notFound()
 		}
-		return http.StatusOK, object{"role_name": role, "permission": strings.NewReplacer("maintain", "write", "triage", "read").Replace(role)}
+		permission := strings.NewReplacer("maintain", "write", "triage", "read").Replace(role)
+		return http.StatusOK, object{"role_name": role, "permission": permission, "user": userDocument(c.PathValue("username"))}
+	})
+	s.Handle("GET /repos/{owner}/{repo}/collaborators/{username}", "metadata:read", func(c *Call) (int, any) {
+		if role := c.Repository.roles[c.PathValue("username")]; role == "" || role == "none" {
+			return notFound()
+		}
+		return http.StatusNoContent, nil
 	})
 	s.Handle("GET /orgs/{org}/teams/{team_slug}/memberships/{username}", "members:read", func(c *Call) (int, any) {
 		org := c.PathValue("org")

@@ -24,8 +24,17 @@ func (s *Server) SetVisitor(id int64, emails ...string) {
 		address, verified := strings.CutSuffix(email, "!")
 		all = append(all, object{"email": address, "primary": i == 0, "verified": verified})
 	}
-	s.visitor = object{"id": id, "emails": all}
+	s.visitor = object{"id": id, "login": "visitor", "emails": all}
 }
+
+// SetNamedVisitor is [Server.SetVisitor] for a user who has a login and no email address.
+func (s *Server) SetNamedVisitor(login string) {
+	defer s.lock()()
+	s.visitor = object{"id": UserID(login), "login": login, "emails": []object{}}
+}
+
+// OAuthClient returns the credentials with which the App signs users in.
+func (s *Server) OAuthClient() (id, secret string) { return clientID, s.secret }
 
 func (s *Server) browserRoutes() {
 	s.Mux.HandleFunc("POST /organizations/{org}/settings/apps/new", s.acceptManifest)
@@ -54,7 +63,7 @@ func (s *Server) browserRoutes() {
 			return errorResponse(http.StatusUnauthorized, "Bad credentials")
 		})
 	}
-	asUser("GET /user", func(_ *Call, user object) any { return object{"id": user["id"]} })
+	asUser("GET /user", func(_ *Call, user object) any { return object{"id": user["id"], "login": user["login"]} })
 	asUser("GET /user/emails", func(c *Call, user object) any { return c.requestedPage(user["emails"].([]object)) })
 }
 

@@ -16,6 +16,7 @@ type Repository struct {
 
 	server   *Server
 	roles    map[string]string
+	public   bool
 	issues   []*Issue // issues and pull requests, by number
 	checks   []*Check
 	activity []object // newest first
@@ -134,4 +135,10 @@ func (s *Server) serveGit(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	r.ServeGit(w, req, name, "")
+}
+
+// SetPublic lets every user read the repository.
+func (r *Repository) SetPublic() {
+	defer r.server.lock()()
+	r.public = true
 }

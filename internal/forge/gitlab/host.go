@@ -128,7 +128,7 @@ func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code str
 	emails, err := listAll(visitor, func(page gl.ListOptions) ([]*gl.Email, *gl.Response, error) {
 		return visitor.api.Users.ListEmails(gl.WithContext(ctx), gl.WithOffsetPaginationParameters(page.Page))
 	})
-	u := forge.User{ID: me.ID, Emails: []forge.Email{{Address: me.Email, Primary: true, Verified: me.ConfirmedAt != nil}}}
+	u := forge.User{ID: me.ID, Login: me.Username, Emails: []forge.Email{{Address: me.Email, Primary: true, Verified: me.ConfirmedAt != nil}}}
 	for _, e := range emails {
 		if e.Email != me.Email {
 			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Verified: e.ConfirmedAt != nil})

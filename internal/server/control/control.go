@@ -38,6 +38,7 @@ type Control struct {
 	mail          *notify.MailServer // nil if the server sends no email
 	oldIDs        map[string]string  // the stored ID for each public ID; see ShortenOldIDs
 	moduleRemotes remoteCache
+	guests        guestCache
 	inherited     sync.Map    // see inheritedCredentials
 	idleWorkers   workerLines // see Queue.awaitAssignments
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
@@ -23,16 +24,33 @@ func (c *Control) SignInForge(ctx context.Context) (OpenForge, error) {
 	return found[0], nil
 }
 
-// SignInForgeUser redeems the code of a forge's OAuth flow. It admits only invited users: a
-// forge keeps an address verified after its owner has left the company, so its domain proves nothing.
-func (c *Control) SignInForgeUser(ctx context.Context, f OpenForge, flow forge.SignInFlow, code string) (identity.Principal, error) {
+// A ForgeSignIn is the result of a forge's OAuth flow.
+type ForgeSignIn struct {
+	Who       identity.Principal // zero for an account that is only a guest
+	GuestPass string             // "" unless the server admits guests
+}
+
+// SignInWithForge redeems the code of a forge's OAuth flow.
+func (c *Control) SignInWithForge(ctx context.Context, f OpenForge, flow forge.SignInFlow, code string) (s ForgeSignIn, _ error) {
 	user, err := f.Host.SignedInUser(ctx, flow, code)
 	if err != nil {
-		return identity.Principal{}, err
+		return s, err
 	}
 	if user.ID <= 0 {
-		return identity.Principal{}, problem.New(api.Unavailable, "%s did not identify your account", f.Product)
+		return s, problem.New(api.Unavailable, "%s did not identify your account", f.Product)
 	}
+	s.Who, err = c.signInForgeUser(ctx, f, user)
+	isStranger := err != nil && problem.Code(err) == api.Forbidden
+	if !c.runs.Guests || (err != nil && !isStranger) {
+		return s, err
+	}
+	s.GuestPass, err = c.IssueGuestPass(ctx, Guest{Forge: f.URL, ID: user.ID, Login: user.Login, SignedIn: time.Now()})
+	return s, err
+}
+
+// signInForgeUser admits only invited users: a forge keeps an address verified after its owner has left the company, so
+// its domain proves nothing.
+func (c *Control) signInForgeUser(ctx context.Context, f OpenForge, user forge.User) (_ identity.Principal, err error) {
 	addresses := user.Addresses(f.Secrets.TrustEmails)
 	if len(addresses) == 0 {
 		hint := "verify the invited address in " + f.Product + "'s settings"

@@ -49,25 +49,24 @@ func (c *Control) LinkedReview(ctx context.Context, rollout, secret, key string)
 	case key == "":
 		return r.Document(), nil
 	}
-	return c.readWholeStack(ctx, r, key)
-}
-
-// readWholeStack returns the rollout's document with only the stack that key names. It reads that stack's plan again,
-// because a rollout stores only a part of a large diff. The diff is masked as in the pull request comment, so it
-// reveals no further values of the state.
-func (c *Control) readWholeStack(ctx context.Context, r *hosted.Rollout, key string) (v1.Rollout, error) {
 	m := r.Member(key)
 	if m == nil {
 		return v1.Rollout{}, problem.New(api.NotFound, "this review has no stack %.200q", key)
 	}
-	doc := r.Document()
-	doc.Stacks = slices.DeleteFunc(doc.Stacks, func(s v1.RolloutStack) bool { return s.Key != key })
+	return c.readWholeStack(ctx, r.Document(), m, m.Run)
+}
+
+// readWholeStack returns a rollout's document with only the stack m. It reads the plan of that stack's run id again,
+// because a rollout stores only a part of a large diff. The diff is masked as in the pull request comment, so it
+// reveals no further values of the state.
+func (c *Control) readWholeStack(ctx context.Context, doc v1.Rollout, m *hosted.Member, id string) (v1.Rollout, error) {
+	doc.Stacks = slices.DeleteFunc(doc.Stacks, func(s v1.RolloutStack) bool { return s.Key != m.Key })
 	doc.Dropped, doc.Cost = nil, nil
-	if m.Review == nil || m.Run == "" {
+	if m.Review == nil || id == "" {
 		return doc, nil
 	}
 
-	items, verdicts, err := c.readWholePlan(ctx, m.Run)
+	items, verdicts, err := c.readWholePlan(ctx, id)
 	if err != nil && problem.Code(err) == api.NotFound { // the plan is not ready, or was deleted
 		return doc, nil
 	}

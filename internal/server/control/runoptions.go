@@ -25,6 +25,8 @@ type RunOptions struct {
 	Stopping             <-chan struct{}   // closed at shutdown, to end long polls
 	Outbound             http.RoundTripper // the transport that delivers notifications
 	ReviewLinks          time.Duration     // how long a link to a whole review works; 0 turns those links off
+	Guests               bool              // the members of a repository may read its plans
+	Poll                 time.Duration     // the interval between polls of a forge
 	Forges               *Forges
 	Observe              func(postgres.Attempt) // called when a sandbox has stopped
 	CheckStorage         func() error           // fails while the server's disk is too full to start an attempt

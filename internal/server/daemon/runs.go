@@ -29,7 +29,8 @@ func (s *Server) startRuns(ctx context.Context) error {
 	rollouts := s.newRolloutEngine(toForges)
 	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow,
 		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), CheckStorage: s.checkStorage, Forges: s.startForges(ctx, toForges),
-		ChangedRepositories: rollouts.ChangedRepositories, ReplayRules: rollouts.ReplayRules, Authority: s.settings.authorityFile(), ReviewLinks: o.ReviewLinks})
+		ChangedRepositories: rollouts.ChangedRepositories, ReplayRules: rollouts.ReplayRules, Authority: s.settings.authorityFile(), ReviewLinks: o.ReviewLinks,
+		Guests: o.Guests, Poll: o.Poll})
 	s.repeatTask(ctx, "record rejected certificates", rejectionsInterval, s.recordRejections)
 	changes, err := s.store.TakeModeChanges(ctx)
 	if err != nil {

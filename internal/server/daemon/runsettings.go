@@ -25,6 +25,7 @@ type RunSettings struct {
 	Poll             time.Duration
 	RolloutRetention time.Duration
 	ReviewLinks      time.Duration
+	Guests           bool
 	Actions          ActionsSettings
 }
 
@@ -45,6 +46,7 @@ func (s *RunSettings) flagTable() []Setting {
 		{Flag: "poll-interval", Value: durationValue{&s.Poll}, Meaning: "time between checks of connected repositories for lost webhooks"},
 		{Flag: "rollout-retention", Value: durationValue{&s.RolloutRetention}, Meaning: "time to keep a finished rollout and its plan text; 0 keeps them"},
 		{Flag: "review-links", Value: durationValue{&s.ReviewLinks}, Meaning: "time for which a shortened comment's link shows the whole diff without a sign-in; 0 adds no link"},
+		{Flag: "guests", Value: boolValue{&s.Guests}, Meaning: "let the members of a repository sign in with the forge and read its plans, without an invitation"},
 	}
 	return withVariables(slices.Concat(s.ExecutorSettings.flagTable(), all, s.Actions.flagTable()))
 }

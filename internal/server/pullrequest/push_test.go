@@ -216,7 +216,7 @@ func TestFailedDriftCheckOpensAnIssue(t *testing.T) {
 		w.must(w.sendRequest(v1.StartDrift{Repository: w.repository}))
 		w.waitUntil(fmt.Sprint("the issues ", want), func() (any, bool) {
 			var open []string
-			for _, issue := range w.Issues() {
+			for _, issue := range w.driftIssues() {
 				if !issue.Closed {
 					open = append(open, issue.Title)
 				}

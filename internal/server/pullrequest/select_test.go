@@ -41,7 +41,7 @@ func TestCycleBlocksOnlyAnUnclearOrder(t *testing.T) {
 	// Each stack reads the other, so both have drifted.
 	w.waitUntil("an issue for each stack", func() (any, bool) {
 		var titles []string
-		for _, issue := range w.Issues() {
+		for _, issue := range w.driftIssues() {
 			titles = append(titles, issue.Title)
 		}
 		slices.Sort(titles)

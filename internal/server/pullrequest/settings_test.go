@@ -231,7 +231,7 @@ func TestEnvironmentBranch(t *testing.T) {
 
 	w.setCloud("dns", "edited")
 	w.must(w.sendRequest(v1.StartDrift{Repository: w.repository}))
-	w.waitUntil("an issue", func() (any, bool) { all := w.Issues(); return all, len(all) > 0 })
+	w.waitUntil("an issue", func() (any, bool) { all := w.driftIssues(); return all, len(all) > 0 })
 	for _, r := range mustCall[v1.Page[v1.Rollout]](w, v1.ListRollouts{Repository: w.repository, Kind: v1.RolloutDrift}).Items {
 		for _, s := range mustCall[v1.Rollout](w, v1.ShowRollout{Rollout: r.ID}).Stacks {
 			if onMain := r.Commit == r.BaseCommit; onMain == (s.Key == "dns") {

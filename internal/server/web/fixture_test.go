@@ -45,7 +45,7 @@ type fixture struct {
 	owner    visitor // also a site administrator
 }
 
-func newFixture(t testing.TB) *fixture {
+func newFixture(t testing.TB, changes ...func(*control.RunOptions)) *fixture {
 	tooltest.LeaveCheckout(t)
 	f := &fixture{t: t, mux: http.NewServeMux(), database: postgrestest.URL(t)}
 	keys, err := artifact.ParseRing(artifact.NewKey())
@@ -57,8 +57,12 @@ func newFixture(t testing.TB) *fixture {
 	f.must(err)
 	t.Cleanup(f.store.Close)
 	f.Control = control.New(f.store, artifacts, keys)
-	f.ConfigureRuns(control.RunOptions{URL: "https://example.com", DefaultExecutionMode: run.ModeRemote, Engines: []policy.Engine{regotest.New()},
-		Forges: &control.Forges{Find: kinds.Find}})
+	options := control.RunOptions{URL: "https://example.com", DefaultExecutionMode: run.ModeRemote, Engines: []policy.Engine{regotest.New()},
+		Forges: &control.Forges{Find: kinds.Find}}
+	for _, change := range changes {
+		change(&options)
+	}
+	f.ConfigureRuns(options)
 	pages := fstest.MapFS{"README.md": {Data: []byte("# Manual\n")}, "reference/refusals.md": {Data: []byte("# Refusals\n\n### local_state\n")},
 		"moved.txt": {Data: []byte("refusals.md reference/refusals.md\n")}}
 	Register(f.mux, f.Control, Options{URL: "https://example.com", Manual: pages, Failed: func(r *http.Request, err error) {

@@ -52,9 +52,15 @@ func (s *server) finishForgeSignIn(r *request, kind string) error {
 		return err
 	}
 	flow := forge.SignInFlow{Callback: s.URL + forge.CallbackPath(kind), Verifier: values.Get("verifier")}
-	who, err := s.control.SignInForgeUser(r.ctx, f, flow, r.formField("code"))
+	signedIn, err := s.control.SignInWithForge(r.ctx, f, flow, r.formField("code"))
 	if err != nil {
 		return err
 	}
-	return SignIn(s.control, r.w, r.Request, who, kind, values.Get("next"))
+	if signedIn.GuestPass != "" {
+		setCookie(r.w, guestCookie, signedIn.GuestPass, guestCookieSeconds)
+	}
+	if signedIn.Who.ID == "" {
+		return r.redirectTo(localPath(values.Get("next")), "")
+	}
+	return SignIn(s.control, r.w, r.Request, signedIn.Who, kind, values.Get("next"))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -30,6 +31,7 @@ type request struct {
 	ctx      context.Context
 	who      identity.Principal
 	session  postgres.BrowserSession
+	guest    control.Guest         // set only for the handlers of guests
 	org      postgres.Organisation // named by {org}
 	stack    postgres.Stack        // the stack that the path's {stack} or else ?stack= names; may be zero
 	archive  io.Reader             // the file of a multipart form, if any
@@ -42,6 +44,9 @@ func (s *server) serveRoute(rt route, w http.ResponseWriter, raw *http.Request) 
 	w.Header().Set("Cache-Control", "no-store")
 	r := &request{Request: raw, w: w, ctx: raw.Context()}
 	err := s.dispatchRoute(rt, r)
+	if err != nil {
+		err = s.serveGuest(rt, r, err)
+	}
 	if err == nil {
 		return
 	}

@@ -13,15 +13,31 @@ func (s *server) reviewLinkRoutes() []route {
 	return []route{publicRoute(getRoute("/reviews/{rollout}/{secret}", s.showLinkedReview))}
 }
 
-// A linkedReview is the page of a review link.
+// A linkedReview is the page of a review link, or a guest's page of a rollout or a run.
 type linkedReview struct {
 	v1.Rollout
 	Report *group.Report
 	Stack  string // the key of the only stack that is shown, or "" for all
+
+	ForGuest    bool
+	IsReplaced  bool   // the stack has a later run than the one that is shown
+	Logs        string // the path of the run's logs, if the guest may read them
+	HasApplyLog bool
 }
 
-// StackLink returns the address of the page that has the whole diff of a stack. It is relative, so that it keeps the secret.
-func (linkedReview) StackLink(key string) string { return "?stack=" + url.QueryEscape(key) }
+// StackLink returns the address of the page that has the whole diff of a stack. That of a review link is relative, so
+// that it keeps the secret.
+func (v linkedReview) StackLink(key string) string {
+	if !v.ForGuest {
+		return "?stack=" + url.QueryEscape(key)
+	}
+	for _, s := range v.Stacks {
+		if s.Key == key {
+			return s.RunURL
+		}
+	}
+	return ""
+}
 
 func (s *server) showLinkedReview(r *request) error {
 	r.w.Header().Set("Referrer-Policy", "no-referrer")

@@ -20,7 +20,7 @@ import (
 func (s *server) rolloutRoutes() []route {
 	const one = orgRoute + "/rollouts/{rollout}"
 	return []route{
-		getRoute("/rollouts/{rollout}", s.locateRollout),
+		withGuests(getRoute("/rollouts/{rollout}", s.locateRollout), s.showGuestRollout),
 		getRoute(orgRoute+"/rollouts", s.listRollouts),
 		getRoute(one, s.showRollout),
 		postRoute(one+"/rerun", s.rerunRollout, s.showRollout),

@@ -21,9 +21,9 @@ const runPattern = "/app/{org}/{stack}/runs/{run}"
 func (s *server) runRoutes() []route {
 	toStack := func(r *request) error { return r.redirectTo(stackPath(r.org.Name, r.PathValue("stack")), "") }
 	return append(s.runActionRoutes(),
-		getRoute(runPattern, s.runPage),
+		withGuests(getRoute(runPattern, s.runPage), s.showGuestRun),
 		getRoute(runPattern+"/events", s.withRun(s.streamRunStatus)),
-		getRoute(runPattern+"/logs/{phase}", s.withRun(s.downloadLog)),
+		withGuests(getRoute(runPattern+"/logs/{phase}", s.withRun(s.downloadLog)), s.downloadGuestLog),
 		getRoute(runPattern+"/logs/{phase}/events", s.withRun(s.streamLog)),
 		getRoute(runPattern+"/evidence", s.withRun(s.downloadEvidence)),
 
@@ -42,7 +42,7 @@ func (s *server) runRoutes() []route {
 // withRun ignores the stack's name in the path, so that links survive a rename.
 func (s *server) withRun(next func(*request, *postgres.Run) error) handler {
 	return func(r *request) error {
-		x, err := s.control.Run(r.ctx, r.who, strings.Replace(r.PathValue("run"), "-", "_", 1))
+		x, err := s.control.Run(r.ctx, r.who, pathRunID(r))
 		if err != nil {
 			return err
 		}

@@ -109,8 +109,13 @@ func splitIncompleteRune(text []byte) (complete, rest []byte) {
 }
 
 func (s *server) downloadLog(r *request, x *postgres.Run) error {
+	return s.writeLog(r, x.ID, func(q control.LogQuery) (control.Log, error) { return s.control.ReadLog(r.ctx, r.who, x.ID, q) })
+}
+
+// writeLog sends the log of the path's phase as a download.
+func (s *server) writeLog(r *request, id string, read func(control.LogQuery) (control.Log, error)) error {
 	for q := (control.LogQuery{Phase: run.Phase(r.PathValue("phase"))}); ; {
-		log, err := s.control.ReadLog(r.ctx, r.who, x.ID, q)
+		log, err := read(q)
 		switch {
 		case err != nil && q.Offset > 0:
 			s.Failed(r.Request, err)
@@ -118,7 +123,7 @@ func (s *server) downloadLog(r *request, x *postgres.Run) error {
 		case err != nil:
 			return err
 		case q.Offset == 0:
-			r.setAttachment(x.ID+"-"+string(q.Phase)+".log", "text/plain; charset=utf-8")
+			r.setAttachment(id+"-"+string(q.Phase)+".log", "text/plain; charset=utf-8")
 		}
 		n, err := r.w.Write(log.Text)
 		q.Offset += int64(n)

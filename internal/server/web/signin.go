@@ -17,7 +17,7 @@ const (
 
 func (s *server) signInRoutes() []route {
 	return []route{
-		getRoute("/{$}", s.showHome),
+		withGuests(getRoute("/{$}", s.showHome), s.showGuestHome),
 		publicRoute(getRoute("/login", s.signInPage)),
 		publicRoute(postRoute("/login", s.signInWithToken, s.signInPage)),
 		publicRoute(getRoute("/login/link/{secret}", s.signInPage)), // a GET must not use up the link: chat programs fetch previews
@@ -84,6 +84,7 @@ func (s *server) signOut(r *request) error {
 		return err
 	}
 	setCookie(r.w, sessionCookie, "", -1)
+	setCookie(r.w, guestCookie, "", -1)
 	return r.redirectTo("/login", "You are signed out.")
 }
 

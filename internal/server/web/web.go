@@ -38,6 +38,7 @@ type route struct {
 	pattern string
 	handle  handler
 	form    handler // renders the page again when handle rejects its form; may be nil
+	guest   handler // serves a guest where a user is refused; may be nil
 	public  bool
 	bodyMax int64 // the maximum size of the request body, in bytes; 0 means formMax
 }

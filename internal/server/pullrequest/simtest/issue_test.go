@@ -84,6 +84,10 @@ func (c client) BranchChecks(_ context.Context, _, id string) (checks []forge.Ch
 	return checks, nil
 }
 
+func (client) MemberAccess(context.Context, int64, string) (forge.Access, error) {
+	panic("the engine has no guests")
+}
+
 func (c client) listDirectPushes(branch string) (pushes []forge.Push, _ error) {
 	if err := c.callForge(); err != nil {
 		return nil, err
