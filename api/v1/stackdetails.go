@@ -6,6 +6,8 @@ type StackDetails struct {
 	Description string            `json:"description"`
 	Project     string            `json:"project" doc:"id of the stack's project"`
 	Tags        map[string]string `json:"tags" doc:"its own, without those of its project; a value can be empty"`
+
+	BackendResources *int `json:"backend_resources,omitempty" doc:"number of resources that the runs last saw, if the stack has its own backend"`
 }
 
 // ShowStackDetails gets a stack's details.

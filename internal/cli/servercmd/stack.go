@@ -110,6 +110,8 @@ type stackDetails struct {
 	Tags        map[string]string `json:"tags,omitempty"`
 	Lock        *v1.Lock          `json:"lock,omitempty"`
 	State       *v1.StateVersion  `json:"state,omitempty"` // the current state version
+
+	BackendResources *int `json:"backend_resources,omitempty"`
 }
 
 func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) error {
@@ -119,6 +121,7 @@ func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) erro
 		return err
 	}
 	doc.Description, doc.Tags = details.Description, details.Tags
+	doc.BackendResources = details.BackendResources
 	var held v1.Locking
 	if err := r.Ask(ctx, v1.ShowLock{Stack: s.ID}, &held); err != nil {
 		return err
@@ -153,6 +156,8 @@ func (s stackDetails) printText(g *globals) error {
 		p.Line(2, "tags     "+page.Visible(formatTags(s.Tags)))
 	}
 	switch v := s.State; {
+	case s.BackendResources != nil:
+		p.Line(2, "state    in its own backend, with "+page.Plural(*s.BackendResources, "resource")+" at its last run")
 	case v == nil:
 		p.Line(2, "state    none yet")
 	default:

@@ -94,8 +94,12 @@ func (s *server) showStackDetails(ctx context.Context, who identity.Principal, i
 	if err != nil {
 		return v1.StackDetails{}, err
 	}
+	resources, err := control.Read(ctx, s.control, who, (*postgres.View).BackendResources, in.Stack)
+	if err != nil {
+		return v1.StackDetails{}, err
+	}
 	d, err := control.DetailsOf(found)
-	doc := v1.StackDetails{Name: d.Name, Description: d.Description, Project: d.Project, Tags: map[string]string{}}
+	doc := v1.StackDetails{Name: d.Name, Description: d.Description, Project: d.Project, Tags: map[string]string{}, BackendResources: resources}
 	for _, tag := range d.Tags {
 		doc.Tags[tag.Key] = tag.Value
 	}

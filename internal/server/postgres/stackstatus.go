@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
@@ -16,6 +17,7 @@ import (
 const (
 	StatusIdle         = "idle"
 	StatusAbandoned    = "abandoned"
+	StatusDestroyed    = "destroyed" // filters count it as applied
 	StatusDrifted      = "drifted"
 	StatusDriftIgnored = "drift_ignored"
 	StatusNoDrift      = "no_drift"
@@ -33,21 +35,33 @@ type StackStatus struct {
 	Abandoned  bool
 	Held       bool // the stack awaits a decision on a state that survived a database restore
 
+	BackendResources *int // the resources in the stack's own backend, as its runs last saw them; nil if it has none, or they are unknown
+
 	Run         *Run   // gives the stack its status and change counts; may be nil
 	Drift       string // StatusDrifted, StatusDriftIgnored, StatusNoDrift or "" for unknown
 	LastCheck   *Run   // the drift check that Drift comes from, or nil
 	FailedCheck *Run   // a failed drift check that is later than LastCheck, or nil
 }
 
-// StatusWord returns the status of the stack's run, StatusIdle or StatusAbandoned.
+// StatusWord returns the status of the stack's run, StatusIdle or StatusAbandoned. After a destroy, it is StatusDestroyed.
 func (s StackStatus) StatusWord() string {
 	switch {
 	case s.Abandoned:
 		return StatusAbandoned
 	case s.Run == nil:
 		return StatusIdle
+	case s.Run.Stage == run.StageApplied && s.Run.Request.Destroy && !s.Run.Request.IsPartial():
+		return StatusDestroyed
 	}
 	return s.Run.StatusWord()
+}
+
+// Resources returns the number of the stack's resources, or nil if that is unknown.
+func (s StackStatus) Resources() *int {
+	if s.BackendResources == nil && s.State != nil && !s.State.Encrypted {
+		return &s.State.Resources
+	}
+	return s.BackendResources
 }
 
 // Label prefers a stack's key in its repository to its generated name.
@@ -107,7 +121,9 @@ const sqlListStacks = `
 				WHEN 'status' THEN (SELECT coalesce(array_position(@statuses::text[], status), 99) FROM stack_statuses WHERE stack = s.id)
 				WHEN 'updated' THEN (SELECT extract(epoch FROM updated_at) FROM stack_statuses WHERE stack = s.id)
 				WHEN 'changes' THEN (SELECT (SELECT changes FROM run_statuses WHERE id = run) FROM stack_statuses WHERE stack = s.id)
-				WHEN 'resources' THEN (SELECT resources FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1) END,
+				WHEN 'resources' THEN coalesce(
+					(SELECT (SELECT count(*) FROM explorer_resources WHERE stack = s.id) FROM explorer_stacks WHERE stack = s.id AND observed->>'source' = 'run' AND gap = ''),
+					(SELECT resources FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1)) END,
 			CASE WHEN @sort = 'name' AND @direction < 0 THEN lower(coalesce(l.key, name)) END DESC, lower(coalesce(l.key, name)), lower(name) OFFSET @offset LIMIT @limit)`
 
 // sqlStacksByLabel returns the number of abandoned stacks, and a page of the others. It selects the stacks that have no
@@ -180,7 +196,8 @@ func (q ListQuery) addStackArgs(args pgx.NamedArgs) {
 
 const sqlStackStatuses = `
 	SELECT coalesce(run, ''), coalesce(last_check, ''), coalesce(failed_check, ''), drift, updated_at, EXISTS (SELECT FROM abandoned_stacks WHERE stack = t.stack),
-		coalesce((SELECT key FROM repository_stacks WHERE stack = t.stack), ''), stack_held(stack)
+		coalesce((SELECT key FROM repository_stacks WHERE stack = t.stack), ''), stack_held(stack),
+		(SELECT (SELECT count(*) FROM explorer_resources WHERE stack = t.stack) FROM explorer_stacks WHERE stack = t.stack AND observed->>'source' = 'run' AND gap = '')
 	FROM stack_statuses t WHERE stack = ANY (@ids) ORDER BY array_position(@ids, stack)`
 
 // loadStackStatuses returns stacks in the order of ids. It checks no permission; args come from listArgs.
@@ -206,6 +223,7 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 		Abandoned                          bool
 		Key                                string
 		Held                               bool
+		BackendResources                   *int
 	}])
 	if err != nil {
 		return nil, err
@@ -221,6 +239,7 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 	all, byID := make([]StackStatus, len(found)), map[string]*StackStatus{}
 	for i, f := range found {
 		all[i] = StackStatus{Key: f.Key, LastChange: f.Updated, Abandoned: f.Abandoned, Held: f.Held, Run: runs[f.Run], Drift: f.Drift, LastCheck: runs[f.LastCheck], FailedCheck: runs[f.FailedCheck]}
+		all[i].BackendResources = f.BackendResources
 		byID[ids[i]] = &all[i]
 	}
 	for _, s := range stacks {
@@ -230,4 +249,16 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 		byID[s.Stack].Source = s
 	}
 	return all, nil
+}
+
+const sqlBackendResources = `
+	SELECT (SELECT (SELECT count(*) FROM explorer_resources WHERE stack = @stack) FROM explorer_stacks WHERE stack = @stack AND observed->>'source' = 'run' AND gap = '')`
+
+// BackendResources returns [StackStatus.BackendResources] for one stack.
+func (v *View) BackendResources(ctx context.Context, who identity.Principal, id string) (n *int, err error) {
+	if _, err := v.Stack(ctx, who, id); err != nil {
+		return nil, err
+	}
+	err = v.tx.QueryRow(ctx, sqlBackendResources, pgx.NamedArgs{"stack": id}).Scan(&n)
+	return n, err
 }

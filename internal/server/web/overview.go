@@ -1,7 +1,10 @@
 package web
 
 import (
+	"slices"
+
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -36,7 +39,7 @@ func (s *server) showOverview(r *request) (err error) {
 	}
 	d.FirstFailed = excerptOf(d.Failed, 10).Shown
 	d.Locks = min(overviewMax, len(d.Locked)+len(d.Held))
-	if d.Rollouts, err = s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, Limit: 5}); err != nil {
+	if d.Rollouts, err = s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, Statuses: listCurrentStatuses(), Limit: 5}); err != nil {
 		return err
 	}
 	if d.Estates, d.Commits, err = s.readEstates(r); err != nil {
@@ -48,7 +51,7 @@ func (s *server) showOverview(r *request) (err error) {
 	}
 	d.Open = open[:min(len(open), openPullRequestsMax)]
 	d.MoreOpen = len(open) > openPullRequestsMax
-	if d.Recent, _, err = control.List(r.ctx, s.control, r.who, (*postgres.View).RunList, postgres.ListQuery{Organisation: r.org.ID, Limit: 8}); err != nil {
+	if d.Recent, err = s.listRecentRuns(r); err != nil {
 		return err
 	}
 	if d.Stacks, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).StacksAfter, postgres.StackPage{Organisation: r.org.ID, Limit: 1}); err != nil {
@@ -63,4 +66,17 @@ func (s *server) showOverview(r *request) (err error) {
 		}
 	}
 	return r.renderPage("overview", page{Title: "Overview", Section: "Overview", Data: d})
+}
+
+func listCurrentStatuses() []string {
+	return slices.DeleteFunc(slices.Clone(rolloutStatuses), func(status string) bool { return status == v1.RolloutSuperseded })
+}
+
+// listRecentRuns leaves out the discarded runs, of which each push leaves some. It filters a longer list, because a
+// filter in the query would compute the status of every run.
+func (s *server) listRecentRuns(r *request) ([]*postgres.Run, error) {
+	const shown, read = 8, 50
+	runs, _, err := control.List(r.ctx, s.control, r.who, (*postgres.View).RunList, postgres.ListQuery{Organisation: r.org.ID, Limit: read})
+	runs = slices.DeleteFunc(runs, func(x *postgres.Run) bool { return x.Stage == run.StageDiscarded })
+	return excerptOf(runs, shown).Shown, err
 }

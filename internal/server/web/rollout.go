@@ -83,8 +83,8 @@ type rolloutView struct {
 	repositoryPage
 	v1.Rollout
 	Report *group.Report
-	Failed []v1.RolloutStack // the failed stacks, which the page lists before the waves instead of in them
-	Waves  map[int][]v1.RolloutStack
+	Failed []v1.RolloutStack // the failed stacks, which the page lists before the changes
+	Others []v1.RolloutStack
 	Total  api.Summary
 	Latest v1.Rollout // the latest rollout, set only if this rollout is superseded
 	Locks  []string   // the keys of the stacks that the rollout's pull request has locked
@@ -125,12 +125,12 @@ func (s *server) showRollout(r *request) error {
 		return err
 	}
 	x.Blockers, x.Refusals = rewordRefusals(x, shown.Blockers), rewordRefusals(x, shown.Refusals)
-	v := rolloutView{repositoryPage: p, Rollout: x, Report: group.Rollout(x), Waves: map[int][]v1.RolloutStack{}}
+	v := rolloutView{repositoryPage: p, Rollout: x, Report: group.Rollout(x)}
 	for _, k := range x.Stacks {
 		if k.Status == api.StackFailed || k.Status == api.StackRefused || k.Status == v1.StackUncertain {
 			v.Failed = append(v.Failed, k)
 		} else {
-			v.Waves[k.Wave] = append(v.Waves[k.Wave], k)
+			v.Others = append(v.Others, k)
 		}
 		if k.Summary != nil {
 			v.Total = addSummaries(v.Total, *k.Summary)
@@ -156,13 +156,19 @@ func addSummaries(a, b api.Summary) api.Summary {
 // A rolloutRows is the data of the template rollout-stacks.
 type rolloutRows struct {
 	rolloutView
-	Rows     []v1.RolloutStack
-	ShowWave bool
+	Rows []v1.RolloutStack
 }
 
 // List returns the data for the template rollout-stacks, which shows the given stacks.
-func (v rolloutView) List(rows []v1.RolloutStack, showWave bool) rolloutRows {
-	return rolloutRows{v, rows, showWave}
+func (v rolloutView) List(rows []v1.RolloutStack) rolloutRows {
+	return rolloutRows{v, rows}
+}
+
+// HasStackWarnings reports whether the list of stacks says something that the graph does not, and that may need action.
+func (v rolloutView) HasStackWarnings() bool {
+	return slices.ContainsFunc(v.Others, func(k v1.RolloutStack) bool {
+		return k.Behind || k.LockedBy != 0 || len(k.Overlaps) > 0 || k.Status == api.StackBlocked
+	})
 }
 
 // latestRollout returns a repository's most recent rollout of a kind, or the zero value if there is none.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
@@ -190,6 +191,10 @@ func (v *runView) History() (steps []runStep) {
 			step.Action = v.Verdict.Status
 		case stage == run.StageNeedsApproval && v.Rollout != nil:
 			step.Action = "planned"
+		case e.Action == "apply_requested" && v.Rollout != nil && len(v.Rollout.Reviewers) > 0:
+			// The approvals were given elsewhere, so they have only the time at which the gate counted them.
+			approvers := identity.Principal{Name: strings.Join(v.Rollout.Reviewers, ", ")}
+			steps = append(steps, runStep{Event: run.Event{Action: "approved", By: approvers, At: e.At}})
 		}
 		steps = append(steps, step)
 	}

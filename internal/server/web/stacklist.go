@@ -101,8 +101,8 @@ func (s *server) stackCells(r *request, k postgres.StackStatus) []string {
 		tags = append(tags, text)
 	}
 	resources := ""
-	if k.State != nil && !k.State.Encrypted {
-		resources = strconv.Itoa(k.State.Resources)
+	if n := k.Resources(); n != nil {
+		resources = strconv.Itoa(*n)
 	}
 	return slices.Concat([]string{k.Name, k.Key, k.Source.Repository.Name, k.Above.Name, strings.Join(tags, ", "), k.StatusWord()}, changeCells(k.Run),
 		[]string{k.Drift, strconv.FormatBool(k.FailedCheck != nil), resources, csvTime(k.LastChange), s.URL + stackPath(r.org.Name, k.Name)})
