@@ -106,10 +106,24 @@ func ExplainWebhook(f WebhookFacts) *problem.Notice {
 		return explain("a forge on another machine cannot reach "+f.ServerURL, "set --listen and --public-url to an address that it can reach")
 	case f.SetupError != "":
 		return explain("the server cannot set up the webhook: "+f.SetupError, "correct that, then run: assize forge sync")
+	case f.Forge.Kind == Gitea: // it gets a test event with each new webhook, and a rejected certificate would have been observed
+		return explain("no webhook has arrived, and Gitea sends none to a private address by default", describeGiteaAllowance(f))
 	case f.Authority != "":
 		return explain("no webhook has arrived, and the server's certificate is from its own authority", trust)
 	}
 	return explain("no webhook has arrived", "push a commit, and check that the forge may send requests to "+f.ServerURL)
+}
+
+func describeGiteaAllowance(f WebhookFacts) string {
+	host := f.ServerURL
+	if u, err := url.Parse(f.ServerURL); err == nil {
+		host = u.Hostname()
+	}
+	hint := "list " + host + " in [webhook] ALLOWED_HOST_LIST of Gitea's app.ini, restart Gitea, and push a commit"
+	if f.Authority != "" {
+		hint += "; Gitea must also trust " + f.Authority
+	}
+	return hint
 }
 
 func describeSecretRepair(f WebhookFacts) string {

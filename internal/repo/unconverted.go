@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"go.yaml.in/yaml/v3"
 )
 
 // Configuration files of other tools that `assize init` converts.
@@ -65,4 +67,41 @@ func (c Config) Unconverted(stackDirs []string) []string {
 		name += fmt.Sprintf(" (and %d more)", len(pending)-1)
 	}
 	return append(warnings, name+" is not converted, so its settings do not apply: "+fix)
+}
+
+// IgnoredRequirements returns the name of another tool's file that has requirements for plans or applies, if the
+// repository has no assize.yaml. Otherwise it returns "". A file that cannot be parsed may have them too.
+func (c Config) IgnoredRequirements() string {
+	exists := func(name string) bool {
+		_, err := os.Lstat(filepath.Join(c.Root, filepath.FromSlash(name)))
+		return err == nil
+	}
+	if exists(ConfigName) {
+		return ""
+	}
+	for _, name := range slices.DeleteFunc(ProjectFiles(), func(name string) bool { return !exists(name) }) {
+		var document any
+		text, err := readSettings(filepath.Join(c.Root, filepath.FromSlash(name)), cmp.Or(checkoutRoot(c.Root), c.Root))
+		if err != nil || yaml.Unmarshal(text, &document) != nil || hasRequirements(document) {
+			return name
+		}
+	}
+	return ""
+}
+
+// hasRequirements looks at any depth for a key such as apply_requirements whose value is not empty.
+func hasRequirements(node any) bool {
+	switch node := node.(type) {
+	case []any:
+		return slices.ContainsFunc(node, hasRequirements)
+	case map[string]any:
+		for key, value := range node {
+			list, isList := value.([]any)
+			isEmpty := value == nil || (isList && len(list) == 0)
+			if (strings.HasSuffix(key, "_requirements") && !isEmpty) || hasRequirements(value) {
+				return true
+			}
+		}
+	}
+	return false
 }

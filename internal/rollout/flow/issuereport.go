@@ -228,6 +228,9 @@ func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []prob
 	apply := "comment `assize apply`." + members.ApplyWarnings()
 	if r.Error != "" || slices.ContainsFunc(members, hasProblem) {
 		doc.NextStep = "Push a fix, or comment `assize plan` to try again."
+		if slices.ContainsFunc(members, (*hosted.Member).LacksCredentials) {
+			doc.NextStep = hosted.CredentialsAdvice + " Then comment `assize plan`."
+		}
 		doc.Blockers = problem.Refusals(others)
 		return
 	}

@@ -89,6 +89,10 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	if r.Error != "" {
 		out.add(LayerPlan, "", "%s", r.Error)
 	}
+	if name := r.Rules.Unconverted; name != "" && len(r.Unapplied()) > 0 {
+		out.add(LayerPlan, "run `assize init`, and merge the `assize.yaml` that it writes",
+			"%s has requirements that Assize would ignore, because the default branch has no assize.yaml", name)
+	}
 	if r.Stale {
 		out.add(LayerPlan, "wait for the new plans", "the plans are out of date, because %s", cmp.Or(r.StaleCause, "their inputs have changed"))
 	}

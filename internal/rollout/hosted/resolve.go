@@ -31,6 +31,9 @@ type ScanResult struct {
 // ObserveRules records the default branch's settings. They are read before the scan, so a failed rollout may have them too.
 func (r *Rollout) ObserveRules(rules Rules) { r.Rules = rules }
 
+// AllowUnconverted lets the rollout be applied although another tool's requirements are ignored.
+func (r *Rollout) AllowUnconverted() { r.Rules.Unconverted = "" }
+
 // InheritDriftIssues takes the setting drift.open_issue from the previous rollout, if this one has failed before it
 // could read its settings.
 func (r *Rollout) InheritDriftIssues(previous *Rollout) {

@@ -152,6 +152,9 @@ type Rules struct {
 	CrossRepo   bool `json:"cross_repo"`
 	DriftIssues bool `json:"drift_issues"`
 
+	// Unconverted names another tool's file whose requirements Assize would ignore, for lack of an assize.yaml. Nothing is applied then.
+	Unconverted string `json:"unconverted,omitempty"`
+
 	UpToDate      bool `json:"up_to_date,omitempty"`
 	KeepApprovals bool `json:"keep_approvals,omitempty"`
 

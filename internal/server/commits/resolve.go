@@ -53,7 +53,9 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	if err != nil {
 		return err
 	}
-	r.ObserveRules(rulesOf(m.base.Settings))
+	rules := rulesOf(m.base.Settings)
+	rules.Unconverted = m.base.IgnoredRequirements()
+	r.ObserveRules(rules)
 	snapshot, missing, err := rd.fetchSnapshot(ctx, m, s.Commit)
 	if err := cmp.Or(err, missing); err != nil {
 		return err

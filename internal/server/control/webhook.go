@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -31,6 +32,29 @@ func (c *Control) saveWebhook(ctx context.Context, f OpenForge, r forge.Reposito
 		_ = tester.TestWebhook(ctx, r, hook) // without this event, the first push shows whether the webhook works
 	}
 	return nil
+}
+
+// ProbeWebhook asks a forge to send a test event for one of its repositories. It reports false if the forge cannot.
+func (c *Control) ProbeWebhook(ctx context.Context, connection string) (canProbe bool, _ error) {
+	found, err := c.OpenForges(ctx, postgres.ConnectionFilter{ID: connection})
+	if len(found) == 0 {
+		return false, err
+	}
+	f := found[0]
+	tester, canProbe := f.Host.(forge.WebhookTester)
+	if !canProbe {
+		return false, nil
+	}
+	connected, err := Read(ctx, c, postgres.Server(), (*postgres.View).Repositories, f.Organisation)
+	i := slices.IndexFunc(connected, func(r forge.Repository) bool { return r.Connection == f.ID && !r.Inaccessible })
+	if i < 0 {
+		return true, err
+	}
+	hook, err := f.Host.Subscribe(ctx, connected[i], c.runs.URL, "")
+	if err != nil {
+		return true, err
+	}
+	return true, tester.TestWebhook(ctx, connected[i], hook)
 }
 
 // A WebhookReport says when a repository's last webhook arrived and, if webhooks are failing, why.

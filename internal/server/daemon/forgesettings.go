@@ -29,6 +29,7 @@ type ForgeSettings struct {
 	KeyFile       string
 	WebhookSecret string
 	Repositories  string // comma-separated
+	PlanOnly      bool
 }
 
 const repositoriesMax = 100
@@ -43,6 +44,7 @@ func (s *ForgeSettings) flagTable() []Setting {
 		{Flag: "forge-key-file", Variable: "ASSIZE_FORGE_KEY_FILE", Value: textValue{&s.KeyFile, "FILE"}, Meaning: "private key of the GitHub App (PEM)"},
 		{Variable: "ASSIZE_FORGE_WEBHOOK_SECRET", Value: textValue{&s.WebhookSecret, "SECRET"}, secret: true, Meaning: "webhook secret of the GitHub App"},
 		{Flag: "repositories", Variable: "ASSIZE_REPOSITORIES", Value: newListValue(&s.Repositories, "OWNER/NAME,..."), Meaning: "repositories to connect at the start"},
+		{Flag: "plan-only", Variable: "ASSIZE_PLAN_ONLY", Value: boolValue{&s.PlanOnly}, Meaning: "connect --repositories for plans only, while another tool applies them"},
 	}
 }
 
@@ -91,6 +93,9 @@ func (s *ForgeSettings) validateCredentials(kind forge.Kind) error {
 
 func (s *ForgeSettings) validateRepositories() error {
 	names := splitList(s.Repositories)
+	if s.PlanOnly && len(names) == 0 {
+		return invalidForge("--plan-only requires --repositories")
+	}
 	if len(names) > repositoriesMax {
 		return invalidForge("invalid --repositories: must list at most %d; connect more with assize repo connect", repositoriesMax)
 	}

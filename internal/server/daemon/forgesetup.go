@@ -27,6 +27,7 @@ type forgeSetup struct {
 	connected []forge.Repository
 	webhooks  map[string]control.WebhookReport // by the ID of a connected repository
 	failures  []setupFailure
+	planOnly  bool // the settings ask for plans only
 }
 
 type setupFailure struct {
@@ -67,6 +68,10 @@ func (s *Server) applyForgeSettings(ctx context.Context, request v1.SaveForge, l
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	connect := v1.ConnectRepository{Organisation: request.Organisation}
+	if s.settings.Forge.PlanOnly {
+		connect.PlanOnly = new(true)
+		setup.planOnly = true
+	}
 	if request.Kind != "" {
 		var err error
 		connect.Forge, err = s.control.EnsureForge(ctx, s.administrator, request)
@@ -104,9 +109,14 @@ func (setup forgeSetup) describe(w io.Writer, poll time.Duration) {
 	}
 
 	for _, r := range setup.connected {
-		if r.Inaccessible {
+		switch {
+		case r.Inaccessible:
 			say("The forge no longer gives access to %s. Restore the access, then run: assize forge sync", r.URL)
-		} else {
+		case r.PlanOnly:
+			say("Connected to %s for plans only. To get a plan, open a pull request. To turn applies on, run: assize repo connect %s --apply", r.URL, r.Name)
+		case setup.planOnly:
+			say("Connected to %s WITH applies, despite --plan-only, because they were turned on earlier.", r.URL)
+		default:
 			say("Connected to %s. To get a plan, open a pull request.", r.URL)
 		}
 	}

@@ -18,16 +18,22 @@ import (
 
 // A forge that rejects the server's certificate never sends its request, and Gitea's API does not report the failure.
 // So the server notes who aborts a TLS handshake, and compares those addresses with the addresses of its forges.
+// Any program on the forge's host has that address too, so where the forge can send a test event, a rejection counts only
+// if another one follows that event.
 
 const (
-	rejectionsInterval = 2 * time.Second // limits how often addresses are compared, because any client can abort a TLS handshake
-	rejectionsMax      = 1000            // addresses in one interval
+	rejectionsInterval = 2 * time.Second  // limits how often addresses are compared, because any client can abort a TLS handshake
+	probeWait          = 8 * time.Second  // for the forge to send a test event
+	probeInterval      = 30 * time.Second // between two test events that one forge is asked for
+	rejectionsMax      = 1000             // addresses in one interval
 )
 
 // rejections holds the addresses of the clients that have recently aborted a handshake.
 type rejections struct {
 	mu    sync.Mutex
 	peers []netip.Addr
+
+	probed map[string]time.Time // by connection ID, when a test event was last asked for; only recordRejections uses it
 }
 
 // observeConnection is an [http.Server.ConnState] function.
@@ -69,10 +75,32 @@ func (s *Server) recordRejections(ctx context.Context) error {
 	forges, err := s.store.FindConnections(ctx, postgres.ConnectionFilter{All: true})
 	for _, f := range forges {
 		if hasAddress(ctx, f, peers) {
-			err = errors.Join(err, s.store.MarkWebhookFailure(ctx, f.ID, forge.RejectedCertificate))
+			err = errors.Join(err, s.recordRejection(ctx, f))
 		}
 	}
 	return err
+}
+
+func (s *Server) recordRejection(ctx context.Context, f forge.Connection) error {
+	since := time.Since(s.rejections.probed[f.ID])
+	if since < probeWait {
+		return s.store.MarkWebhookFailure(ctx, f.ID, forge.RejectedCertificate)
+	}
+	if since < probeInterval {
+		return nil
+	}
+	canProbe, err := s.control.ProbeWebhook(ctx, f.ID)
+	if err != nil {
+		return err
+	}
+	if !canProbe {
+		return s.store.MarkWebhookFailure(ctx, f.ID, forge.RejectedCertificate)
+	}
+	if s.rejections.probed == nil {
+		s.rejections.probed = map[string]time.Time{}
+	}
+	s.rejections.probed[f.ID] = time.Now()
+	return nil
 }
 
 // hasAddress reports whether a forge's host name resolves to one of the addresses. All loopback addresses count as one.

@@ -15,10 +15,6 @@ import (
 
 // Welcome prints the variables to export and the next commands.
 func (s *Server) Welcome(w io.Writer) {
-	host := s.URL()
-	if u, err := url.Parse(host); err == nil {
-		host = u.Host
-	}
 	fmt.Fprintf(w, "Assize is ready at %s\n", s.URL())
 	// Print the sign-in link only with a private database or on a terminal. A production server's output usually goes
 	// to a log collector, which must not get the link.
@@ -33,6 +29,33 @@ func (s *Server) Welcome(w io.Writer) {
 			fmt.Fprintln(w, "The administrator's token was issued earlier. If it is lost, restart with --new-admin-token, or run: assize server admin-token")
 		}
 		return
+	}
+	if len(splitList(s.settings.Forge.Repositories)) > 0 {
+		s.describeRepositorySteps(w)
+	} else {
+		s.describeStateSteps(w)
+	}
+	fmt.Fprintf(w, "The manual is at %s/docs/\n", s.URL())
+	fmt.Fprintf(w, "Stop with Ctrl-C. Data is stored in %s.\n", s.settings.Data)
+}
+
+// describeRepositorySteps is for a team that works in pull requests, and so needs no tofu login.
+func (s *Server) describeRepositorySteps(w io.Writer) {
+	fmt.Fprintf(w, "\nRuns inherit no credentials from this server. To give them some, in another terminal:\n\n")
+	if s.settings.Certificate == "" && !s.settings.InsecureHTTP {
+		fmt.Fprintf(w, "  export ASSIZE_CA=%s\n", problem.ShellWord(filepath.Join(s.settings.Data, fileAuthority)))
+	}
+	if s.adminFile != "" {
+		fmt.Fprintf(w, "  assize login %s --token-file %s\n", s.URL(), problem.ShellWord(s.adminFile))
+	}
+	fmt.Fprintf(w, "  assize variable set --repository %s --env --sensitive --file FILE\n\n", problem.ShellWord(splitList(s.settings.Forge.Repositories)[0]))
+}
+
+// describeStateSteps is for a user who runs the tool against the server.
+func (s *Server) describeStateSteps(w io.Writer) {
+	host := s.URL()
+	if u, err := url.Parse(host); err == nil {
+		host = u.Host
 	}
 	fmt.Fprintf(w, "\nIn another terminal:\n\n")
 	if s.settings.Certificate == "" && !s.settings.InsecureHTTP {
@@ -51,8 +74,6 @@ func (s *Server) Welcome(w io.Writer) {
 	fmt.Fprintf(w, "  terraform {\n    cloud {\n      hostname     = %q\n      organization = %q\n      workspaces {\n        name = \"demo\"\n      }\n    }\n  }\n\n",
 		host, s.settings.Organisation)
 	fmt.Fprintf(w, "To see your roles or add users: assize whoami, assize member --help.\n")
-	fmt.Fprintf(w, "The manual is at %s/docs/\n", s.URL())
-	fmt.Fprintf(w, "Stop with Ctrl-C. Data is stored in %s.\n", s.settings.Data)
 }
 
 // tokenName returns the host part of a TF_TOKEN_... variable name. Names with a port or dash can be set with env,

@@ -14,6 +14,9 @@ var (
 	missingPlugin = lazy.Regexp(`getting credentials: exec: (?:executable (\S{1,200}) not found|fork/exec (\S{1,200}): no such file)`)
 	rejectedLogin = lazy.Regexp(`(?i)\bUnauthorized\b|\b(error|status|code|response):? 40[13]\b|asked for the client to provide credentials|` +
 		`ExpiredToken|ExpiredAuthenticationToken|Authentication ?Failed|is forbidden: User|token (has|is) expired|Invalid credentials|not permitted to log in`)
+	// missingLogin matches what the providers and backends of AWS, Google Cloud and Azure say when they find no credentials.
+	missingLogin = lazy.Regexp(`(?i)no valid credential sources|NoCredentialProviders|failed to get shared config profile|could not find default credentials|` +
+		`No credentials loaded|could not configure AzureCli Authorizer|run 'az login'`)
 )
 
 // MissingPlugin returns the credential plugin that a Kubernetes client could not find, or "".
@@ -26,6 +29,11 @@ func MissingPlugin(d api.Diagnostic) string {
 
 // IsRejectedLogin reports whether a service did not accept the caller's credentials.
 func IsRejectedLogin(d api.Diagnostic) bool { return rejectedLogin().MatchString(Message(d)) }
+
+// LacksCredentials reports whether a provider or a backend has found no credentials at all.
+func LacksCredentials(d api.Diagnostic) bool {
+	return missingLogin().MatchString(Message(d)) || LacksCluster(d)
+}
 
 // LacksCluster reports whether a Kubernetes client has found no kubeconfig.
 func LacksCluster(d api.Diagnostic) bool {

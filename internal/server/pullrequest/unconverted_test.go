@@ -1,0 +1,29 @@
+//go:build integration
+
+package pullrequest_test
+
+import (
+	"testing"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+func TestUnconvertedRequirementsStopApplies(t *testing.T) {
+	unconverted := files{"assize.yaml": "", "atlantis.yaml": "version: 3\nprojects:\n  - dir: dns\n    apply_requirements: [approved]\n"}
+	w := newWorld(t, unconverted)
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitChecks(forge.Success, forge.Pending)
+	p.postComment("ann", "assize apply", "Apply refused", "has requirements that Assize would ignore", "assize init")
+	w.expectApplied()
+
+	// A release without the rule stored no such field.
+	w.waitUntil("an older record", func() (any, bool) {
+		return nil, w.queryCount(`WITH s AS (UPDATE rollout_subjects SET record = record - 'guarded'
+			WHERE lease IS NULL AND record->>'guarded' = 'true' RETURNING 1) SELECT count(*) FROM s`) == 1
+	})
+	p.pushChanges(setDNS("d3"))
+	p.awaitComment("d3", "Ready to apply")
+	p.postComment("ann", "assize apply")
+	p.awaitComment("Applied 1")
+	w.expectApplied("dns=d3")
+}
