@@ -36,7 +36,6 @@ type branchIssue struct {
 
 	Keys    []string          `json:"keys,omitempty"`    // the stacks that the issue's commands act on; none for a drift issue until a comment asks for a plan
 	Results map[string]string `json:"results,omitempty"` // by stack key, a digest of the result that the issue has last reported
-	Waited  string            `json:"waited,omitempty"`  // the ID of the last apply that was reported as waiting
 	Body    string            `json:"body,omitempty"`    // the digest of the description as last queued
 
 	// These fields hold what the forge has yet to get, in this order.
@@ -198,7 +197,7 @@ func (x *branchIssue) queueReplies(texts ...string) {
 	}
 }
 
-// reportApply sends the closing comment of an apply to the issues that have one of its stacks.
+// reportApply sends a notification about an apply to the issues that have one of its stacks.
 func (is *Issues) reportApply(selected []string, text string) {
 	for _, x := range is.listActive() {
 		if x.Number != 0 && slices.ContainsFunc(x.Keys, func(key string) bool { return slices.Contains(selected, key) }) {

@@ -128,7 +128,8 @@ func (st *State) closeApply() {
 	if st.Kind != v1.RolloutPush {
 		st.queueReply(text)
 	}
-	st.Issues.reportApply(a.Selected, text)
+	n.refusals = a.Stops // an issue has a gate of its own, and its description lists what blocks the next step
+	st.Issues.reportApply(a.Selected, n.render(r))
 	for _, number := range a.PullRequests {
 		st.Push.queueReplies(number, []string{text})
 	}

@@ -141,6 +141,7 @@ func (st *State) closeOwnIssue(x *branchIssue, title string) {
 	body := "Nothing is left to apply for this issue."
 	if len(x.listMembers(r)) > 0 {
 		doc := st.describeStacks(x.Keys)
+		doc.Status = v1.RolloutApplied
 		doc.Verdict = "Nothing is left to apply"
 		body = renderPlans(doc)
 	}
@@ -235,6 +236,7 @@ func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []prob
 		return
 	}
 
+	doc.Status = v1.RolloutPlanned // even if a stack outside this issue has failed
 	doc.Verdict = "Unapplied changes in " + problem.Count(len(x.Keys), "stack", "stacks")
 	doc.Blockers = problem.Refusals(slices.Concat(reviews, others))
 	lacksMore := func(n problem.Notice) bool {
@@ -244,7 +246,8 @@ func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []prob
 	case len(others) > 0 || slices.ContainsFunc(reviews, lacksMore):
 		doc.NextStep = "Resolve the blockers below, then " + apply
 	case len(reviews) > 0:
-		doc.NextStep = "Have a reviewer comment `assize approve`. Another user can then " + apply
+		doc.NextStep = "Have a reviewer comment `assize approve`. Another user can then " + apply + "\n\n" + report.ReviewNeeds(doc.Blockers)
+		doc.Blockers = nil
 	case len(x.Ledger.Entries) > 0:
 		doc.NextStep = "A user other than the approver can now " + apply
 	default:
@@ -284,25 +287,4 @@ func (x *branchIssue) queuePost(r *hosted.Rollout, text string) {
 	}
 	event := "plans " + rollout.ShortDigest(r.ID, v.Runs, x.Results)
 	x.Post = &issuePost{Text: NotificationPrefix + event + " -->\n" + text, View: v}
-}
-
-// AnnounceIssueWait answers an apply that was requested on an issue and cannot go on for now, as in a freeze.
-func (st *State) AnnounceIssueWait() {
-	r := st.Rollout
-	request := st.Push.Requester
-	if r == nil || r.OpenApply == nil || request == nil {
-		return
-	}
-	waits := problem.HasNotice(r.Blockers, hosted.StackLocked) || problem.HasNotice(r.Blockers, hosted.RunsPaused)
-	waits = waits || slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Waiting != "" })
-	if x := st.Issues.find(request.Issue); x != nil && r.Busy() && waits {
-		x.announceWait(r)
-	}
-}
-
-func (x *branchIssue) announceWait(r *hosted.Rollout) {
-	if x.Waited != r.OpenApply.ID {
-		x.Waited = r.OpenApply.ID
-		x.queueReplies("**" + r.Verdict + ".** The apply goes on by itself. To withdraw it, comment `assize cancel`.\n\n" + report.GateRefusals(problem.Refusals(r.Blockers)))
-	}
 }

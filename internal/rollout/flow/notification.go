@@ -65,6 +65,7 @@ func (st *State) QueueNotifications() {
 		st.notifyPullRequest(g)
 	case v1.RolloutPush:
 		st.notifyOfBranchWait(g)
+		st.answerMergedPlanRequests()
 	}
 }
 
@@ -95,6 +96,11 @@ func (st *State) notifyOfBranchWait(g gist) {
 		}
 		st.Push.queueReplies(number, []string{st.renderNews(g, advice)})
 	}
+	advice := ""
+	if requester := st.Push.Requester; requester != nil && requester.Issue != 0 {
+		advice = " " + hosted.WithdrawAdvice
+	}
+	st.Issues.reportApply(a.Selected, st.renderNews(g, advice))
 	st.Published.observeNotified(g)
 }
 

@@ -53,6 +53,7 @@ type Branch struct {
 	Status    string          `json:"status,omitempty"`    // the digest of the branch's commit status as last written
 	Unsettled bool            `json:"unsettled,omitempty"` // the commit status as last written is not a success, so a later rollout must replace it
 	Notices   map[int]*notice `json:"notices,omitempty"`   // the comments about unapplied changes, by the number of the merged pull request
+	Askers    []int           `json:"askers,omitempty"`    // the merged pull requests on which assize plan awaits its answer
 	Replies   []pushReply     `json:"replies,omitempty"`   // the replies to merged pull requests that have not been sent yet
 }
 
@@ -146,6 +147,7 @@ func (st *State) readPushCommands() (requests []hosted.Command) {
 			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
 		case c.Verb == hosted.VerbPlan && r != nil:
 			s.replan(r)
+			s.noteAsker(c.Push)
 		case c.Push != nil:
 			requests = append(requests, c)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const (
@@ -165,4 +166,40 @@ func (b *Branch) ObserveNotice(u NoticeUpdate, written bool) {
 		n.Comment = u.Comment
 		n.Body = rollout.ShortDigest(u.Body)
 	}
+}
+
+func (b *Branch) noteAsker(request *hosted.PushRequest) {
+	if request != nil && request.PullRequest != 0 && !slices.Contains(b.Askers, request.PullRequest) {
+		b.Askers = append(b.Askers, request.PullRequest)
+	}
+}
+
+func (b *Branch) answerAskers(text string) {
+	for _, number := range b.Askers {
+		b.queueReplies(number, []string{text})
+	}
+	b.Askers = nil
+}
+
+// answerMergedPlanRequests replies with the branch's new plans to assize plan on a merged pull request, where they
+// would otherwise appear only in an edit.
+func (st *State) answerMergedPlanRequests() {
+	if len(st.Push.Askers) == 0 || st.digestSettled() == "" {
+		return
+	}
+	r := st.Rollout
+	doc := forgeDocument(r)
+	switch {
+	case r.Status == v1.RolloutFailed:
+		doc.NextStep = "Open a pull request with a fix, or comment `assize plan` to try again."
+	case len(r.Unapplied()) == 0:
+		doc.NextStep = "Nothing is left to apply."
+	case len(r.Blockers) == 0:
+		doc.NextStep = "Review the plans, then comment `assize apply`." + r.Members.ApplyWarnings()
+	default:
+		doc.NextStep = "Resolve the blockers below."
+		doc.Blockers = problem.Refusals(r.Blockers)
+	}
+	headline := beginNotification("plans "+rollout.ShortDigest(r.ID), report.Symbol(doc), report.Headline(doc))
+	st.Push.answerAskers(headline + "\n" + report.Guidance(doc) + comment.Summary(doc) + "\n" + report.CommitLine(doc))
 }

@@ -126,7 +126,6 @@ func (k *stackKeeper) closeDriftIssues(ctx context.Context, keys []string) error
 
 // publishBranchIssues writes the replies, plans and descriptions that the branch's issues have queued.
 func (p *publisher) publishBranchIssues(ctx context.Context) error {
-	p.state.AnnounceIssueWait()
 	defer p.state.ScheduleIssues()
 	for {
 		w, found := p.state.Issues.NextWrite()
