@@ -69,6 +69,24 @@ func (t *tee) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// WriteMasked implements [masking.MaskingWriter].
+func (t *tee) WriteMasked(text string) {
+	t.log.writeMasked(text)
+	_, _ = io.WriteString(t.to, text)
+}
+
+func (l *OutputLog) writeMasked(text string) {
+	if !l.ensureFile() {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.err = l.clean.Close(); l.err == nil {
+		_, l.err = l.file.WriteString(text)
+	}
+	l.clean = l.mask.Writer(l.file)
+}
+
 // writeBytes appends to the log file. It returns no error, because a full disk must not stop
 // an apply; [OutputLog.Close] reports the error.
 func (l *OutputLog) writeBytes(p []byte) {

@@ -129,7 +129,7 @@ func (g *Guesser) search(name string, v any, depth int) {
 }
 
 func (g *Guesser) searchText(name, text string, depth int) {
-	if g.isCredential(name, text) {
+	if g.Found[text].class == 0 && g.isCredential(name, text) { // both sides of a change usually have the text
 		g.add(text)
 	}
 	if !mayHoldCredential(text) || g.texts[text] || depth >= nestingMax {

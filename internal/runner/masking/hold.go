@@ -36,6 +36,12 @@ type heldStream struct {
 	partial []byte
 }
 
+// A MaskingWriter masks its input with the mask from [Secrets.OnMask]. A large plan's text need not pass that mask twice.
+type MaskingWriter interface {
+	// WriteMasked writes a text that has passed the current mask.
+	WriteMasked(text string)
+}
+
 // HoldPlan starts to hold back the values in the output of later sessions. release masks them with all that the run
 // knows by then, and prints them.
 func (s *Secrets) HoldPlan() (release func()) {
@@ -112,7 +118,7 @@ func (h *planHold) addLines(to io.Writer, lines string) {
 	}
 	if passed > 0 {
 		h.appendText(to, lines[:passed])
-		h.printHeld(h.mask.Text)
+		h.passHeld()
 	}
 	if passed < len(lines) {
 		h.appendText(to, lines[passed:])
@@ -136,9 +142,9 @@ func (h *planHold) appendText(to io.Writer, text string) {
 	h.held[len(h.held)-1].text.WriteString(text)
 }
 
-func (h *planHold) printHeld(mask func(string) string) {
+func (h *planHold) passHeld() {
 	for _, held := range h.held {
-		_, _ = io.WriteString(held.to, mask(held.text.String())) // a closed stream must not stop the plan
+		_, _ = io.WriteString(held.to, h.mask.Text(held.text.String())) // a closed stream must not stop the plan
 	}
 	h.held = nil
 }
@@ -151,6 +157,14 @@ func (s *Secrets) releaseHold(h *planHold) {
 			h.appendText(stream.to, string(stream.partial))
 		}
 	}
-	h.printHeld(s.mask.Text)
+	for _, held := range h.held {
+		text := s.mask.Text(held.text.String())
+		if log, masksToo := held.to.(MaskingWriter); masksToo {
+			log.WriteMasked(text)
+		} else {
+			_, _ = io.WriteString(held.to, text) // a closed stream must not stop the plan
+		}
+	}
+	h.held = nil
 	h.released = true
 }

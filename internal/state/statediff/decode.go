@@ -62,16 +62,10 @@ func unmarshalExact(data []byte, into any) error {
 }
 
 func decodeDocument(data []byte) (doc document, err error) {
-	err = decodeVersioned(data, &doc, &doc.Version)
-	return doc, err
-}
-
-// decodeVersioned decodes a state into doc, whose field version must then be 4.
-func decodeVersioned(data []byte, doc any, version *int) error {
-	if unmarshalExact(data, doc) != nil || *version != 4 {
-		return errFormat()
+	if unmarshalExact(data, &doc) != nil || doc.Version != 4 {
+		return doc, errFormat()
 	}
-	return nil
+	return doc, nil
 }
 
 func errFormat() error {

@@ -2,7 +2,9 @@ package statediff
 
 import (
 	"bytes"
-	"encoding/json"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/support/redact"
@@ -25,18 +27,25 @@ func ReadSecrets(data []byte) (Secrets, error) {
 		return found, nil
 	}
 	var doc struct {
-		Version   int
-		Outputs   map[string]output
+		Version   int            `json:"version"`
+		Outputs   jsontext.Value `json:"outputs"`
 		Resources []struct {
-			Mode, Type, Name string
-			Instances        []json.RawMessage
-		}
+			Mode      string           `json:"mode"`
+			Type      string           `json:"type"`
+			Name      string           `json:"name"`
+			Instances []jsontext.Value `json:"instances"`
+		} `json:"resources"`
 	}
-	if err := decodeVersioned(data, &doc, &doc.Version); err != nil {
-		return found, err
+	err := json.Unmarshal(data, &doc, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	if err != nil || doc.Version != 4 {
+		return found, errFormat()
+	}
+	var outputs map[string]output
+	if len(doc.Outputs) > 0 && unmarshalExact(doc.Outputs, &outputs) != nil {
+		return found, errFormat()
 	}
 
-	for name, o := range doc.Outputs {
+	for name, o := range outputs {
 		found.Marked.MarkedAs(name, o.Value, o.Sensitive)
 	}
 	for _, r := range doc.Resources {

@@ -74,7 +74,11 @@ func (w *Writer) searchChunk(piece []byte) {
 	if len(w.set.tree.nodes) == 1 {
 		return
 	}
+	root := &w.set.tree.rows[0]
 	for i, letter := range piece {
+		if w.at == 0 && root[letter] == 0 { // most bytes start no secret
+			continue
+		}
 		w.at = w.set.tree.nextNode(w.at, letter)
 		if n := int(w.set.tree.nodes[w.at].match); n > 0 {
 			w.addMatch(span{start + i + 1 - n, start + i + 1})
