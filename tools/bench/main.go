@@ -37,6 +37,7 @@ func main() {
 	summary := flag.Bool("summary", false, "measure nothing, and only rewrite the summary of -page from its tables")
 	path := flag.String("decode", "", "only decode `PLAN`: the baseline, in a process of its own")
 	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
+	previous := flag.String("previous", "", "an earlier assize `PROGRAM`, which the section masking runs too")
 	var aws awsOptions
 	aws.addFlags()
 	sections := []section{
@@ -61,6 +62,10 @@ func main() {
 		{"monorepos", "Monorepos", flag.String("estates", "500,5000", "numbers of stacks of monorepos"), 100, benchScan},
 		{"units", "Terragrunt units", flag.String("units", "1500", "numbers of Terragrunt units"), 100, measureUnits},
 		{"rollout-check", "Rollout check", flag.String("rollout-check", "2000", "numbers of stacks to check, of 100 objects each"), 2, measureRolloutCheck},
+		{"masking", "Masking", flag.String("masking", "100000", "numbers of updates in a plan, of which a tenth have a password"), 100,
+			func(dir, bin string, n, runs int) (string, error) {
+				return measureMasking(dir, bin, *previous, n, runs)
+			}},
 		{"exec", "Commands in a stack", flag.String("exec", "500", "numbers of stacks around the one that assize exec runs in"), 100, measureExec},
 		{"specifications", "Specifications", flag.String("specifications", "100,1000", "numbers of resources of specifications"), 1, benchSpecification},
 		{"states", "States on the server", flag.String("states", "10,10000", "sizes of states, in kilobytes"), 1,
