@@ -123,7 +123,7 @@ func notePlanted(t *testing.T, secrets map[string][]string, generation int, stat
 		}
 	}
 	for _, c := range plantedCells() {
-		if c.source == "variable" || c.source == "data" {
+		if !c.isGenerated() {
 			add(c.name(), c.fixedSecret(generation))
 		}
 		if len(secrets[c.name()]) == 0 {

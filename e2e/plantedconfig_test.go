@@ -13,7 +13,9 @@ import (
 // This file generates the repository of [TestPlantedSecrets]. The stack app has one cell for each source and format:
 // a document with its own secret, a resource that holds the document, and one that has an unmarked copy of the secret.
 
-var plantedSources = []string{"variable", "generated", "upstream", "data"}
+// The source "upstream" is an output of db that is unknown until its apply, and "shared" one that its plan knows. The stack
+// relay passes on the source "relayed" from db, without its mark.
+var plantedSources = []string{"variable", "generated", "upstream", "shared", "relayed", "data"}
 
 // plantedFormats are HCL templates with the secret and a host, which is harmless.
 var plantedFormats = []struct{ name, template string }{
@@ -56,6 +58,8 @@ func (c cell) length() int {
 	}
 	return plantedLength
 }
+
+func (c cell) isGenerated() bool { return c.source == "generated" || c.source == "upstream" }
 
 // fixedSecret returns the secret of a cell whose source is a file.
 func (c cell) fixedSecret(generation int) string {
@@ -113,13 +117,15 @@ func (r plantedRepository) failsToApply() bool { return r.fails || r.blocked }
 func (r plantedRepository) files() map[string]string {
 	files := map[string]string{"assize.yaml": "tool: tofu\n", ".gitignore": ".terraform*\n*.tfstate*\n.assize-ci\nsettings.txt\n"}
 	db := plantedBackend
+	relay := plantedBackend + readState("db")
 	app := plantedBackend
 	app += fmt.Sprintf("resource \"terraform_data\" \"migration\" {\n  triggers_replace = %[1]t\n  provisioner \"local-exec\" { command = \"! %[1]t\" }\n}\n", r.blocked)
 	variables := map[string]string{}
+	dbVariables := map[string]string{}
 	var secrets []string
 	reads := !r.detached && !r.removed
 	if reads {
-		app += "data \"terraform_remote_state\" \"db\" {\n  backend = \"local\"\n  config  = { path = \"../db/terraform.tfstate\" }\n}\n"
+		app += readState("db") + readState("relay")
 	}
 	for _, c := range plantedCells() {
 		var source, document string
@@ -138,6 +144,16 @@ func (r plantedRepository) files() map[string]string {
 				db += block + fmt.Sprintf("output %q {\n  value     = %s\n  sensitive = true\n}\n", c.name(), value)
 			}
 			document = "data.terraform_remote_state.db.outputs." + c.name()
+		case "shared", "relayed":
+			document = "data.terraform_remote_state.db.outputs." + c.name()
+			if !r.removed {
+				db += fmt.Sprintf("variable %[1]q { sensitive = true }\noutput %[1]q {\n  value     = var.%[1]s\n  sensitive = true\n}\n", c.name())
+				dbVariables[c.name()] = c.fixedDocument(r.generation)
+			}
+			if !r.removed && c.source == "relayed" {
+				relay += fmt.Sprintf("output %q { value = %s }\n", c.relayedName(), document)
+				document = "data.terraform_remote_state.relay.outputs." + c.relayedName()
+			}
 		case "data":
 			files["app/store/"+c.name()] = c.fixedDocument(r.generation)
 			source = fmt.Sprintf("data \"local_sensitive_file\" %q { filename = \"store/%s\" }\n", c.name(), c.name())
@@ -158,10 +174,20 @@ func (r plantedRepository) files() map[string]string {
 	}
 	encoded, _ := json.Marshal(variables)
 	files["app/secrets.auto.tfvars.json"] = string(encoded)
+	encoded, _ = json.Marshal(dbVariables)
+	files["db/secrets.auto.tfvars.json"] = string(encoded)
 	files["db/main.tf"] = db
+	files["relay/main.tf"] = relay
 	files["app/main.tf"] = app
 	return files
 }
+
+func readState(stack string) string {
+	return fmt.Sprintf("data \"terraform_remote_state\" %[1]q {\n  backend = \"local\"\n  config  = { path = \"../%[1]s/terraform.tfstate\" }\n}\n", stack)
+}
+
+// relayedName returns the output of relay. Its name must not be that of a sensitive output.
+func (c cell) relayedName() string { return "from_db_" + c.format }
 
 // extract returns the expression that takes the secret out of the holder's document.
 func (c cell) extract() string {

@@ -26,9 +26,11 @@ func recordPlantedPlans(t *testing.T, file string) {
 	state := ""
 	for _, a := range plantedActions {
 		c.commit(a.repository)
-		tool("db", "init")
+		for _, stack := range []string{"db", "relay"} {
+			tool(stack, "init")
+			tool(stack, "apply", "-auto-approve")
+		}
 		tool("app", "init")
-		tool("db", "apply", "-auto-approve")
 		if a.drifts {
 			tool("app", "apply", "-auto-approve")
 			c.deleteFile()
@@ -50,8 +52,11 @@ func recordPlantedPlans(t *testing.T, file string) {
 			r.Files[name] = a.repository.files()["app/"+name]
 		}
 		for _, cell := range plantedCells() {
-			if cell.source == "upstream" {
+			switch cell.source {
+			case "upstream", "shared":
 				r.Sensitive = append(r.Sensitive, cell.name())
+			case "relayed":
+				r.Passed = append(r.Passed, cell.relayedName())
 			}
 			if a.harmless != nil {
 				r.Harmless = append(r.Harmless, a.harmless(cell))

@@ -22,6 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
@@ -90,7 +91,7 @@ type Job struct {
 	formerDir  string       // the stack's directory at the base commit, if the stack has been renamed
 	output     bytes.Buffer // in a rollout, everything printed about the stack
 	report     diagnostic.Report
-	outputs    map[string]dependencyOutputs // by the directory of a dependency
+	outputs    rootmodule.OutputIndex // the outputs of its dependencies
 
 	appliedMoves   []api.StateMove
 	appliedChanges bool // an apply has changed a resource or an output

@@ -37,7 +37,7 @@ func (g *lazyGraph) get(cfg repo.Config) stack.Graph {
 }
 
 // declareOutputs returns how the job's present and former dependencies declare their outputs.
-func (j *Job) declareOutputs() (all secret.Declarations) {
+func (j *Job) declareOutputs() secret.Declarations {
 	graph := j.driver.graph.get(j.Config)
 	dependencies := graph.Dependencies(j.Key)
 	for _, former := range graph.FormerReads(j.Key, j.Stack.FormerReads(), nil) {
@@ -46,39 +46,28 @@ func (j *Job) declareOutputs() (all secret.Declarations) {
 		}
 	}
 
-	var names []string
-	for _, k := range dependencies {
-		outputs := j.outputsOf(k.Path)
-		all = all.With(outputs.declared)
-		names = append(names, outputs.names...)
-	}
-	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return slices.Contains(names, name) })
-	all.Sensitive = append(all.Sensitive, j.formerlySensitive(removed)...)
-	return all
-}
-
-// dependencyOutputs describes the output blocks of one dependency.
-type dependencyOutputs struct {
-	names    []string
-	declared secret.Declarations
-}
-
-func (j *Job) outputsOf(path string) dependencyOutputs {
 	if j.outputs == nil {
-		j.outputs = map[string]dependencyOutputs{}
+		j.outputs = rootmodule.OutputIndex{}
 	}
-	if _, read := j.outputs[path]; !read {
-		dir := filepath.Join(j.Config.Root, path)
-		j.outputs[path] = dependencyOutputs{names: rootmodule.DeclaredOutputs(dir), declared: rootmodule.OutputSensitivity(dir)}
-	}
-	return j.outputs[path]
+	dirs := j.stackDirs(dependencies)
+	all := j.outputs.Declare(dirs, j.stackDirs(graph.Dependencies(dependencies...)))
+	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dirs, name) })
+	return j.declareRemoved(all, removed)
 }
 
-// formerlySensitive returns those of the removed outputs that were declared sensitive before the change. It searches
-// every edited file, because the change may delete the dependency altogether.
-func (j *Job) formerlySensitive(removed []string) []string {
+func (j *Job) stackDirs(keys []stack.Key) (dirs []string) {
+	for _, k := range keys {
+		dirs = append(dirs, filepath.Join(j.Config.Root, k.Path))
+	}
+	return dirs
+}
+
+// declareRemoved adds the outputs that the stack has read, and that no dependency has any longer. It searches every edited
+// file for their former declarations, because the change may delete the dependency altogether. The edited files do not
+// show where an undeclared output came from, so it may have passed on a secret if there was any.
+func (j *Job) declareRemoved(all secret.Declarations, removed []string) secret.Declarations {
 	if len(removed) == 0 {
-		return nil
+		return all
 	}
 	var files []tfconfig.File
 	for name, text := range j.driver.formerCode.get(context.Background(), j) {
@@ -86,5 +75,15 @@ func (j *Job) formerlySensitive(removed []string) []string {
 			files = append(files, tfconfig.File{Name: name, Text: text})
 		}
 	}
-	return slices.DeleteFunc(rootmodule.SensitivityIn(files).Sensitive, func(name string) bool { return !slices.Contains(removed, name) })
+	former := rootmodule.SensitivityIn(files)
+	hadSecrets := all.HasSecrets() || former.HasSecrets()
+	for _, name := range removed {
+		switch {
+		case slices.Contains(former.Sensitive, name):
+			all.Sensitive = append(all.Sensitive, name)
+		case hadSecrets && !slices.Contains(former.Public, name):
+			all.Passed = append(all.Passed, name)
+		}
+	}
+	return all
 }

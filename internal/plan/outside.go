@@ -32,9 +32,9 @@ func (p *Plan) WithOutside(o Outside, declare Declarer) *Plan {
 	declared := out.declareOutputs(declare)
 	// Record the answer, because a later command may no longer know the former dependency.
 	for i, r := range o.Readings {
-		o.Readings[i].Sensitive = r.Sensitive || r.Output && slices.Contains(declared.Sensitive, r.Name)
+		o.Readings[i] = declared.Classify(r)
 	}
-	out.readsSecrets = len(declared.Sensitive) > 0 || slices.ContainsFunc(o.Readings, func(r secret.Reading) bool { return r.Output && r.Sensitive })
+	out.readsSecrets = declared.HasSecrets() || slices.ContainsFunc(o.Readings, func(r secret.Reading) bool { return r.Output && r.Sensitive || r.Passed })
 	out.unmarked = out.collectUnmarked(declared)
 	if !maps.Equal(out.unmarked, p.unmarked) {
 		out.exemptClearText(p.collected, false)
@@ -107,8 +107,8 @@ func (p *Plan) guessSecrets() secret.Collector {
 	return g.Found
 }
 
-// guessOutdated returns the generated words that the changes remove. An object can hold a dependency's secret for longer
-// than any state records it: under ignore_changes, or after an apply that has failed.
+// guessOutdated returns the passwords and generated words that the changes remove. An object can hold a dependency's
+// secret for longer than any state records it: under ignore_changes, or after an apply that has failed.
 func (p *Plan) guessOutdated() secret.Collector {
 	g := secret.NewGuesser()
 	for _, changes := range [][]Change{p.Changes, p.Deferred, p.Drifted} {

@@ -74,3 +74,42 @@ func TestOutdatedSecretIsGuessed(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestOutdatedPasswordOfAnyForm(t *testing.T) {
+	t.Parallel()
+	reads := plan.Outside{Readings: []secret.Reading{{Name: "login", Value: "the-new-one", Output: true, Sensitive: true}}}
+	for before, hidden := range map[string]bool{
+		`{"db_password":"winter-is-coming"}`:                                     true,
+		`{"script":"#!/bin/sh\nexport DB_PASSWORD=winter-is-coming\nrun\n"}`:     true,
+		`{"script":"#!/bin/sh\nmysql -u shop -pwinter-is-coming\n"}`:             true,
+		`{"url":"postgres://shop:winter-is-coming@db.example.com/shop"}`:         true,
+		`{"env":[{"name":"API_TOKEN","value":"winter-is-coming"}]}`:              true,
+		`{"values":"db:\n  password: winter-is-coming\n"}`:                       true,
+		`{"task":"[{\"name\":\"DB_PASSWORD\",\"value\":\"winter-is-coming\"}]"}`: true,
+		`{"name":"winter-is-coming"}`:                                            false,
+		`{"secret_name":"winter-is-coming"}`:                                     false,
+		`{"script":"#!/bin/sh\ndeploy winter-is-coming\n"}`:                      false,
+	} {
+		if got := decodeUpdate(t, before, `{}`).WithOutside(reads, nil).HasSecret("winter-is-coming"); got != hidden {
+			t.Errorf("%s: hidden is %t", before, got)
+		}
+	}
+}
+
+func TestPassedOutputIsMaskedLikeAMember(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name, value, want string
+	}{
+		{"login", "once in a blue moon", "(sensitive)"},
+		{"db_host", "db.example.com", "db.example.com"},
+		{"database", "orders", "orders"},
+	} {
+		read := plan.Outside{Readings: []secret.Reading{{Name: tt.name, Value: tt.value, Output: true}}}
+		p := decodeUpdate(t, `{}`, `{"input":"`+tt.value+`"}`)
+		p = p.WithOutside(read, func() secret.Declarations { return secret.Declarations{Passed: []string{tt.name}} })
+		if got := p.Redact(tt.value); got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}

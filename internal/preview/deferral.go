@@ -35,8 +35,8 @@ func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
 	for _, d := range diagnostics {
 		expands := unknownExpansion().MatchString(d.Summary)
 		usesUnknown := expands && strings.Contains(d.Detail, "until apply")
-		// A real read of a state drops an output's sensitive mark. A preview keeps the mark, so that the tool does not
-		// print the value, and can therefore fail where the real plan would not.
+		// A real read of a state drops an output's sensitive mark. A preview keeps some marks (see [markChanges]), and
+		// can therefore fail where the real plan would not.
 		usesSensitive := d.Summary == sensitiveOutput || expands && strings.Contains(d.Detail, "ensitive")
 		if !(hasUnknown && usesUnknown) && !(hasSensitive && usesSensitive) {
 			return false

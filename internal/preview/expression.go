@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -23,7 +25,7 @@ type Upstreams map[stack.State]Outputs
 // unknown is an expression whose value and type are not known while planning.
 const unknown = "jsondecode(uuid())"
 
-// toExpression returns all outputs as an HCL object, preserving unknown values and new secrets.
+// toExpression returns all outputs as an HCL object, with their unknown values.
 func (o Outputs) toExpression() string {
 	var b strings.Builder
 	b.WriteString("{\n")
@@ -35,7 +37,7 @@ func (o Outputs) toExpression() string {
 		}
 		value := formatExpression(out.After, out.AfterUnknown, kind)
 		if anyMarked(out.AfterSensitive) {
-			value = markChanges(out.Before, out.After, out.AfterUnknown, kind)
+			value = markChanges(out.Before, out.After, out.AfterUnknown, kind, secret.CommonSecrets(out.After))
 		}
 		fmt.Fprintf(&b, "    %s = %s\n", quoteLiteral(name), value)
 	}
@@ -43,10 +45,10 @@ func (o Outputs) toExpression() string {
 	return b.String()
 }
 
-// markChanges formats a sensitive value with only its changed and unknown parts marked. A real read
-// marks nothing, so a mark on another part would update each resource that uses it.
-func markChanges(before, after, hidden, kind any) string {
-	if !anyMarked(hidden) && reflect.DeepEqual(before, after) {
+// markChanges formats a sensitive value. A real read marks nothing, and a mark hides every text that uses the part, so only
+// the new parts that no mask can find by their value are marked: the unknown ones, and those for which isCommon is true.
+func markChanges(before, after, hidden, kind any, isCommon func(string) bool) string {
+	if !anyMarked(hidden) && (reflect.DeepEqual(before, after) || !planjson.AnyText(after, isCommon)) {
 		return formatExpression(after, nil, kind)
 	}
 	constructor, of := typeOf(kind)
@@ -55,27 +57,18 @@ func markChanges(before, after, hidden, kind any) string {
 	case map[string]any:
 		old, _ := before.(map[string]any)
 		unknown, _ := hidden.(map[string]any)
-		names := memberNames(members, unknown)
-		// A new map key may itself be a secret, unless it is a plain lower-case word.
-		maybeSecret := func(name string) bool {
-			_, kept := old[name]
-			return !kept && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != ""
-		}
-		if !slices.ContainsFunc(names, func(name string) bool { return old[name] != nil }) || slices.ContainsFunc(names, maybeSecret) {
-			break
-		}
-		for _, name := range names {
-			items = append(items, quoteLiteral(name)+" = "+markChanges(old[name], members[name], unknown[name], of(name)))
+		for _, name := range memberNames(members, unknown) {
+			items = append(items, quoteLiteral(name)+" = "+markChanges(old[name], members[name], unknown[name], of(name), isCommon))
 		}
 		return wrapCall(constructor, "{"+strings.Join(items, ", ")+"}")
 	case []any:
 		old, _ := before.([]any)
 		unknown, _ := hidden.([]any)
-		if len(old) == 0 || len(members) == 0 || constructor == "toset" { // a set takes the marks of its elements
+		if constructor == "toset" { // a set takes the marks of its elements
 			break
 		}
 		for i := range max(len(members), len(unknown)) {
-			items = append(items, markChanges(elementAt(old, i), elementAt(members, i), elementAt(unknown, i), of(i)))
+			items = append(items, markChanges(elementAt(old, i), elementAt(members, i), elementAt(unknown, i), of(i), isCommon))
 		}
 		return wrapCall(constructor, "["+strings.Join(items, ", ")+"]")
 	}

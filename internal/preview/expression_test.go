@@ -15,6 +15,8 @@ import (
 	"github.com/zclconf/go-cty/cty/function/stdlib"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 	"pgregory.net/rapid"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
 // tool has the functions that generated expressions call, as the tools define them.
@@ -320,14 +322,16 @@ func TestFits(t *testing.T) {
 	}
 }
 
-func TestOnlyChangedPartsAreSensitive(t *testing.T) {
+func TestOnlyPartsThatNoMaskFindsAreSensitive(t *testing.T) {
 	const hidden = "sensitive(" + unknown + ")"
 	for _, c := range []struct{ before, after, unknown, want string }{
 		{`{"id":"i","user":"u"}`, `{"user":"u"}`, `{"id":true}`, `{"id" = ` + hidden + `, "user" = "u"}`},
 		{`["u","i"]`, `["u",null]`, `[false,true]`, `["u", ` + hidden + `]`},
 		{`{"user":"u"}`, `{"pw":"p","user":"u"}`, `false`, `{"pw" = sensitive("p"), "user" = "u"}`},
-		{`{"user":"u"}`, `{"Tk9":"p","user":"u"}`, `false`, `sensitive({"Tk9" = "p", "user" = "u"})`},
-		{`null`, `{"user":"u"}`, `{"id":true}`, `sensitive({"id" = ` + unknown + `, "user" = "u"})`},
+		{`{"pw":"p"}`, `{"pw":"p","user":"u"}`, `false`, `{"pw" = "p", "user" = "u"}`},
+		{`"the old token"`, `"the new token"`, `false`, `"the new token"`},
+		{`null`, `{"port":"5432","pw":"Sunshine"}`, `false`, `{"port" = "5432", "pw" = sensitive("Sunshine")}`},
+		{`null`, `{"user":"u"}`, `{"id":true}`, `{"id" = ` + hidden + `, "user" = "u"}`},
 		{`null`, `null`, `true`, hidden},
 	} {
 		var values [3]any
@@ -336,7 +340,7 @@ func TestOnlyChangedPartsAreSensitive(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := markChanges(values[0], values[1], values[2], nil); got != c.want {
+		if got := markChanges(values[0], values[1], values[2], nil, secret.CommonSecrets(values[1])); got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}

@@ -12,15 +12,16 @@ type StackInputs struct {
 	// Moved are the entries of the moved settings that name the stack.
 	Moved     []statemove.Entry   `json:"moved,omitempty"`
 	Locations statemove.Locations `json:"locations,omitzero"`
-	// SensitiveReads names the outputs that the stack's present and former dependencies declare sensitive, and
-	// PublicReads those that they declare with sensitive = false.
+	// SensitiveReads names the outputs that the stack's present and former dependencies declare sensitive,
+	// PublicReads those that they declare with sensitive = false, and PassedReads those that pass on a secret.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
 	PublicReads    []string `json:"public_reads,omitempty"`
+	PassedReads    []string `json:"passed_reads,omitempty"`
 	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
 	FormerInputs []string `json:"former_inputs,omitempty"`
 }
 
 // DeclareOutputs returns how the stack's dependencies declare their outputs.
 func (i StackInputs) DeclareOutputs() secret.Declarations {
-	return secret.Declarations{Sensitive: i.SensitiveReads, Public: i.PublicReads}
+	return secret.Declarations{Sensitive: i.SensitiveReads, Public: i.PublicReads, Passed: i.PassedReads}
 }

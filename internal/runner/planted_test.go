@@ -66,7 +66,7 @@ func replayPlan(t *testing.T, r secrettest.Recording) map[string]string {
 	st.Tool.Pin(tofu.Tool{Name: "tofu", Path: st.writeScript("tofu", "exec '"+fake.Path+`' "$@"`)}, "")
 	st.Console.Out = st.output
 	st.Console.Err = st.output
-	st.Secrets.Declare = func() secret.Declarations { return secret.Declarations{Sensitive: r.Sensitive} }
+	st.Secrets.Declare = func() secret.Declarations { return secret.Declarations{Sensitive: r.Sensitive, Passed: r.Passed} }
 
 	log := st.OpenLog()
 	planned, err := st.Plan(t.Context(), runner.Options{})

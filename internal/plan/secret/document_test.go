@@ -159,7 +159,8 @@ func TestGeneratedWords(t *testing.T) {
 		"source_code_hash": "Qm7xK2pLw9ZrT4vB8nQm7xK2pLw9Zr",
 		"kept":             "Hs5dG8kTq2WxYb7NcV3m",
 	}, func(word string) bool { return word == "Hs5dG8kTq2WxYb7NcV3m" })
-	want := []string{"4U!OSZz}pn<XDu&Fr?1a", "BeRutLJ4jhj72YfU4RW8", "Kq7ZxVb1LwRt5Yh3JnPc", "Zp0aYw3JtVn8sRb1cEfA"}
+	// A shell would end the first password at the ampersand.
+	want := []string{"4U!OSZz}pn<XDu", "4U!OSZz}pn<XDu&Fr?1a", "BeRutLJ4jhj72YfU4RW8", "Kq7ZxVb1LwRt5Yh3JnPc", "Zp0aYw3JtVn8sRb1cEfA"}
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(g.Found))); diff != "" {
 		t.Error(diff)
 	}

@@ -15,6 +15,7 @@ type Reading struct {
 	Value     any    `json:"value"`
 	Output    bool   `json:"output,omitempty"`    // the value is an output of another state
 	Sensitive bool   `json:"sensitive,omitempty"` // false for an output whose declaration has to be looked up
+	Passed    bool   `json:"passed,omitempty"`    // see [Declarations]
 }
 
 // Declarations has the names of the outputs that a stack's present and former dependencies declare as sensitive or not.
@@ -22,11 +23,28 @@ type Reading struct {
 type Declarations struct {
 	Sensitive []string
 	Public    []string // declared with sensitive = false
+	Passed    []string // undeclared, but computed from a sensitive output of a further state
 }
 
 // With returns the declarations of both.
 func (d Declarations) With(other Declarations) Declarations {
-	return Declarations{Sensitive: slices.Concat(d.Sensitive, other.Sensitive), Public: slices.Concat(d.Public, other.Public)}
+	return Declarations{
+		Sensitive: slices.Concat(d.Sensitive, other.Sensitive),
+		Public:    slices.Concat(d.Public, other.Public),
+		Passed:    slices.Concat(d.Passed, other.Passed),
+	}
+}
+
+// HasSecrets reports whether an output is sensitive, or may pass on a secret.
+func (d Declarations) HasSecrets() bool { return len(d.Sensitive)+len(d.Passed) > 0 }
+
+// Classify returns the reading with what the declarations say about it.
+func (d Declarations) Classify(r Reading) Reading {
+	if r.Output {
+		r.Sensitive = r.Sensitive || slices.Contains(d.Sensitive, r.Name)
+		r.Passed = r.Passed || slices.Contains(d.Passed, r.Name)
+	}
+	return r
 }
 
 // HasOutput reports whether one of the readings is an output.
@@ -61,16 +79,19 @@ func CollectReadings(readings []Reading, declared Declarations, present map[stri
 	found := Collector{}
 	passed := NewGuesser()
 	for _, r := range readings {
-		switch {
+		switch r = declared.Classify(r); {
 		case !r.Output:
 			found.MarkedAs(r.Name, r.Value, true)
-		case r.Sensitive || slices.Contains(declared.Sensitive, r.Name):
+		case r.Sensitive:
 			found.Uncommon(r.Value)
 		case slices.Contains(declared.Public, r.Name):
 		default:
 			found.addUndeclared(r, present != nil && !present[r.Name])
-			// The dependency may pass on a secret that it has read without its mark.
-			if len(declared.Sensitive) > 0 {
+			if r.Passed {
+				found.addPassed(r)
+			}
+			// A provider can also copy a secret into an attribute, which the dependency's code does not show.
+			if declared.HasSecrets() {
 				passed.SearchWords(r.Name, r.Value, func(string) bool { return false })
 			}
 		}
@@ -85,6 +106,25 @@ func (c Collector) Uncommon(v any) {
 	found.All(v)
 	maps.DeleteFunc(found, func(text string, _ evidence) bool { return IsCommon(text) })
 	c.addCredentials(found)
+}
+
+// CommonSecrets returns the test for the secrets in v that [Collector.Uncommon] leaves out.
+func CommonSecrets(v any) func(text string) bool {
+	found := Collector{}
+	found.All(v)
+	return func(text string) bool { return found[text].resolve() != 0 && IsCommon(text) }
+}
+
+// addPassed adds the members of an output that is computed from a secret. They are guesses, because the output may use
+// only a harmless part of that secret.
+func (c Collector) addPassed(r Reading) {
+	members := Collector{}
+	members.collectAll(position{class: member}, map[string]any{r.Name: r.Value})
+	for text := range members.secrets() {
+		if text != r.Name && !IsCommon(text) {
+			c.addSecret(text, guess)
+		}
+	}
 }
 
 // addUndeclared adds the credentials in an output that is not known to be sensitive. If the output is gone, its

@@ -8,10 +8,10 @@ import (
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
-// This file finds generated words under any name, in the places where a secret can outlive every record of its source.
+// This file finds passwords of any form, and generated words under any name, in the places where a secret can outlive every record of its source.
 
-// SearchWords searches v for words that a password generator could have made. It skips the values that are named like an
-// ID or a digest, and the words for which isSpared is true.
+// SearchWords searches v for values that are named or used as passwords, and for words that a password generator could have
+// made. It skips the values that are named like an ID or a digest, and the words for which isSpared is true.
 func (g *Guesser) SearchWords(name string, v any, isSpared func(word string) bool) {
 	g.searchWords(name, v, isSpared, 0)
 }
@@ -29,7 +29,13 @@ func (g *Guesser) searchWords(name string, v any, isSpared func(string) bool, de
 			g.searchWords(name, e, isSpared, depth)
 		}
 	case string:
-		if len(v) < generatedMin || !isMixedCase(v) || depth >= nestingMax {
+		if len(v) < guessMin || depth >= nestingMax {
+			return
+		}
+		if g.classifyName(name) == namedCredential && mayBePassword(v) && !isSpared(v) {
+			g.add(v)
+		}
+		if !isMixedCase(v) && !strings.ContainsAny(v, passwordContext) {
 			return
 		}
 		if identifierName().MatchString(snakeCase(name)) || digestName().MatchString(name) || isPublicKey(v) {
@@ -45,6 +51,14 @@ func (g *Guesser) searchWords(name string, v any, isSpared func(string) bool, de
 	}
 }
 
+// passwordContext has the characters of which a command, an assignment or a URL with a password has at least one.
+const passwordContext = " =@\""
+
+// mayBePassword reports whether a value under a credential's name is the credential, and not a document or a reference.
+func mayBePassword(text string) bool {
+	return !strings.ContainsAny(text, "\n{") && !IsCommon(text) && !isReference(text) && !isAddress(text) && !placeholder().MatchString(text)
+}
+
 // wordPrefix matches the name or the option before a value, as in password=VALUE or -pVALUE.
 var wordPrefix = lazy.Regexp(`^(-{0,2}[A-Za-z_][\w.-]*=|-p)`)
 
@@ -53,11 +67,16 @@ func (g *Guesser) addWords(text string, isSpared func(string) bool) {
 		if hasPublicKey(line) {
 			continue
 		}
+		var words []string
+		if strings.ContainsAny(line, passwordContext) {
+			words = spelledCredentials(strings.TrimSpace(line))
+		}
 		for _, field := range strings.FieldsFunc(line, func(r rune) bool { return unicode.IsSpace(r) || r == '"' || r == '\'' }) {
-			for _, word := range generatedParts(wordPrefix().ReplaceAllString(field, "")) {
-				if !isSpared(word) {
-					g.add(word)
-				}
+			words = append(words, generatedParts(wordPrefix().ReplaceAllString(field, ""))...)
+		}
+		for _, word := range words {
+			if word = strings.Trim(word, `"'`); !IsCommon(word) && !isSpared(word) {
+				g.add(word)
 			}
 		}
 	}

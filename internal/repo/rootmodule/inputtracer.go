@@ -17,6 +17,8 @@ type InputTracer struct {
 	computed bool     // while set, every attribute of a resource counts as depending on all its arguments
 	visited  map[tracedExpression]bool
 	steps    int // counts the current block's expressions that were split into parts, up to [partStepsMax]
+
+	onStateRead func(output string) // if set, it receives each output of another state that a trace reaches
 }
 
 type tracedExpression struct {
@@ -128,11 +130,21 @@ func (t *InputTracer) usesInput(m *tracedModule, owner *hcl.Block, expressions [
 			continue
 		}
 		t.visited[key] = true
-		if slices.ContainsFunc(e.Variables(), func(reference hcl.Traversal) bool { return t.refersToInput(m, owner, namesOf(reference)) }) {
+		if slices.ContainsFunc(e.Variables(), func(reference hcl.Traversal) bool { return t.followReference(m, owner, reference) }) {
 			return true
 		}
 	}
 	return false
+}
+
+func (t *InputTracer) followReference(m *tracedModule, owner *hcl.Block, reference hcl.Traversal) bool {
+	if t.onStateRead != nil {
+		if output, isRead := stateOutputOf(m, reference); isRead {
+			t.onStateRead(output)
+			return false
+		}
+	}
+	return t.refersToInput(m, owner, namesOf(reference))
 }
 
 func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []string) bool {

@@ -12,13 +12,8 @@ import (
 
 var outputSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "output", LabelNames: []string{"name"}}}}
 
-// OutputSensitivity returns the outputs whose sensitivity the module in dir declares.
-// It skips the files that it cannot read, which the tool reports.
-func OutputSensitivity(dir string) secret.Declarations {
-	return SensitivityIn(loadFiles(dir, "tofu")) // load the files as OpenTofu does, to get both .tf and .tofu files
-}
-
-// SensitivityIn is [OutputSensitivity] for files that have been read.
+// SensitivityIn returns the outputs whose sensitivity the files declare. It skips the files that it cannot read, which the
+// tool reports.
 func SensitivityIn(files []tfconfig.File) (declared secret.Declarations) {
 	for _, file := range files {
 		if file.Err != nil || !bytes.Contains(file.Text, []byte("sensitive")) {

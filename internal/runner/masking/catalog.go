@@ -55,13 +55,20 @@ func (s *Secrets) RecallState(ctx context.Context, planFile string) {
 	s.NoteState(state)
 }
 
-// NoteUpstream learns the sensitive outputs of the dependencies' plans, as they are before and after those plans.
+// NoteUpstream learns the secret outputs of the dependencies' plans, as they are before and after those plans.
 func (s *Secrets) NoteUpstream(planned map[string]map[string]plan.Output) {
+	var declared secret.Declarations
+	if s.Declare != nil && len(planned) > 0 {
+		declared = s.Declare()
+	}
 	var readings []secret.Reading
 	for _, outputs := range planned {
 		for name, o := range outputs {
-			if !o.Public && (mark.Any(o.BeforeSensitive) || mark.Any(o.AfterSensitive)) {
-				readings = append(readings, secret.Reading{Name: name, Value: []any{o.Before, o.After}, Output: true, Sensitive: true})
+			r := secret.Reading{Name: name, Value: []any{o.Before, o.After}, Output: true}
+			r.Sensitive = !o.Public && (mark.Any(o.BeforeSensitive) || mark.Any(o.AfterSensitive))
+			r.Passed = slices.Contains(declared.Passed, name)
+			if r.Sensitive || r.Passed {
+				readings = append(readings, r)
 			}
 		}
 	}

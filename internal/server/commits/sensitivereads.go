@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
@@ -19,28 +18,29 @@ const sensitiveReadsMax = 200
 // addSensitiveReads records, for each selected stack, the names of the sensitive outputs of its present and former
 // dependencies, before and after the change. terraform_remote_state does not keep them marked as sensitive.
 func (r *selector) addSensitiveReads() {
-	byDirectory := map[string]secret.Declarations{}
-	declare := func(root, path string) secret.Declarations {
-		dir := filepath.Join(root, path)
-		if _, read := byDirectory[dir]; !read {
-			byDirectory[dir] = rootmodule.OutputSensitivity(dir)
-		}
-		return byDirectory[dir]
-	}
+	index := rootmodule.OutputIndex{}
 	for _, m := range r.drafts {
-		var declared secret.Declarations
+		var upstreams []stack.Key
 		for _, upstream := range r.out.Upstream[m.Key] {
 			if k, err := stack.ParseKey(upstream.Key); err == nil {
-				declared = declared.With(declare(r.HeadDir, k.Path))
+				upstreams = append(upstreams, k)
 			}
 		}
+		declared := index.Declare(stackDirs(r.HeadDir, upstreams), stackDirs(r.HeadDir, r.head.Graph.Dependencies(upstreams...)))
+
 		own, _ := stack.ParseKey(m.Key)
-		for _, k := range r.former.Graph.Dependencies(own) {
-			declared.Sensitive = append(declared.Sensitive, declare(r.former.Config.Root, k.Path).Sensitive...)
-		}
-		m.SensitiveReads = limitReads(declared.Sensitive)
+		former := index.Declare(stackDirs(r.former.Config.Root, r.former.Graph.Dependencies(own)), nil)
+		m.SensitiveReads = limitReads(slices.Concat(declared.Sensitive, former.Sensitive))
+		m.PassedReads = limitReads(slices.Concat(declared.Passed, former.Passed))
 		m.PublicReads = limitReads(declared.Public)
 	}
+}
+
+func stackDirs(root string, keys []stack.Key) (dirs []string) {
+	for _, k := range keys {
+		dirs = append(dirs, filepath.Join(root, k.Path))
+	}
+	return dirs
 }
 
 func limitReads(names []string) []string {

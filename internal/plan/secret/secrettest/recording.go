@@ -17,6 +17,7 @@ type Recording struct {
 	Plan      string            // as JSON
 	Text      string            // the output of the plan command
 	Sensitive []string          // the outputs that the stack's dependency declares sensitive
+	Passed    []string          // the outputs in which another dependency passes on a secret
 
 	Secrets  map[string][]string // the present and former secrets, by source and format
 	Harmless []string            // the values that every whole view of the plan must show
