@@ -84,7 +84,7 @@ resource "terraform_data" "each" {
 		t.Error(text)
 	}
 	id := up[localState("net")]["id"]
-	id.After, id.AfterUnknown, id.AfterSensitive = "hunter2", false, true
+	id.After, id.AfterUnknown, id.AfterSensitive = "Hunter", false, true
 	if text := e.previewError("app", preview.Upstreams{localState("net"): {"id": id}}); !strings.Contains(text, "Invalid for_each argument") || strings.Contains(text, "hunter2") {
 		t.Error(text)
 	}

@@ -82,10 +82,17 @@ func TestUnknownValueEditedAfterApproval(t *testing.T) {
 }
 
 func TestSensitiveOutputsOfDependenciesAreNoted(t *testing.T) {
-	w := newWorld(t, files{"net/hook.tf": "output \"hook\" {\n  value = 1\n  sensitive = true\n}\n"})
-	w.openPull("change", files{"app/main.tf": stackFile("changed", "net")}).awaitComment("Ready")
-	if n := w.queryCount(`SELECT count(*) FROM runs WHERE record #>> '{rollout,sensitive_reads}' = '["hook"]'`); n == 0 {
-		t.Error("no run knows that the output is sensitive")
+	w := newWorld(t, files{
+		"net/hook.tf": "output \"hook\" {\n  value = 1\n  sensitive = true\n}\n",
+		"app/copy.tf": "output \"copy\" { value = data.terraform_remote_state.up.outputs.hook }\n",
+		"dns/main.tf": stackFile("d1", "app"),
+	})
+	// dns stops reading app, but its state still has the outputs.
+	w.openPull("change", files{"app/main.tf": stackFile("changed", "net"), "dns/main.tf": stackFile("d2", "")}).awaitComment("Ready")
+	for name, outputs := range map[string]string{"sensitive_reads": `["hook"]`, "passed_reads": `["copy"]`} {
+		if n := w.queryCount(`SELECT count(*) FROM runs WHERE record #>> '{rollout,` + name + `}' = '` + outputs + `'`); n == 0 {
+			t.Errorf("no run has the %s %s", name, outputs)
+		}
 	}
 }
 
