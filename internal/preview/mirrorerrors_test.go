@@ -85,7 +85,7 @@ resource "terraform_data" "each" {
 	}
 	id := up[localState("net")]["id"]
 	id.After, id.AfterUnknown, id.AfterSensitive = "Hunter", false, true
-	if text := e.previewError("app", preview.Upstreams{localState("net"): {"id": id}}); !strings.Contains(text, "Invalid for_each argument") || strings.Contains(text, "hunter2") {
+	if text := e.previewError("app", preview.Upstreams{localState("net"): {"id": id}}); !strings.Contains(text, "Invalid for_each argument") || strings.Contains(text, "Hunter") {
 		t.Error(text)
 	}
 	outputs := preview.Outputs{"a": {AfterUnknown: []any{false, true}}, "b": {AfterUnknown: map[string]any{"x": map[string]any{"y": true}}}, "c": {After: "hunter2", AfterSensitive: true}}
