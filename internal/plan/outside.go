@@ -94,7 +94,7 @@ func (p *Plan) guessSecrets() secret.Collector {
 			c := &changes[i]
 			g.Search("", c.After)
 			if c.Action != NoOp {
-				g.Search("", c.Before)
+				g.SearchOld(c.Before, c.After)
 			}
 		}
 	}

@@ -111,6 +111,22 @@ func NewGuesser() *Guesser {
 // Search searches v, which has the given name, and the members of its texts.
 func (g *Guesser) Search(name string, v any) { g.search(name, v, 0) }
 
+// SearchOld searches the old values of an object whose new values have been searched. It skips the texts that both have.
+func (g *Guesser) SearchOld(before, after any) {
+	old, isObject := before.(map[string]any)
+	if !isObject {
+		g.Search("", before)
+		return
+	}
+	next, _ := after.(map[string]any)
+	for key, value := range old {
+		label := labelOf(old, key)
+		if text, isText := value.(string); !isText || next[key] != text || labelOf(next, key) != label {
+			g.Search(label, value)
+		}
+	}
+}
+
 func (g *Guesser) search(name string, v any, depth int) {
 	switch v := v.(type) {
 	case map[string]any:

@@ -14,6 +14,7 @@ type lineWriter struct {
 	to   io.Writer
 	mask func(line string) string
 	held []byte // the unfinished line
+	out  []byte // output buffer, reused
 }
 
 func (w *lineWriter) Write(p []byte) (int, error) {
@@ -33,11 +34,11 @@ func (w *lineWriter) releaseBytes(n int) error {
 	if n == 0 {
 		return nil
 	}
-	var out strings.Builder
+	w.out = w.out[:0]
 	for line := range strings.Lines(string(w.held[:n])) {
-		out.WriteString(w.mask(line))
+		w.out = append(w.out, w.mask(line)...)
 	}
 	w.held = append(w.held[:0], w.held[n:]...)
-	_, err := io.WriteString(w.to, out.String())
+	_, err := w.to.Write(w.out)
 	return err
 }

@@ -85,6 +85,7 @@ func (s *Set) Text(text string) string {
 		return text
 	}
 	var out strings.Builder
+	out.Grow(len(text))
 	w := s.Writer(&out)
 	_, _ = w.Write([]byte(text)) // a Builder never fails
 	_ = w.Close()
