@@ -29,8 +29,11 @@ type gist struct {
 	Waits []string `json:"waits,omitempty"`
 
 	Holders []int `json:"holders,omitempty"` // the pull requests that hold the rollout's stacks until someone acts
-	// Queued means that another apply holds the stacks only until it ends. That is no news, but a reader who has been told of it waits for the end.
-	Queued bool `json:"queued,omitempty"`
+
+	// The start of the following two is no news, because the answer to an apply command tells of it. But a reader who
+	// has been told waits for the end.
+	Queued bool `json:"queued,omitempty"` // another apply holds the stacks until it ends
+	Paused bool `json:"paused,omitempty"` // an apply would have to wait for a pause
 
 	Trial bool `json:"trial,omitempty"` // another tool applies the pull request
 	// Adopted means that an older release wrote the last comment. It told fewer kinds of needs apart, so only their number is known.
@@ -48,7 +51,7 @@ func findGist(r *hosted.Rollout) gist {
 	if !r.IsSettled() {
 		return gist{Status: unsettled}
 	}
-	g := gist{Status: r.Status, Needs: map[string]int{}, Waits: r.ListLastingWaits(), Trial: r.PlanOnly}
+	g := gist{Status: r.Status, Needs: map[string]int{}, Waits: r.ListLastingWaits(), Trial: r.PlanOnly && !r.Busy(), Paused: r.IsPaused()}
 	if r.Status == v1.RolloutApplied {
 		g.Status = v1.RolloutPlanned // with nothing left, the next step is the same
 	}
@@ -175,7 +178,7 @@ func (g gist) isLocked() bool { return g.Queued || len(g.Holders) > 0 }
 func (g gist) isNewsAfter(known gist) bool {
 	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && g.Errors == known.Errors
 	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
-	isReleased := known.Queued && !g.Queued
+	isReleased := (known.Queued && !g.Queued) || (known.Paused && !g.Paused)
 	return !sameResult || !sameWaits || isReleased || g.Trial != known.Trial || g.needsMoreThan(known)
 }
 
@@ -242,6 +245,7 @@ func (pub *Publisher) observeNotified(g gist) {
 // observeForetold notes a gist that is no news. A need that is met is thereby forgotten, so that its return is news.
 func (pub *Publisher) observeForetold(g gist) {
 	g.Queued = g.Queued && pub.Known.Queued
+	g.Paused = g.Paused && pub.Known.Paused
 	g.Adopted = pub.Known.Adopted
 	pub.Known = g
 }

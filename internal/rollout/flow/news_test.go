@@ -59,6 +59,9 @@ func overridden(st *State) {
 	report.MarkOverridden(&dbOf(st).RolloutStack, []string{"policy"})
 }
 
+func frozen(st *State) { st.Rollout.ObservePauses([]v1.Pause{{ID: "freeze"}}) }
+func thawed(st *State) { st.Rollout.ObservePauses(nil) }
+
 func withoutComment(st *State) { st.Published.Comment = 0 }
 
 func TestOnlyNewsGetsAComment(t *testing.T) {
@@ -97,6 +100,10 @@ func TestOnlyNewsGetsAComment(t *testing.T) {
 		{name: "a stopped apply that is still running", given: setup{started, func(st *State) { st.haltApply([]problem.Notice{justLocked()}) }}},
 		{name: "an apply in a freeze", given: setup{notified, started, paused}, want: "To withdraw it, comment `assize cancel`.\n\n- **lock:** stocktaking"},
 		{name: "a branch's apply in a freeze", given: setup{onBranch, started, paused}, want: "To withdraw it, comment `assize cancel`."},
+		{name: "a freeze without an apply", given: setup{notified, frozen}},
+		{name: "plans in a freeze", given: setup{frozen}, want: "Changes in 1 stack; applies are paused"},
+		{name: "the end of a freeze that was told", given: setup{frozen, notified, thawed}, want: "Ready to apply"},
+		{name: "the end of a freeze that was not told", given: setup{notified, frozen, notified, thawed}},
 		{name: "a freeze that lasts", given: setup{started, paused, notified}},
 		{name: "the end of a freeze", given: setup{started, paused, notified, waitingFor("")}},
 		{name: "an apply that queues for a sandbox", given: setup{notified, started, waitingFor(wait.Busy)}},

@@ -64,6 +64,9 @@ func forgeDocument(r *hosted.Rollout) v1.Rollout {
 			doc.Stacks[i].Status = report.StackCancelled
 		}
 	}
+	if r.IsPaused() {
+		doc.NextStep += " Note that " + report.Prose(r.Paused) + ". An apply waits, and starts by itself when the pause ends."
+	}
 	if r.AwaitsReview() {
 		doc.NextStep += "\n\n" + report.ReviewNeeds(doc.Blockers)
 		doc.Blockers = nil

@@ -249,6 +249,9 @@ func (r *Rollout) Settle() {
 	if removal := r.DescribeRemoval(); removal != "" && !r.Busy() && !r.Retired() && !r.showsOnlyRemoval() {
 		r.Verdict += "; " + removal
 	}
+	if r.IsPaused() {
+		r.Verdict += "; applies are paused"
+	}
 	if len(r.ChangesRequestedBy) > 0 && !r.Retired() {
 		r.Verdict += "; changes requested"
 	}

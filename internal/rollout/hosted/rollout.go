@@ -55,6 +55,9 @@ type Rollout struct {
 	// Recorded means that an apply has got its closing comment. It keeps a replica of an older release from reporting the apply again.
 	Recorded bool `json:"recorded,omitempty"`
 
+	// Paused describes the pauses that an apply of a pull request's plans would wait for, as last read.
+	Paused string `json:"paused,omitempty"`
+
 	// Pushers are the users who have pushed to the pull request. They count as its authors under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 

@@ -272,6 +272,8 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 		return "Unapplied changes in " + todo, next
 	case hold != "":
 		return "Changes in " + todo + hold, afterHold
+	case len(r.Blockers) == 0 && r.IsPaused():
+		return "Changes in " + todo, next
 	case len(r.Blockers) == 0:
 		return "Ready to apply " + todo, next
 	case awaitsReview && r.awaitsOnlyChecks():

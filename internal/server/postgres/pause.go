@@ -82,6 +82,9 @@ func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
 		return err
 	}
 	u.notifyListeners(QueueTopic(""))
+	if err := u.wakePullRequests(ctx); err != nil {
+		return err
+	}
 	var unknown bool
 	err := u.tx.QueryRow(ctx, sqlPreparePause, pgx.NamedArgs{"stacks": l.OnlyStacks, "suspended": l.Suspended}).Scan(&unknown)
 	if unknown {
@@ -208,7 +211,9 @@ func (u *Update) EndPause(ctx context.Context, who identity.Principal, id string
 		if id == v1.RestorePause {
 			return u.resumeRestored(ctx, who)
 		}
-		_, err = u.tx.Exec(ctx, sqlEndPause, pgx.NamedArgs{"id": id})
-		return err
+		if _, err := u.tx.Exec(ctx, sqlEndPause, pgx.NamedArgs{"id": id}); err != nil {
+			return err
+		}
+		return u.wakePullRequests(ctx)
 	})
 }

@@ -51,7 +51,7 @@ func TestWaitsAreNamed(t *testing.T) {
 	name := p.latestRollout().Stacks[0].StackName
 	w.runAssize("stack lock " + name + " --reason maintenance")
 	p.postComment("ann", "assize apply")
-	p.awaitComment("Waiting for a lock", "dns is locked by", "maintenance", "assize stack unlock "+name)
+	p.awaitNotification("Waiting for a lock", "assize cancel", "dns is locked by", "maintenance", "assize stack unlock "+name)
 	w.runAssize("run show "+p.latestRollout().Stacks[0].Run, "maintenance")
 
 	w.runAssize("run pause --reason incident")

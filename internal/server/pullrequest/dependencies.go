@@ -84,6 +84,7 @@ type rolloutStore interface {
 	RolloutRuns(ctx context.Context, id string) ([]hosted.RunProgress, error)
 	ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error
 	RunWaits(ctx context.Context, id string) (map[string]wait.Wait, error)
+	ApplyPauses(ctx context.Context, stacks []string) ([]v1.Pause, error)
 	LiveRun(ctx context.Context, stack, except string) (string, error)
 	AbandonOrphanedRuns(ctx context.Context) error
 

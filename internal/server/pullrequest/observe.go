@@ -99,6 +99,19 @@ func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err e
 	return err
 }
 
+// observePauses finds the pauses that an apply of a pull request's plans would have to wait for.
+func (p *pass) observePauses(ctx context.Context) (err error) {
+	r := p.state.Rollout
+	var pauses []v1.Pause
+	if stacks := r.ListAwaitingRequest(); len(stacks) > 0 {
+		if pauses, err = p.Store.ApplyPauses(ctx, stacks); err != nil {
+			return err
+		}
+	}
+	r.ObservePauses(pauses)
+	return nil
+}
+
 // observeOverlaps names the other pull requests that change the same resources.
 func (p *pass) observeOverlaps(ctx context.Context) error {
 	if p.state.Rollout.Selected != nil || len(p.state.Rollout.Keys(v1.StackPending, v1.StackPlanning, api.StackApplying)) > 0 {

@@ -61,6 +61,9 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	if err := p.observeWaits(ctx, paused); err != nil {
 		return err
 	}
+	if err := p.observePauses(ctx); err != nil {
+		return err
+	}
 	if err := p.observeOverlaps(ctx); err != nil {
 		return err
 	}

@@ -323,6 +323,9 @@ func (m *memory) LiveRun(_ context.Context, stack, _ string) (string, error) {
 	return "", nil
 }
 
+// ApplyPauses finds none, because the model has no pauses.
+func (*memory) ApplyPauses(context.Context, []string) ([]v1.Pause, error) { return nil, nil }
+
 func (m *memory) RunWaits(context.Context, string) (map[string]wait.Wait, error) {
 	waits := map[string]wait.Wait{}
 	for _, x := range m.runs {

@@ -13,7 +13,7 @@ func TestForgeRequests(t *testing.T) {
 		step            string
 		requests, edits int
 	}{
-		{"push", 16, 1},
+		{"push", 14, 0},
 		{"push variant=5", 13, 1},
 		{"apply user=dan", 14, 1},
 	} {
