@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-estate e2e-platform e2e-secrets e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -191,12 +191,16 @@ e2e-clouds: build ## test the azurerm, gcs, kubernetes, pg and consul backends a
 
 e2e-estate: build ## take testdata/estate through a month of changes on moto; ARGS=-tasks=NAME,... selects some, and ARGS=-record records its plans; needs micromamba
 	@tools/install providers external-provider moto tofu-1.11 gitea
-	go test -tags e2e -count=1 -vet=off -v -timeout 90m -skip '^TestPipelineOn|^TestPlatform' ./e2e/estate $(ARGS)
+	go test -tags e2e -count=1 -vet=off -v -timeout 90m -skip '^TestPipelineOn|^TestPlatform|^TestRoutine' ./e2e/estate $(ARGS)
 
 e2e-platform: build ## change the estate's Helm releases and PostgreSQL roles on real servers, with only loopback; ARGS=-record records their plans; needs root, ip and micromamba
 	@tools/install platform-providers kubernetes tofu-1.11
 	@tools/build postgres
 	go test -tags e2e -count=1 -vet=off -v -timeout 30m -run '^TestPlatform' -exec "$$PWD/tools/loopback-only" ./e2e/estate $(ARGS)
+
+e2e-rules: build ## let the guide's approval rules merge bots' updates on a protected Gitea, with only loopback; ARGS=-renovate=PROGRAM adds the real Renovate; needs root, ip and micromamba
+	@tools/install providers tofu-1.11 terragrunt-1.0 gitea
+	go test -tags e2e -count=1 -vet=off -v -timeout 60m -run '^TestRoutine' -exec "$$PWD/tools/loopback-only" ./e2e/estate $(ARGS)
 
 e2e-secrets: build ## plant secrets of every source and format, and search every output of a laptop, CI and a server for them; needs micromamba
 	@tools/install providers moto

@@ -9631,7 +9631,7 @@ components:
           description: approved or needs_review; a replay also has not_covered and undecided
           type: string
         reason:
-          description: the first thing that needs a person
+          description: the first thing that needs a person; a replay also explains its other outcomes
           type: string
         rule:
           description: id of the rule that approves, or that comes closest
@@ -9639,6 +9639,9 @@ components:
         stack:
           description: key of the stack that the reason is about
           type: string
+        unrelated:
+          description: the rule is for every author and has nothing to do with this change, so the comment omits it
+          type: boolean
       required:
         - outcome
       type: object

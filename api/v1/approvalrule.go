@@ -22,8 +22,9 @@ type RuleDecision struct {
 	Rule      string `json:"rule,omitempty" doc:"id of the rule that approves, or that comes closest"`
 	Commit    string `json:"commit,omitempty" doc:"of the default branch, from which the rule was read"`
 	Stack     string `json:"stack,omitempty" doc:"key of the stack that the reason is about"`
-	Reason    string `json:"reason,omitempty" doc:"the first thing that needs a person"`
+	Reason    string `json:"reason,omitempty" doc:"the first thing that needs a person; a replay also explains its other outcomes"`
 	AutoApply bool   `json:"auto_apply,omitempty" doc:"the rule starts the apply once nothing blocks it"`
+	Unrelated bool   `json:"unrelated,omitempty" doc:"the rule is for every author and has nothing to do with this change, so the comment omits it"`
 
 	Hold       string `json:"hold,omitempty" doc:"why the rule does not start the apply: checks_pending, checks_failed, unmergeable or apply_failed"`
 	HoldReason string `json:"hold_reason,omitempty" doc:"the hold in words"`
@@ -32,8 +33,10 @@ type RuleDecision struct {
 // Describe returns a rollout's decision as one line of plain text.
 func (d RuleDecision) Describe() string {
 	switch {
+	case d.Outcome == RuleApproved && d.Hold == HoldApplyFailed:
+		return "Approved by the rule " + d.Rule + ", but " + d.HoldReason
 	case d.Outcome == RuleApproved && d.Hold != "":
-		return "Approved by the rule " + d.Rule + ", but not applied: " + d.HoldReason
+		return "Approved by the rule " + d.Rule + ", which waits: " + d.HoldReason
 	case d.Outcome == RuleApproved:
 		return "Approved by the rule " + d.Rule
 	case d.Hold == HoldApplyFailed:

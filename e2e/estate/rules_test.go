@@ -8,7 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,7 +36,7 @@ type botTeam struct {
 	image  int    // the patch version on the default branch
 }
 
-// TestApprovalRules uses the first rule of the guide.
+// TestApprovalRules uses the guide's rule for images.
 func TestApprovalRules(t *testing.T) {
 	if *record || *taskNames != "" {
 		return
@@ -45,11 +45,11 @@ func TestApprovalRules(t *testing.T) {
 	replace := estatetest.Replace
 	refused := map[int]string{}
 	for reason, edit := range map[string]estatetest.Edit{
-		"aws_iam_policy.this[0] is updated":               replace(appCode, `"sqs:SendMessage"`, `"sqs:*"`),
-		"provisioner in modules/service/main.tf":          estatetest.InsertAfter("modules/service/main.tf", "  lifecycle {\n    create_before_destroy = true\n  }", `provisioner "local-exec" { command = "true" }`),
-		"the edit of module.marker.source":                replace(appCode, "?ref=v1", "?ref=v2"),
-		"in " + monitor + ", terraform_data.a is updated": replace(appCode, "worker:1", "worker:2"),
-		"the pull request changes assize.yaml":            replace("assize.yaml", "auto_apply: true", "auto_apply: true\n    max_changes: 99"),
+		"aws_iam_policy.this[0] is updated":         replace(appCode, `"sqs:SendMessage"`, `"sqs:*"`),
+		"provisioner in modules/service/main.tf":    estatetest.InsertAfter("modules/service/main.tf", "  lifecycle {\n    create_before_destroy = true\n  }", `provisioner "local-exec" { command = "true" }`),
+		"in module.marker":                          replace(appCode, "?ref=v1", "?ref=v2"),
+		"the output worker_image changes by itself": replace(appCode, "worker:1", "worker:2"),
+		"the pull request changes assize.yaml":      replace("assize.yaml", "auto_apply: true", "auto_apply: true\n    max_changes: 99"),
 	} {
 		refused[b.open(t, b.pushBump(t, len(refused)+100, edit))] = reason
 	}
@@ -149,9 +149,9 @@ func (b *botTeam) publishModule(t *testing.T) {
 
 // prepareEstate adds the rule, a versioned module and a reader of the app. It leaves out production, and the database, which is slow to create.
 func (b *botTeam) prepareEstate(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/guides/approval-rules.md")
-	check(t, err)
-	settings := strings.Replace(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(guide))[1], "[bot]", "", 1)
+	blocks := readGuideBlocks(t)
+	images := blocks[slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "id: images") })]
+	settings := "approval_rules:\n" + strings.Replace(images, "[bot]", "", 1)
 	settings += "apply: {require_approvals: 1, auto_merge: squash}\nenv:\n"
 	for _, entry := range moto.Env(b.cloud.endpoint) {
 		name, value, _ := strings.Cut(entry, "=")

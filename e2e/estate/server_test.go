@@ -24,12 +24,18 @@ type server struct {
 
 // startServer lets the server and its runs reach only some addresses on loopback.
 func startServer(t *testing.T, s shell, addresses ...string) *server {
+	registries := []string{installedPath(t, "e2e/providers/registry.opentofu.org"), installedPath(t, "e2e/external-provider/registry.opentofu.org")}
+	return startServerWith(t, s, registries, addresses...)
+}
+
+// startServerWith is [startServer] with a provider mirror that combines the directories of some registries.
+func startServerWith(t *testing.T, s shell, registries []string, addresses ...string) *server {
 	dir, err := os.MkdirTemp("", "assize-estate") // under root, Postgres and the runs have other users
 	check(t, err)
 	t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
 	data, mirror := filepath.Join(dir, "data"), filepath.Join(dir, "mirror")
-	s.run(t, "sh", "-ec", `chmod 755 "$0"; mkdir "$0/data" "$0/mirror"; for from; do cp -RLl "$from" "$0/mirror" || cp -RLf "$from" "$0/mirror"; done`,
-		dir, installedPath(t, "e2e/providers/registry.opentofu.org"), installedPath(t, "e2e/external-provider/registry.opentofu.org"))
+	s.run(t, append([]string{"sh", "-ec", `chmod 755 "$0"; mkdir "$0/data" "$0/mirror"; for from; do cp -RLl "$from" "$0/mirror" || cp -RLf "$from" "$0/mirror"; done`,
+		dir}, registries...)...)
 
 	program, err := filepath.Abs(*assize)
 	check(t, err)

@@ -27,6 +27,7 @@ type Forecast struct {
 	rules  []settings.ApprovalRule
 	mu     sync.Mutex
 	change approvalrule.Change
+	inputs func(*Job) approvalrule.Inputs
 
 	otherState bool // a pull request would be planned with another state; see [Forecast.NoteOtherState]
 }
@@ -46,6 +47,14 @@ func NewForecast(ctx context.Context, cfg repo.Config, base string) *Forecast {
 		return nil
 	}
 	f := &Forecast{change: approvalrule.Change{Hypothetical: true, WithoutBase: true}}
+	describe := r.RuleInputs()
+	f.inputs = func(j *Job) approvalrule.Inputs {
+		var via []api.Via
+		if i := slices.IndexFunc(affected.Stacks, func(a api.AffectedStack) bool { return a.Key == j.Key.String() }); i >= 0 {
+			via = affected.Stacks[i].Via
+		}
+		return describe(j.Key, j.settings, via)
+	}
 	for _, gone := range affected.Removed {
 		f.change.Removed = append(f.change.Removed, gone.Key)
 	}
@@ -103,11 +112,12 @@ func listEditedFiles(names []string, before, committed, after fs.FS) (files []ap
 	has := func(tree fs.FS, name string) bool { _, err := fs.Stat(tree, name); return err == nil }
 	for _, name := range names {
 		file := approvalrule.File{Name: name}
+		if !scan.IsConfigurationOrVariables(name) && !has(before, name) && !has(committed, name) {
+			continue
+		}
 		if approvalrule.IsReadable(name) {
 			file.Before, _ = scan.ReadFile(before, name) // nil for a missing file
 			file.After, _ = scan.ReadFile(after, name)
-		} else if !has(before, name) && !has(committed, name) {
-			continue
 		}
 		files = append(files, file)
 	}
@@ -131,8 +141,8 @@ func (f *Forecast) observe(j *Job, result PlanResult, failure error) {
 			planned.Supplement.Lookups = supplement.TraceLookups(&planned, sources)
 			planned.Flags.Causes = cause.Find(&planned, cause.Decode(result.Warrant.Binding.Causes))
 		}
-		inputs := approvalrule.InputsOf(j.settings)
-		inputs.Generated = j.Stack.IsUnit()
+		inputs := f.inputs(j)
+		inputs.Local = true
 		outline = new(approvalrule.Describe(&planned, j.Key.String(), inputs, f.change.Code))
 	}
 
@@ -163,11 +173,15 @@ func (f *Forecast) Describe() string {
 	}
 	d := approvalrule.Decide(f.rules, f.change)
 	rule := "The approval rule " + d.Rule.ID
+	end := "."
+	if d.Reason != "" {
+		end = ", " + d.Reason + "."
+	}
 	switch {
 	case d.Approves() && approvalrule.AllowsAnyAuthor(d.Rule):
-		return rule + " would approve this change."
+		return rule + " would approve this change" + end
 	case d.Approves():
-		return rule + " would approve this change if it came from " + strings.Join(d.Rule.Authors, " or ") + "."
+		return rule + " would approve this change if it came from " + strings.Join(d.Rule.Authors, " or ") + end
 	case d.Outcome == v1.RuleNeedsReview:
 		return rule + " would not approve this change: " + d.Reason + "."
 	case d.Outcome == v1.RuleUndecided:

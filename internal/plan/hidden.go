@@ -11,6 +11,18 @@ type HiddenCode struct {
 	// Providers lists, for each provider that the root module does not declare, the places that use it. Each place is a
 	// list of blocks: the resource or data source, if any, and the module calls that lead to its module.
 	Providers map[string][][]string `json:"providers,omitempty"`
+	// Modules has the digests of the code of downloaded modules, by module key, block and argument.
+	Modules map[string]map[string]map[string]string `json:"modules,omitempty"`
+	// Outputs describes the code of the outputs that the plan updates, by name.
+	Outputs map[string]OutputFeed `json:"outputs,omitempty"`
+}
+
+// An OutputFeed describes where an output gets its value.
+type OutputFeed struct {
+	// Code has the arguments that feed it, as [HiddenCode.Effects] does. It omits those of managed resources.
+	Code map[string]map[string]string `json:"code,omitempty"`
+	// ReadsChange means that this code refers to a resource that the plan changes, or to a data source that the apply reads.
+	ReadsChange bool `json:"reads_change,omitempty"`
 }
 
 // IsLookup reports whether a type of data source is known only to read from its provider's cloud. Any other may

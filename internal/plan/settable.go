@@ -21,6 +21,8 @@ type Supplement struct {
 	Lookups map[string]map[string]Lookup `json:"lookups,omitempty"`
 	// Hidden is nil if the plan's code could not be traced.
 	Hidden *HiddenCode `json:"hidden,omitempty"`
+	// Installed is nil for a plan that was not made for a repository's stack on a server.
+	Installed *Installed `json:"installed,omitempty"`
 	// Outside can hold secrets in clear text, as the plan's JSON does. [Plan.WithOutside] puts it into effect.
 	Outside Outside `json:"outside,omitzero"`
 }

@@ -15,8 +15,10 @@ func DescribeRule(d *v1.RuleDecision) string {
 		return "The apply that the rule " + Code(d.Rule) + " started has failed. The rule does not repeat it, even after a rebase."
 	case d.Outcome != v1.RuleApproved:
 		return "The rule " + Code(d.Rule) + " does not approve this: " + prose(d.Reason) + "."
+	case d.Hold == v1.HoldApplyFailed:
+		return "**Approved** by the rule " + Code(d.Rule) + ", but " + d.HoldReason + "."
 	case d.Hold != "":
-		return "**Approved** by the rule " + Code(d.Rule) + ", but not applied: " + prose(d.HoldReason) + "."
+		return "**Approved** by the rule " + Code(d.Rule) + ", which waits: " + prose(d.HoldReason) + "."
 	}
 	return "**Approved** by the rule " + Code(d.Rule) + "."
 }

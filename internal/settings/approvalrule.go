@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/strict"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const (
@@ -26,9 +27,34 @@ type ApprovalRule struct {
 	MaxChanges int                 `json:"max_changes"`
 	AutoApply  bool                `json:"auto_apply,omitempty"`
 
+	Providers []string `json:"providers,omitempty"` // globs of the sources of providers that may be updated
+	Modules   []string `json:"modules,omitempty"`   // globs of the sources of modules that may be updated although they have hidden code
+	Outputs   []string `json:"outputs,omitempty"`   // globs of the outputs that may change by themselves
+	Accept    []Extra  `json:"accept,omitempty"`
+	MaxStep   string   `json:"max_step,omitempty"` // [PatchStep] or [MinorStep]; "" for any change of a version
+
 	ForgeReview bool     `json:"forge_review,omitempty"` // Assize's account gives one approval that the forge requires
 	Notify      []string `json:"notify,omitempty"`       // the logins and teams that a failed automatic apply mentions
 }
+
+// The values of [ApprovalRule.MaxStep].
+const (
+	PatchStep = "patch"
+	MinorStep = "minor"
+)
+
+// An Extra is a kind of change that needs a person unless an [ApprovalRule] accepts it.
+type Extra string
+
+// The extras.
+const (
+	NoChanges        Extra = "no_changes"        // plans without changes
+	Markdown         Extra = "markdown"          // Markdown that no stack, hook or check reads
+	TerragruntInputs Extra = "terragrunt_inputs" // var files and literal inputs of units
+)
+
+// Accepts reports whether the rule opts in to a kind of change.
+func (rule ApprovalRule) Accepts(e Extra) bool { return slices.Contains(rule.Accept, e) }
 
 // An Allowance is one kind of change that an [ApprovalRule] allows. Its selectors are those of a policy rule.
 type Allowance struct {
@@ -49,13 +75,17 @@ func (r *reader) readApprovalRules(apply ApplyPolicy) (all Positioned[[]Approval
 	if r.shape != nil {
 		e := r.withShape(key)
 		e.readApprovalRule(apply)
-		e.shape.Schema["required"] = []string{"id", "authors", "allow"}
+		e.shape.Schema["required"] = []string{"id", "authors"}
 		r.shape.Set(key, map[string]any{"type": "array", "maxItems": entriesMax, "items": e.shape.Schema})
 	}
 	for i, item := range r.readBoundedItems(key) {
-		entry := r.entryReader(key, i, item, "id", "authors", "stack", "allow", "max_changes", "auto_apply", "forge_review", "notify")
+		entry := r.entryReader(key, i, item, "id", "authors", "stack", "allow", "max_changes", "auto_apply", "forge_review", "notify",
+			"providers", "modules", "outputs", "accept", "max_step")
 		rule := entry.readApprovalRule(apply)
-		entry.requireKeys("id", "authors", "allow")
+		entry.requireKeys("id", "authors")
+		if _, hasAllow := entry.Got["allow"]; !hasAllow {
+			entry.checkUseful(rule)
+		}
 		if rule.ID != "" && slices.ContainsFunc(all.Value, func(other ApprovalRule) bool { return other.ID == rule.ID }) {
 			entry.Fault(entry.Got["id"], "duplicate id %q", rule.ID)
 		}
@@ -94,6 +124,7 @@ func (r *reader) readApprovalRule(apply ApplyPolicy) ApprovalRule {
 	}
 
 	rule.Allow = r.readAllowances()
+	r.readExtras(&rule)
 	rule.MaxChanges = r.readCount("max_changes", ruleChangesDefault, 1).Value
 	if rule.MaxChanges > RuleChangesMax {
 		r.Fault(r.Got["max_changes"], "max_changes is %d; the limit is %d", rule.MaxChanges, RuleChangesMax)
@@ -108,6 +139,32 @@ func (r *reader) readApprovalRule(apply ApplyPolicy) ApprovalRule {
 	}
 	rule.Notify = r.readContacts(rule.AutoApply)
 	return rule
+}
+
+// checkUseful reports a rule without allow that could approve nothing.
+func (r *reader) checkUseful(rule ApprovalRule) {
+	switch {
+	case len(rule.Outputs) > 0:
+	case len(rule.Providers)+len(rule.Modules) == 0:
+		r.Fault(r.Start, "allow is required, unless the rule has providers, modules or outputs")
+	case !rule.Accepts(NoChanges):
+		r.Fault(r.Start, "the rule allows no change of a resource, so it approves nothing; add accept: no_changes, or allow")
+	}
+}
+
+func (r *reader) readExtras(rule *ApprovalRule) {
+	for _, v := range r.readSelector("providers") {
+		if !strings.ContainsAny(v.Text, "/*") {
+			r.Fault(v, "providers: invalid entry %q: must be a source such as hashicorp/aws, or a glob of one", strict.Cut(v.Text))
+		}
+		rule.Providers = append(rule.Providers, tfconfig.ShortProviderSource(v.Text))
+	}
+	rule.Modules = textsOf(r.readSelector("modules"))
+	rule.Outputs = textsOf(r.readSelector("outputs"))
+	for _, v := range r.readSelector("accept") {
+		rule.Accept = append(rule.Accept, Extra(r.Word(v, "accept", []string{string(NoChanges), string(Markdown), string(TerragruntInputs)})))
+	}
+	rule.MaxStep = r.readWord("max_step", "", PatchStep, MinorStep).Value
 }
 
 func (r *reader) readContacts(autoApply bool) (names []string) {

@@ -19,6 +19,7 @@ type Edit struct {
 	Whole    bool // the block is added or removed
 
 	Before, After string // the argument's values, if they are plain strings
+	Source        string // the source of a module call after the edit, if it is a plain string
 }
 
 // A codeBlock holds the code of a top-level block, or of one local value.
@@ -44,6 +45,9 @@ func Diff(name string, before, after []byte) (edits []Edit, valid bool) {
 
 func diffBlocks(old, now codeBlock) (edits []Edit) {
 	e := Edit{Kind: max(old.kind, now.kind), Block: max(old.name, now.name), Whole: old.kind != now.kind}
+	if e.Kind == "module" {
+		e.Source = now.literals["source"]
+	}
 	if e.Whole {
 		edits = append(edits, e)
 	}
@@ -123,18 +127,24 @@ func (b codeBlock) addLocal(a *hclsyntax.Attribute, codeAt func(hcl.Range) strin
 
 func (b codeBlock) addItems(items []hclsyntax.ObjectConsItem, codeAt func(hcl.Range) string) (split bool) {
 	for _, item := range items {
-		key, isKey := item.KeyExpr.(*hclsyntax.ObjectConsKeyExpr)
-		if !isKey || key.ForceNonLiteral {
-			return false
-		}
-		name := hcl.ExprAsKeyword(key.Wrapped)
-		if name == "" {
-			name, _ = LiteralString(key.Wrapped)
-		}
+		name := literalKey(item)
 		if name == "" || b.code[name] != "" {
 			return false
 		}
 		b.code[name] = codeAt(item.ValueExpr.Range())
 	}
 	return true
+}
+
+// literalKey returns the key of an object's item, or "" if it is computed.
+func literalKey(item hclsyntax.ObjectConsItem) string {
+	key, isKey := item.KeyExpr.(*hclsyntax.ObjectConsKeyExpr)
+	if !isKey || key.ForceNonLiteral {
+		return ""
+	}
+	if name := hcl.ExprAsKeyword(key.Wrapped); name != "" {
+		return name
+	}
+	name, _ := LiteralString(key.Wrapped)
+	return name
 }

@@ -28,6 +28,11 @@ type LockedProvider struct {
 	block *hclsyntax.Block
 }
 
+// SelectsSame reports whether two entries of a provider accept the same packages.
+func (p LockedProvider) SelectsSame(other LockedProvider) bool {
+	return p.Version == other.Version && slices.Equal(p.Hashes, other.Hashes)
+}
+
 // ParseLock parses a dependency lock file. It does not validate addresses, versions or checksums.
 // After a syntax error, it returns both the error and the providers that the parser could recover.
 func ParseLock(text []byte) (lock LockFile, err error) {

@@ -36,8 +36,13 @@ func readProviderSource(name string, requirement hcl.Expression) string {
 		key, _ := pair.Key.Value(nil)
 		source, isLiteral := LiteralString(pair.Value)
 		if isLiteral && key.RawEquals(cty.StringVal("source")) {
-			return strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(source), "registry.terraform.io/"), "registry.opentofu.org/")
+			return ShortProviderSource(source)
 		}
 	}
 	return "hashicorp/" + name
+}
+
+// ShortProviderSource returns a provider's source in lower case, and without the host if that is one of the public registries.
+func ShortProviderSource(source string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(source), "registry.terraform.io/"), "registry.opentofu.org/")
 }

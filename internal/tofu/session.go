@@ -154,6 +154,9 @@ func (s Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	end := s.recordOutput(diagnostic.StepInit, &c)
 	err = at.initWithCache(ctx, c, cache)
 	end(err)
+	if err == nil && s.recorder != nil {
+		s.recorder.NoteInit(diagnostics.held.String())
+	}
 	if err != nil {
 		s.printStderr(stderr.held.Bytes())
 	} else if cache != nil {

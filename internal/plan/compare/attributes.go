@@ -13,6 +13,8 @@ type AttributeEdit struct {
 	Path      plan.Path // continues inside JSON documents, and ends before any key that may be secret
 	Unknown   bool      // the new value is known only after the apply
 	Sensitive bool
+
+	Before, After any // nil if the value is sensitive
 }
 
 // ListEdits returns the settable values that a create, update or replacement edits. For a new object, it lists whole attributes.
@@ -48,7 +50,12 @@ type editLister struct {
 
 func (l *editLister) add(at plan.Path, e edit) {
 	secret := e.before.isSensitive() || e.after.isSensitive() || l.hasSecret(e.after.value)
-	l.edits = append(l.edits, AttributeEdit{Path: at, Unknown: mark.Any(e.after.unknown), Sensitive: secret})
+	listed := AttributeEdit{Path: at, Unknown: mark.Any(e.after.unknown), Sensitive: secret}
+	if !secret {
+		listed.Before = e.before.value
+		listed.After = e.after.value
+	}
+	l.edits = append(l.edits, listed)
 }
 
 func (l *editLister) walk(at plan.Path, e edit, inDocument bool) {

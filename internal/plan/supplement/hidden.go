@@ -41,7 +41,8 @@ func TraceHidden(p *plan.Plan, sources tfconfig.Sources) *plan.HiddenCode {
 	if !influence.IsTraced() {
 		return nil
 	}
-	return &plan.HiddenCode{Effects: influence.Effects, Providers: listProviderUsers(graph, sources)}
+	return &plan.HiddenCode{Effects: influence.Effects, Providers: listProviderUsers(graph, sources),
+		Modules: digestModules(p, graph), Outputs: traceOutputs(p, graph)}
 }
 
 // addHiddenEffects adds the effects of a block that no plan shows.
@@ -68,6 +69,11 @@ func addHiddenEffects(influence *tfconfig.Influence, graph *tfconfig.Graph, modu
 			influence.AddArguments(address, moduleKey, block, arguments...)
 		}
 	default:
+		for _, d := range declarations {
+			if d.Argument == "lifecycle" && strings.Contains(d.Text, "prevent_destroy") { // OpenTofu evaluates variables there
+				influence.AddReferences("the lifecycle of "+address, d)
+			}
+		}
 		for _, argument := range arguments {
 			if plan.IsHiddenArgument(argument) || (kind == "check" && argument == "data") {
 				influence.AddArguments("the "+argument+" of "+address, moduleKey, block, argument)

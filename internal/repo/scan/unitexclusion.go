@@ -41,7 +41,7 @@ func (s *scanner) exclusionReason(u *unit) string {
 		return ""
 	}
 	env := map[string]string{terragrunt.FeatureVariable: ""}
-	maps.Copy(env, fixedEnvironment(u.settings))
+	maps.Copy(env, FixedEnvironment(u.settings))
 	if byDefault, _ := s.loader.Load(u.Dir, env); byDefault.Exclusion.Covers(s.Destroying) == terragrunt.Yes {
 		return reasonFeature
 	}

@@ -28,7 +28,7 @@ func (s *scanner) loadUnit(dir string) *unit {
 	var kept, excluded []*unit
 	for _, e := range all {
 		u := &unit{settings: e}
-		if u.Unit, u.problems = s.loader.Load(dir, fixedEnvironment(e)); u.Unit == nil {
+		if u.Unit, u.problems = s.loader.Load(dir, FixedEnvironment(e)); u.Unit == nil {
 			return nil
 		}
 		u.problems = append(u.problems, own.problems...)
@@ -100,12 +100,12 @@ func findDifference(reader, upstream settings.Effective, instances []*unit) stri
 	if reader.Workspace != upstream.Workspace {
 		return "workspace"
 	}
-	has, wants := fixedEnvironment(reader), fixedEnvironment(upstream)
+	has, wants := FixedEnvironment(reader), FixedEnvironment(upstream)
 	for _, other := range instances {
 		if !slices.Equal(other.settings.BackendConfig, upstream.BackendConfig) {
 			return "backend_config"
 		}
-		others := fixedEnvironment(other.settings)
+		others := FixedEnvironment(other.settings)
 		for _, name := range slices.Sorted(maps.Keys(wants)) {
 			_, set := has[name]
 			if wants[name] != others[name] && wants[name] != has[name] && (set || !strings.HasPrefix(name, "TF_VAR_")) {

@@ -160,8 +160,8 @@ func (s *scanner) expandStackFiles() (dirs []string) {
 	return dirs
 }
 
-// fixedEnvironment returns the variables that the settings give the same value in every mode.
-func fixedEnvironment(e settings.Effective) map[string]string {
+// FixedEnvironment returns the variables that the settings give the same value in every mode.
+func FixedEnvironment(e settings.Effective) map[string]string {
 	env := e.EnvFor(settings.Plan)
 	for _, mode := range []settings.Mode{settings.Apply, settings.Drift} {
 		maps.DeleteFunc(env, func(name, value string) bool {

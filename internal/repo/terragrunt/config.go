@@ -28,6 +28,7 @@ type evaluation struct {
 	budget   partial.Budget
 	problems []*problem.Error
 	outputs  map[string]cty.Value // see [PreviewInputs]
+	uses     fileUses
 
 	configs    map[string]*config // results of read_terragrunt_config, by path
 	notFound   string             // the last name that find_in_parent_folders did not find
@@ -74,6 +75,7 @@ func (e *evaluation) newConfig(name string, values cty.Value) *config {
 		locals: map[string]cty.Value{}, sections: map[string]cty.Value{}}
 	c.owner = c
 	e.unit.Files = append(e.unit.Files, c.file.name)
+	e.uses.configs = append(e.uses.configs, c.file.name)
 	e.mayVary = e.mayVary || c.file.mayVary
 	c.loadValues()
 	return c

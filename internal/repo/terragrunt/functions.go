@@ -274,6 +274,7 @@ func (c *config) readVarFile(s partial.Scope, text string, _ []cty.Value, at hcl
 	if !ok {
 		return unknown
 	}
+	c.uses.decoded = append(c.uses.decoded, c.realPath(name))
 	f := c.parseFile(c.realPath(name))
 	if len(f.problems) > 0 {
 		return s.Failure()
@@ -287,7 +288,7 @@ func (c *config) readVarFile(s partial.Scope, text string, _ []cty.Value, at hcl
 
 // readText is the file function. Unlike in a module, no hook can create the file first.
 func (c *config) readText(s partial.Scope, text string, _ []cty.Value, at hcl.Range) cty.Value {
-	name, ok := c.recordRead(path.Dir(c.path), text, at, "the path of a file")
+	name, ok := c.recordOpened(text, at)
 	if ok && c.statPath(c.realPath(name)) == missing {
 		return s.Failure()
 	}

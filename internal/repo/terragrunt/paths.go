@@ -168,7 +168,7 @@ type configFiles struct{ *config }
 
 func (c configFiles) Use(name, glob string, at hcl.Range) {
 	if glob == "" {
-		c.recordRead(path.Dir(c.path), name, at, "the path of a file")
+		c.recordOpened(name, at)
 		return
 	}
 	c.recordGlob(path.Dir(c.path), quoteGlob(name)+"/"+glob, at)

@@ -74,6 +74,8 @@ func findExcess(rule settings.ApprovalRule, c ResourceChange, hidesValues bool) 
 			return name + " changes"
 		case v.Unknown && !slices.ContainsFunc(covering, func(a settings.Allowance) bool { return a.AllowUnknown }):
 			return name + " is known only after the apply"
+		case findStepExcess(rule, v.Step) != "":
+			return "the change of " + name + " " + findStepExcess(rule, v.Step)
 		}
 	}
 	return ""
@@ -102,5 +104,16 @@ func allowsCode(rule settings.ApprovalRule, e Edit) bool {
 	}
 	return e.Type == "" || slices.ContainsFunc(rule.Allow, func(a settings.Allowance) bool {
 		return selectsType(a, e.Type) && (len(a.Paths) == 0 || e.Argument == "" || slices.ContainsFunc(a.Paths, startsAtArgument))
+	})
+}
+
+// allowsUnseen reports whether a rule allows an edit although no plan has a change. Only the plans tell what a variable
+// or a local value feeds, so the edit of one needs an entry for every attribute of every resource.
+func allowsUnseen(rule settings.ApprovalRule, e Edit) bool {
+	if e.Update != nil {
+		return namesModule(rule, e.Update.Source)
+	}
+	return e.Type != "" || slices.ContainsFunc(rule.Allow, func(a settings.Allowance) bool {
+		return slices.Contains(a.Types, "*") && len(a.ExceptTypes)+len(a.Addresses)+len(a.Paths) == 0
 	})
 }

@@ -114,7 +114,8 @@ func checkCauses(rule settings.ApprovalRule, c Change) (_ Decision, refused bool
 func (s Stack) needsBase() bool {
 	o := s.Outline
 	hasChanges := len(o.Changes)+len(o.Causes.Deferred) > 0 || o.Causes.ChangesOutputs
-	return hasChanges && !o.Causes.Compared && s.Base != BaseNeedless
+	updatesModule := s.Edited && o.Modules.Uncompared != ""
+	return (hasChanges || updatesModule) && !o.Causes.Compared && s.Base != BaseNeedless
 }
 
 // allowsInherited reports whether an entry of a rule accepts inherited changes.

@@ -27,12 +27,17 @@ type File struct {
 
 // Code describes the edits of a pull request's files. Its JSON is stored.
 type Code struct {
-	Obstacle string   `json:"obstacle,omitempty"` // why no rule approves these edits
-	Files    []string `json:"files,omitempty"`
-	Edits    []Edit   `json:"edits,omitempty"`
+	Obstacle  string           `json:"obstacle,omitempty"` // why no rule approves these edits
+	Files     []string         `json:"files,omitempty"`
+	Edits     []Edit           `json:"edits,omitempty"`
+	Providers []ProviderUpdate `json:"providers,omitempty"`
+	Markdown  []string         `json:"markdown,omitempty"` // these files are not among Files
 	// Digest identifies the edits by the lines that they add and remove, so that a rebase does not change it.
 	Digest string `json:"digest,omitempty"`
 }
+
+// IsOutdated reports whether the code was read by a release that knew less about it, or has not been read.
+func (c Code) IsOutdated() bool { return c.Digest == "" && c.Obstacle == "" }
 
 // An Edit is a changed argument, named as in [tfconfig.Edit].
 type Edit struct {
@@ -40,6 +45,8 @@ type Edit struct {
 	Block    string `json:"block"`
 	Argument string `json:"argument,omitempty"`
 	Type     string `json:"type,omitempty"` // the resource's type, if the edited block is a resource
+
+	Update *ModuleUpdate `json:"update,omitempty"` // set if the edit updates a remote module
 }
 
 func (e Edit) String() string {
@@ -48,7 +55,19 @@ func (e Edit) String() string {
 
 // IsReadable reports whether [ReadCode] needs the content of a file. A change to any other file needs a person.
 func IsReadable(name string) bool {
-	return (tfconfig.IsNative(name) && tfconfig.IsConfiguration(path.Base(name))) || path.Ext(name) == ".tfvars"
+	isConfiguration := tfconfig.IsNative(name) && tfconfig.IsConfiguration(path.Base(name))
+	return isConfiguration || MayHoldValues(name) || isLockFile(name) || IsMarkdown(name)
+}
+
+// MayHoldValues reports whether a file can be a var file or a Terragrunt configuration.
+func MayHoldValues(name string) bool {
+	return path.Ext(name) == ".tfvars" || (path.Ext(name) == ".hcl" && !isLockFile(name))
+}
+
+// IsMarkdown reports whether a file is Markdown for people to read. In a hidden directory, such as .github, it can be a
+// workflow or a program's instructions.
+func IsMarkdown(name string) bool {
+	return path.Ext(name) == ".md" && !strings.Contains("/"+name, "/.")
 }
 
 // ReadCode compares the versions of the changed files. It accepts only the kinds of edit whose effects a plan can show.
@@ -61,14 +80,11 @@ func ReadCode(files []File) Code {
 	}
 	code := Code{Digest: digestEdits(files)}
 	for _, f := range files {
-		edits, obstacle := readFile(f)
-		if obstacle != "" {
+		if obstacle := code.addFile(f); obstacle != "" {
 			return Code{Obstacle: obstacle}
 		}
-		code.Files = append(code.Files, f.Name)
-		code.Edits = append(code.Edits, edits...)
 	}
-	if len(code.Edits) > editsMax {
+	if len(code.Edits)+len(code.Providers) > editsMax {
 		return Code{Obstacle: "the pull request edits too many arguments"}
 	}
 	return code
@@ -83,7 +99,7 @@ func digestEdits(files []File) string {
 		if len(lines) == 0 {
 			lines = subtractLines(f.Before, f.After)
 		}
-		if len(lines) > 0 {
+		if len(lines) > 0 && !IsMarkdown(f.Name) {
 			edited = append(edited, f.Name+"\n"+strings.Join(lines, "\n"))
 		}
 	}
@@ -108,35 +124,61 @@ func subtractLines(text, other []byte) (lines []string) {
 	return lines
 }
 
-func readFile(f File) (edits []Edit, obstacle string) {
+func (c *Code) addFile(f File) (obstacle string) {
 	replacesCode := tfconfig.IsOverride(f.Name) || tfconfig.IsTofuOnly(f.Name)
 	switch {
 	case !IsReadable(f.Name):
-		return nil, "the pull request changes " + f.Name + ", which is not a .tf or .tfvars file"
+		return "the pull request changes " + f.Name + ", and no rule approves such a file"
 	case f.Unread:
-		return nil, f.Name + " is a link, has a new mode or is too large"
+		return f.Name + " is a link, has a new mode or is too large"
+	case IsMarkdown(f.Name):
+		c.Markdown = append(c.Markdown, f.Name)
+		return ""
 	case replacesCode && (f.Before == nil || f.After == nil):
-		return nil, "the pull request adds or removes " + f.Name + ", which replaces the code of other files"
-	}
-	found, valid := tfconfig.Diff(f.Name, f.Before, f.After)
-	if !valid {
-		return nil, f.Name + " has a syntax error"
-	}
-	if len(check.FindNewIgnores(map[string][]byte{f.Name: f.Before}, map[string][]byte{f.Name: f.After}).Lines) > 0 {
-		return nil, f.Name + " has a new comment that silences a scanner"
+		return "the pull request adds or removes " + f.Name + ", which replaces the code of other files"
+	case len(check.FindNewIgnores(map[string][]byte{f.Name: f.Before}, map[string][]byte{f.Name: f.After}).Lines) > 0:
+		return f.Name + " has a new comment that silences a scanner"
 	}
 
-	for _, e := range found {
-		edit := Edit{File: f.Name, Block: e.Block, Argument: e.Argument}
+	c.Files = append(c.Files, f.Name)
+	switch {
+	case isLockFile(f.Name):
+		updates, obstacle := readLockFile(f)
+		c.Providers = append(c.Providers, updates...)
+		return obstacle
+	case path.Ext(f.Name) == ".hcl":
+		edits, onlyInputs := tfconfig.DiffUnitInputs(f.Name, f.Before, f.After)
+		if !onlyInputs || f.Before == nil || f.After == nil {
+			return "the pull request changes " + f.Name + " in more than the literal values of inputs"
+		}
+		return c.addEdits(f, edits)
+	}
+	edits, valid := tfconfig.Diff(f.Name, f.Before, f.After)
+	if !valid {
+		return f.Name + " has a syntax error"
+	}
+	isRequirement := func(e tfconfig.Edit) bool {
+		return e.Kind == "terraform" && e.Argument == "required_providers" && !e.Whole
+	}
+	if updates := readConstraints(f); len(updates) > 0 {
+		c.Providers = append(c.Providers, updates...)
+		edits = slices.DeleteFunc(edits, isRequirement)
+	}
+	return c.addEdits(f, edits)
+}
+
+func (c *Code) addEdits(f File, edits []tfconfig.Edit) (obstacle string) {
+	for _, e := range edits {
+		edit := Edit{File: f.Name, Block: e.Block, Argument: e.Argument, Update: describeUpdate(e)}
 		if !isShown(e) {
-			return nil, "the pull request edits " + edit.String() + ", which no plan shows"
+			return "the pull request edits " + edit.String() + ", which no plan shows"
 		}
 		if e.Kind == "resource" {
 			edit.Type, _, _ = strings.Cut(e.Block, ".")
 		}
-		edits = append(edits, edit)
+		c.Edits = append(c.Edits, edit)
 	}
-	return edits, ""
+	return ""
 }
 
 // isShown reports whether an edit is of a kind whose effect plans show. The edited code may still feed other code that

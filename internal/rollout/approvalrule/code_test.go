@@ -62,9 +62,9 @@ func TestReadCode(t *testing.T) {
 		{file: "override.tf", versions: edited("locals", "a = N"), want: "[local.a in override.tf]"},
 		{file: "override.tf", versions: added("locals", "a = 1"), want: "replaces the code"},
 		{file: "main.tofu", versions: [2]string{"# empty", ""}, want: "replaces the code"},
-		{file: "main.tf.json", versions: [2]string{"{}", "{ }"}, want: "not a .tf or .tfvars file"},
-		{file: "terragrunt.hcl", versions: edited("locals", "a = N"), want: "not a .tf or .tfvars file"},
-		{file: ".assize/hooks/pre-plan", versions: added("locals", ""), want: "not a .tf or .tfvars file"},
+		{file: "main.tf.json", versions: [2]string{"{}", "{ }"}, want: "no rule approves such a file"},
+		{file: "terragrunt.hcl", versions: edited("locals", "a = N"), want: "more than the literal values"},
+		{file: ".assize/hooks/pre-plan", versions: added("locals", ""), want: "no rule approves such a file"},
 	} {
 		f := File{Name: cmp.Or(tt.file, "main.tf")}
 		for i, version := range []*[]byte{&f.Before, &f.After} {

@@ -3,6 +3,7 @@
 package approvalrule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -22,6 +23,7 @@ type Change struct {
 	WithoutBase bool
 
 	Fork             bool
+	OtherBase        string   // the pull request's base branch, if no stack is applied from it
 	Objectors        []string // the reviewers who request changes
 	WithholdsSecrets bool     // the server withholds secrets until a person approves
 	Removed          []string // the keys of the stacks that the change deletes or renames
@@ -77,7 +79,9 @@ type Decision struct {
 	Outcome string                // whether a rule approves the change; one of the outcomes of [v1.RuleDecision]
 	Rule    settings.ApprovalRule // the rule that approves, or that comes closest
 	Stack   string                // the key of the stack that Reason is about, or ""
-	Reason  string                // the first reason why a person, and not a rule, must approve the change
+	Reason  string                // the first reason why a person must approve the change, or what an approval without the base's plan assumes
+	// Unrelated means that the rule is for every author, and has nothing to do with this change.
+	Unrelated bool
 
 	Waits bool // a rule may still approve later, and no event will announce that
 
@@ -89,7 +93,7 @@ func (d Decision) Approves() bool { return d.Outcome == v1.RuleApproved }
 
 // Document returns the public form of the decision. commit is the commit from which the rules were read.
 func (d Decision) Document(commit string) v1.RuleDecision {
-	return v1.RuleDecision{Outcome: d.Outcome, Rule: d.Rule.ID, Commit: commit, Stack: d.Stack, Reason: d.Reason}
+	return v1.RuleDecision{Outcome: d.Outcome, Rule: d.Rule.ID, Commit: commit, Stack: d.Stack, Reason: d.Reason, Unrelated: d.Unrelated}
 }
 
 // Concerns reports whether an approval rule matches both the author of a change and at least one of the change's
@@ -100,10 +104,10 @@ func Concerns(rule settings.ApprovalRule, c Change) bool {
 }
 
 // Decide returns whether one rule allows the whole change. Of several rules that do, it takes the first that
-// starts the apply. If none does, it gives the reason of the rule that allows the most changes.
+// starts the apply. If none does, it gives the reason of the rule that fits the change best.
 func Decide(rules []settings.ApprovalRule, c Change) Decision {
 	c = withoutDeferred(c)
-	best := Decision{Outcome: v1.RuleNotCovered}
+	best := explainUncovered(rules, c)
 	bestRank, waits := -1, false
 	for _, rule := range rules {
 		if !Concerns(rule, c) {
@@ -116,31 +120,11 @@ func Decide(rules []settings.ApprovalRule, c Change) Decision {
 			best, bestRank = d, rank
 		}
 	}
+	if _, isRelated := measureFit(best.Rule, c); best.Rule.ID != "" && !best.Approves() && best.Outcome != v1.RuleUndecided {
+		best.Unrelated = !isRelated
+	}
 	best.Waits = waits
 	return best
-}
-
-func rankDecision(d Decision, c Change) (rank int) {
-	const aboveRefusals = 1 << 30
-	switch {
-	case d.Approves() && d.Rule.AutoApply:
-		return aboveRefusals + 2
-	case d.Approves():
-		return aboveRefusals + 1
-	case d.Outcome != v1.RuleNeedsReview:
-		return aboveRefusals
-	}
-	for _, s := range c.Stacks {
-		for _, change := range s.listChanges() {
-			if findExcess(d.Rule, change, false) == "" {
-				rank += 2
-			}
-		}
-	}
-	if namesAuthor(d.Rule, c.Author) { // among rules that rank equally, prefer a rule that names the pull request's author
-		rank++
-	}
-	return rank
 }
 
 func (s Stack) listChanges() []ResourceChange {
@@ -162,24 +146,25 @@ func decideRule(rule settings.ApprovalRule, c Change) Decision {
 	if d, refused := checkPullRequest(rule, c); refused {
 		return d
 	}
-	count := 0
+	count, outputs := 0, 0
 	for _, s := range c.Stacks {
-		if d, refused := checkPlan(rule, s); refused {
+		if d, refused := checkPlan(rule, s, s.listEditedOutputs(c.AppliedBefore)); refused {
 			return d
 		}
 		count += len(s.listChanges())
+		outputs += len(s.listEditedOutputs(c.AppliedBefore))
 	}
 	if count > rule.MaxChanges {
 		return needsReview("the plans change more than %d resources (max_changes)", rule.MaxChanges)
 	}
-	if slices.ContainsFunc(c.Stacks, func(s Stack) bool { return s.Outline == nil }) {
-		return Decision{Outcome: v1.RuleUndecided}
+	if i := slices.IndexFunc(c.Stacks, func(s Stack) bool { return s.Outline == nil }); i >= 0 {
+		return Decision{Outcome: v1.RuleUndecided, Stack: c.Stacks[i].Key, Reason: "the plan of " + c.Stacks[i].Key + " is unfinished, or no longer stored"}
 	}
 	if d, refused := checkCode(rule, c); refused {
 		return d
 	}
-	if count == 0 && !c.AppliedBefore {
-		return Decision{Outcome: v1.RuleNotCovered}
+	if d, refused := checkUnchanged(rule, c); refused && count+outputs == 0 && !c.AppliedBefore {
+		return d
 	}
 	if needsPushers(rule, c) && !c.Pushers.Complete {
 		d := needsReview("the forge does not say who has pushed every commit of the branch")
@@ -189,7 +174,34 @@ func decideRule(rule settings.ApprovalRule, c Change) Decision {
 	if d, refused := checkCauses(rule, c); refused {
 		return d
 	}
+	return approve(c)
+}
+
+// approve returns the approval of a change that has passed all other checks, unless an updated module is uncompared.
+func approve(c Change) Decision {
+	for _, s := range c.Stacks {
+		switch block := s.Outline.Modules.Uncompared; {
+		case block == "" || !s.Edited:
+		case c.WithoutBase:
+			return Decision{Outcome: v1.RuleApproved, Reason: "provided that both versions of " + block + " have the same hidden code"}
+		default:
+			return s.needsReview("the two versions of " + block + " were not compared")
+		}
+	}
 	return Decision{Outcome: v1.RuleApproved}
+}
+
+// checkUnchanged refuses a change whose plans are empty, unless the rule accepts that for each of its edits.
+func checkUnchanged(rule settings.ApprovalRule, c Change) (_ Decision, refused bool) {
+	if !rule.Accepts(settings.NoChanges) {
+		return Decision{Outcome: v1.RuleNotCovered, Reason: "the plans have no changes, and the rule does not accept no_changes"}, true
+	}
+	for _, e := range c.Code.Edits {
+		if !allowsUnseen(rule, e) {
+			return needsReview("the pull request edits %s, and no plan shows what that does", e), true
+		}
+	}
+	return Decision{}, false
 }
 
 // needsPushers reports whether a rule must check who has pushed to the pull request. A rule that accepts every user
@@ -203,6 +215,8 @@ func checkPullRequest(rule settings.ApprovalRule, c Change) (_ Decision, refused
 	switch {
 	case c.Fork:
 		return needsReview("the pull request comes from a fork"), true
+	case c.OtherBase != "":
+		return needsReview("the pull request targets %s, from which no stack is applied", c.OtherBase), true
 	case c.WithholdsSecrets:
 		return needsReview("the server withholds this repository's secrets until a person approves"), true
 	case len(c.Objectors) > 0:
@@ -215,7 +229,7 @@ func checkPullRequest(rule settings.ApprovalRule, c Change) (_ Decision, refused
 	return Decision{}, false
 }
 
-func checkPlan(rule settings.ApprovalRule, s Stack) (_ Decision, refused bool) {
+func checkPlan(rule settings.ApprovalRule, s Stack, outputs []OutputChange) (_ Decision, refused bool) {
 	if s.Obstacle == "" && s.BaseUnapplied && !allowsInherited(rule) {
 		s.Obstacle = Pending
 	}
@@ -228,11 +242,16 @@ func checkPlan(rule settings.ApprovalRule, s Stack) (_ Decision, refused bool) {
 		return s.needsReview(s.Outline.Obstacle), true
 	}
 
-	if !SelectsStack(rule, s.Key, s.Environment) && (s.Edited || len(s.Outline.Changes) > 0) {
+	if !SelectsStack(rule, s.Key, s.Environment) && (s.Edited || len(s.Outline.Changes)+len(outputs) > 0) {
 		return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: "the change affects " + s.Key + ", which is not one of the rule's stacks"}, true
 	}
 	for _, change := range s.Outline.Changes {
 		if excess := findExcess(rule, change, s.HidesValues); excess != "" {
+			return s.needsReview(excess), true
+		}
+	}
+	for _, o := range outputs {
+		if excess := findOutputExcess(rule, o); excess != "" {
 			return s.needsReview(excess), true
 		}
 	}
@@ -248,9 +267,15 @@ func checkCode(rule settings.ApprovalRule, c Change) (_ Decision, refused bool) 
 	if c.Code.Obstacle != "" {
 		return needsReview("%s", c.Code.Obstacle), true
 	}
+	if excess := findUpdateExcess(rule, c.Code); excess != "" {
+		return needsReview("%s", excess), true
+	}
 	for _, s := range c.Stacks {
 		if s.Edited && s.Outline.HiddenEdit != "" {
 			return s.needsReview(s.Outline.HiddenEdit), true
+		}
+		if excess := findStackExcess(rule, s.Outline); s.Edited && excess != "" {
+			return s.needsReview(excess), true
 		}
 		if s.ReadsChangedOutputs && s.Outline.HiddenRead != "" {
 			return s.needsReview("the changed outputs of another stack may change " + s.Outline.HiddenRead + ", which no plan shows"), true
@@ -267,4 +292,28 @@ func checkCode(rule settings.ApprovalRule, c Change) (_ Decision, refused bool) 
 		}
 	}
 	return Decision{}, false
+}
+
+// findUpdateExcess says which of the change's updates and Markdown files a rule does not accept, or returns "".
+func findUpdateExcess(rule settings.ApprovalRule, code Code) string {
+	if excess := findProviderExcess(rule, code.Providers); excess != "" {
+		return excess
+	}
+	for _, e := range code.Edits {
+		if e.Update != nil && findStepExcess(rule, e.Update.Step) != "" {
+			return "the update of " + e.Block + " in " + e.File + " " + findStepExcess(rule, e.Update.Step)
+		}
+	}
+	if len(code.Markdown) > 0 && !rule.Accepts(settings.Markdown) {
+		return "the pull request changes " + code.Markdown[0] + ", and the rule does not accept markdown"
+	}
+	return ""
+}
+
+// findStackExcess is [findUpdateExcess] for what only a stack's plan can tell.
+func findStackExcess(rule settings.ApprovalRule, o *Outline) string {
+	if o.UnitEdit != "" && !rule.Accepts(settings.TerragruntInputs) {
+		return "the pull request changes " + o.UnitEdit + ", and the rule does not accept terragrunt_inputs"
+	}
+	return cmp.Or(o.Unverified, findModuleExcess(rule, o.Modules))
 }

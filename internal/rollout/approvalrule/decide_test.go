@@ -33,6 +33,7 @@ func newChange() Change {
 
 func TestDecide(t *testing.T) {
 	const approved = "approved images"
+	const otherStacks = "not_covered images: the rule's stacks do not include "
 	const refused = "needs_review images: "
 	adding := func(kind string, action plan.Action, values ...Value) func(*Change) {
 		return func(c *Change) {
@@ -58,19 +59,20 @@ func TestDecide(t *testing.T) {
 		waits bool
 	}{
 		"routine":               {edit: func(*Change) {}, want: approved},
-		"no facts":              {edit: func(c *Change) { *c = Change{} }, want: "not_covered"},
-		"another author":        {edit: func(c *Change) { c.Author, c.AuthorIsWriter = "ann", true }, want: "not_covered"},
+		"no facts":              {edit: func(c *Change) { *c = Change{} }, want: "not_covered: the pull request affects no stack"},
+		"another author":        {edit: func(c *Change) { c.Author, c.AuthorIsWriter = "ann", true }, want: "not_covered: no rule names the author ann"},
 		"no pull request yet":   {edit: func(c *Change) { c.Author, c.Pushers, c.Hypothetical = "", Pushers{}, true }, want: approved},
-		"another environment":   {edit: func(c *Change) { c.Stacks[0].Environment = "prod" }, want: "not_covered"},
-		"no environment":        {edit: func(c *Change) { c.Stacks[0].Environment = "" }, want: "not_covered"},
-		"another key":           {edit: func(c *Change) { c.Stacks[0].Key = "test/app" }, want: "not_covered"},
-		"no stack":              {edit: func(c *Change) { c.Stacks = nil }, want: "not_covered"},
-		"no changes":            {edit: func(c *Change) { c.Stacks[0].Outline.Changes = nil }, want: "not_covered images"},
+		"another environment":   {edit: func(c *Change) { c.Stacks[0].Environment = "prod" }, want: otherStacks + "live/app"},
+		"no environment":        {edit: func(c *Change) { c.Stacks[0].Environment = "" }, want: otherStacks + "live/app"},
+		"another key":           {edit: func(c *Change) { c.Stacks[0].Key = "test/app" }, want: otherStacks + "test/app"},
+		"no stack":              {edit: func(c *Change) { c.Stacks = nil }, want: "not_covered: the pull request affects no stack"},
+		"no changes":            {edit: func(c *Change) { c.Stacks[0].Outline.Changes = nil }, want: "not_covered images: the plans have no changes, and the rule does not accept no_changes"},
 		"no changes left":       {edit: func(c *Change) { c.Stacks[0].Outline.Changes, c.AppliedBefore = nil, true }, want: approved},
-		"not planned":           {edit: func(c *Change) { c.Stacks[0].Outline = nil }, want: "undecided images"},
-		"reader is not planned": {edit: reader(Stack{}), want: "undecided images"},
+		"not planned":           {edit: func(c *Change) { c.Stacks[0].Outline = nil }, want: "undecided images: the plan of live/app is unfinished, or no longer stored"},
+		"reader is not planned": {edit: reader(Stack{}), want: "undecided images: the plan of live/dns is unfinished, or no longer stored"},
 
 		"fork":            {edit: func(c *Change) { c.Fork = true }, want: refused + "the pull request comes from a fork"},
+		"stacked":         {edit: func(c *Change) { c.OtherBase = "topic" }, want: refused + "the pull request targets topic, from which no stack is applied"},
 		"secrets":         {edit: func(c *Change) { c.WithholdsSecrets = true }, want: refused + "the server withholds this repository's secrets until a person approves"},
 		"objection":       {edit: func(c *Change) { c.Objectors = []string{"fay"} }, want: refused + "fay has requested changes"},
 		"deleted stack":   {edit: func(c *Change) { c.Removed = []string{"old"} }, want: refused + "the stack old is deleted or renamed"},

@@ -22,9 +22,17 @@ type Inputs struct {
 	BackendFiles []string `json:"backend_files,omitempty"`
 	Variables    []string `json:"variables,omitempty"` // the variables that get the outputs of other stacks
 	Generated    bool     `json:"generated,omitempty"` // Terragrunt supplies the configuration
+
+	// Changed lists the changed files that the stack, a hook or one of its checks reads, and its changed local modules.
+	// It is empty if they are unknown.
+	Changed []string `json:"changed,omitempty"`
+	// ValueFiles are those of a unit's changed files whose values reach only the variables of its module.
+	ValueFiles []string `json:"value_files,omitempty"`
+	// Local means that the plan was made in a checkout, whose providers say nothing about those of a server.
+	Local bool `json:"-"`
 }
 
-// InputsOf returns the inputs that a stack's settings declare. The caller sets Generated.
+// InputsOf returns the inputs that a stack's settings declare. The caller sets those that a scan finds.
 func InputsOf(e settings.Effective) (in Inputs) {
 	for _, name := range e.VarFiles {
 		in.VarFiles = append(in.VarFiles, path.Join(e.Path, name))
@@ -49,6 +57,12 @@ type Outline struct {
 	Files      []string `json:"files,omitempty"`       // the edited files that the plan was made from
 	HiddenEdit string   `json:"hidden_edit,omitempty"` // names an edit whose effect the plan does not show
 	HiddenRead string   `json:"hidden_read,omitempty"` // names code that the plan hides, and that reads the outputs of other stacks
+
+	Outputs  []OutputChange `json:"outputs,omitempty"`
+	Modules  ModuleFacts    `json:"modules,omitzero"`
+	UnitEdit string         `json:"unit_edit,omitempty"` // an edited file with values for a Terragrunt unit
+	// Unverified says why the package of an updated provider cannot be trusted.
+	Unverified string `json:"unverified,omitempty"`
 }
 
 // A ResourceChange is the change of one managed resource.
@@ -64,6 +78,7 @@ type Value struct {
 	Path      string `json:"path"`
 	Unknown   bool   `json:"unknown,omitempty"`
 	Sensitive bool   `json:"sensitive,omitempty"`
+	Step      Step   `json:"step,omitempty"` // set if the value is a version
 }
 
 // NoPlan is the reason why no rule can approve a stack whose stored plan has expired. It is used in an [Outline].
@@ -75,6 +90,7 @@ const Untraced = "code that could not be traced"
 
 // Size counts the outline's changes and values.
 func (o *Outline) Size() (n int) {
+	n = len(o.Outputs)
 	for _, c := range o.Changes {
 		n += 1 + len(c.Values)
 	}
@@ -83,6 +99,11 @@ func (o *Outline) Size() (n int) {
 
 // Describe returns the outline of a stack's plan, which was made with the edits in code.
 func Describe(p *plan.Plan, key string, in Inputs, code Code) Outline {
+	return DescribeWithBase(p, nil, key, in, code)
+}
+
+// DescribeWithBase is [Describe] with the base branch's plan of the stack, which has the old versions of its modules. base may be nil.
+func DescribeWithBase(p, base *plan.Plan, key string, in Inputs, code Code) Outline {
 	dir, _, _ := strings.Cut(key, ":")
 	var o Outline
 	if o.Obstacle = findPlanObstacle(p); o.Obstacle != "" {
@@ -106,9 +127,30 @@ func Describe(p *plan.Plan, key string, in Inputs, code Code) Outline {
 	}
 
 	o.Causes = describeCauses(p)
-	o.Files = listOwnFiles(p, dir, in, code.Files)
-	o.HiddenEdit, o.HiddenRead = findHidden(p.Supplement.Hidden, in, code)
+	o.describeEdits(p, base, path.Clean(dir), in, code)
 	return o
+}
+
+// describeEdits adds what the edits in code mean for the plan of the stack in dir.
+func (o *Outline) describeEdits(p, base *plan.Plan, dir string, in Inputs, code Code) {
+	var unitObstacle string
+	if in.Generated {
+		o.Files = listUnitFiles(dir, in, code.Files)
+		o.UnitEdit, unitObstacle = checkUnitFiles(o.Files, in, code)
+	} else {
+		o.Files = listOwnFiles(p, dir, in, code.Files)
+	}
+	own := slices.DeleteFunc(slices.Clone(code.Edits), func(e Edit) bool { return !slices.Contains(o.Files, e.File) })
+	modules := compareModules(p, base, own)
+	o.Modules = modules.ModuleFacts
+	o.Outputs = listOutputChanges(p, in, slices.Concat(code.Edits, modules.edits))
+	if !in.Local {
+		updates := slices.DeleteFunc(slices.Clone(code.Providers), func(u ProviderUpdate) bool { return !slices.Contains(o.Files, u.File) })
+		o.Unverified = findUnverified(p.Supplement.Installed, updates)
+	}
+
+	o.HiddenEdit, o.HiddenRead = findHidden(p.Supplement.Hidden, in, code)
+	o.HiddenEdit = cmp.Or(unitObstacle, o.HiddenEdit, modules.hiddenEdit, findReadMarkdown(in, code))
 }
 
 func findPlanObstacle(p *plan.Plan) string {
@@ -164,12 +206,13 @@ func listValues(p *plan.Plan, c *plan.Change) (values []Value) {
 		return nil
 	}
 	for _, e := range compare.ListEdits(p, c) {
-		values = append(values, Value{Path: e.Path.String(), Unknown: e.Unknown, Sensitive: e.Sensitive})
+		values = append(values, Value{Path: e.Path.String(), Unknown: e.Unknown, Sensitive: e.Sensitive, Step: measureValueStep(e.Before, e.After)})
 	}
 	return values
 }
 
-// listOwnFiles returns the files that are part of the stack's local modules, or that give values to its variables.
+// listOwnFiles returns the files that are part of the stack's local modules, that give values to its variables, or
+// that lock its providers.
 func listOwnFiles(p *plan.Plan, dir string, in Inputs, files []string) []string {
 	dirs := map[string]string{"": path.Clean(dir)} // the directory of each local module, by module address
 	for _, call := range p.Modules {               // p.Modules lists a parent module before the modules that it calls
@@ -183,62 +226,7 @@ func listOwnFiles(p *plan.Plan, dir string, in Inputs, files []string) []string 
 		if tfconfig.IsNative(name) {
 			return !slices.Contains(modules, path.Dir(name))
 		}
-		isAutomatic := path.Dir(name) == dirs[""] && tfconfig.IsAutoVarFile(path.Base(name))
-		return !isAutomatic && !slices.Contains(in.VarFiles, name)
+		isAutomatic := path.Dir(name) == dirs[""] && (tfconfig.IsAutoVarFile(path.Base(name)) || isLockFile(name))
+		return !isAutomatic && (path.Ext(name) != ".tfvars" || !slices.Contains(in.VarFiles, name))
 	})
-}
-
-// findHidden names code whose effects the plan does not show: edit is such code that the change may affect, and read is
-// such code that reads the outputs of other stacks.
-func findHidden(hidden *plan.HiddenCode, in Inputs, code Code) (edit, read string) {
-	if in.Generated {
-		const generated = "the configuration that Terragrunt generates"
-		return "the change may affect " + generated, generated
-	}
-	if hidden == nil {
-		return "the change may affect " + Untraced, Untraced
-	}
-
-	read = hidden.Effects[tfconfig.StateOutputs]["*"]
-	for _, name := range in.Variables {
-		read = cmp.Or(read, hidden.Effects["var."+name]["default"])
-	}
-	for _, name := range code.Files {
-		if slices.Contains(in.BackendFiles, name) {
-			return name + " configures the backend", read
-		}
-	}
-	for _, e := range code.Edits {
-		if effect := findEffect(hidden.Effects[e.Block], e); effect != "" {
-			return "the edit of " + e.String() + " may change " + effect + ", which no plan shows", read
-		}
-	}
-	if source := findNewProvider(hidden.Providers, code.Edits); source != "" {
-		return "the change may add the provider " + source, read
-	}
-	return "", read
-}
-
-// findEffect returns a hidden effect of an edit, given the effects of its block by argument.
-func findEffect(effects map[string]string, e Edit) string {
-	if e.Argument == "" && len(effects) > 0 {
-		return slices.Min(slices.Collect(maps.Values(effects)))
-	}
-	return cmp.Or(effects[e.Argument], effects["*"])
-}
-
-// findNewProvider returns a provider that only new blocks and changed modules use, or "".
-func findNewProvider(providers map[string][][]string, edits []Edit) string {
-	isNew := func(block string) bool {
-		return slices.ContainsFunc(edits, func(e Edit) bool {
-			changesModule := strings.HasPrefix(block, "module.") && (e.Argument == "source" || e.Argument == "version")
-			return e.Block == block && (e.Argument == "" || changesModule)
-		})
-	}
-	for _, source := range slices.Sorted(maps.Keys(providers)) {
-		if !slices.ContainsFunc(providers[source], func(user []string) bool { return !slices.ContainsFunc(user, isNew) }) {
-			return source
-		}
-	}
-	return ""
 }

@@ -30,13 +30,13 @@ const updatesSize = `"actions":["update"],"before":{"size":1},"after":{"size":2}
 
 func TestDescribeListsValues(t *testing.T) {
 	for change, want := range map[string]string{
-		updatesSize: "[{t.a t update [{size false false}]}]",
+		updatesSize: "[{t.a t update [{size false false }]}]",
 		`"actions":["no-op"],"before":{"a":1},"after":{"a":1}`:                                            "[]",
 		`"actions":["delete"],"before":{"a":1},"after":null`:                                              "[{t.a t delete []}]",
-		`"actions":["update"],"before":{"a":1},"after":{},"after_unknown":{"a":true}`:                     "[{t.a t update [{a true false}]}]",
-		`"actions":["update"],"before":{"a":"first"},"after":{"a":"second"},"after_sensitive":{"a":true}`: "[{t.a t update [{a false true}]}]",
-		`"actions":["update"],"before":{"a":"[{\"b\":1,\"c\":1}]"},"after":{"a":"[{\"c\":1, \"b\":2}]"}`:  "[{t.a t update [{a[0].b false false}]}]",
-		`"actions":["update"],"before":{"a":"{\"b\":1}"},"after":{"a":"text"}`:                            "[{t.a t update [{a false false}]}]",
+		`"actions":["update"],"before":{"a":1},"after":{},"after_unknown":{"a":true}`:                     "[{t.a t update [{a true false }]}]",
+		`"actions":["update"],"before":{"a":"first"},"after":{"a":"second"},"after_sensitive":{"a":true}`: "[{t.a t update [{a false true }]}]",
+		`"actions":["update"],"before":{"a":"[{\"b\":1,\"c\":1}]"},"after":{"a":"[{\"c\":1, \"b\":2}]"}`:  "[{t.a t update [{a[0].b false false }]}]",
+		`"actions":["update"],"before":{"a":"{\"b\":1}"},"after":{"a":"text"}`:                            "[{t.a t update [{a false false }]}]",
 	} {
 		if o := Describe(decodePlan(t, change, ""), "app", Inputs{}, Code{}); fmt.Sprint(o.Changes) != want {
 			t.Errorf("%s: got %+v, want %s", change, o, want)
@@ -155,6 +155,7 @@ func TestDescribeFindsHiddenEffects(t *testing.T) {
 		p.Supplement.Hidden = supplement.TraceHidden(p, sources)
 
 		o := Describe(p, ".", tt.in, ReadCode([]File{f}))
+		o.HiddenEdit += o.Modules.Hidden["a/b/c"]
 		matches := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
 		if !matches(o.HiddenEdit, tt.edit) || !matches(o.HiddenRead, tt.read) {
 			t.Errorf("%s: got %q and %q", name, o.HiddenEdit, o.HiddenRead)

@@ -75,8 +75,11 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	st.Reviews.observeRule(d, commit)
 
 	var shown *v1.RuleDecision
-	if d.Approves() || d.Outcome == v1.RuleNeedsReview {
+	if d.Rule.ID != "" && d.Outcome != v1.RuleUndecided {
 		shown = new(d.Document(commit))
+		if !d.Approves() {
+			shown.Outcome = v1.RuleNeedsReview
+		}
 		st.describeRuleApply(shown, d, users)
 	}
 	r.ObserveRuleDecision(shown)
@@ -87,7 +90,7 @@ func (st *State) decideOpen(users People) approvalrule.Decision {
 	r := st.Rollout
 	if len(st.ListConcernedRules(users)) == 0 {
 		st.Reviews.recordRule(nil)
-		return approvalrule.Decision{Outcome: v1.RuleNotCovered}
+		return approvalrule.Decide(r.Rules.Approval, r.DescribeChange()) // it may name a rule that is for other stacks
 	}
 	// The head commit cannot be evaluated yet. An approval rule that has only just reached the default branch needs
 	// another pass.

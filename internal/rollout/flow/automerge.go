@@ -32,7 +32,9 @@ func (st *State) mayMergeWithoutApply() bool {
 // of the gate. It needs one approval even if its stacks require none, because no command has asked for the merge.
 func (st *State) isReadyWithoutApply() bool {
 	r := st.Rollout
-	return st.mayMergeWithoutApply() && len(r.Reviews)+len(r.ChangesRequestedBy) == 0 && r.Members.HasApproval(st.counted.approvers, nil)
+	byRule := r.HasRuleForUnchanged() && r.ApprovalRule.Hold == "" && st.RuleHeld != r.Head
+	isApproved := byRule || (r.Rules.MergeWhenReady && r.Members.HasApproval(st.counted.approvers, nil))
+	return st.mayMergeWithoutApply() && len(r.Reviews)+len(r.ChangesRequestedBy) == 0 && isApproved
 }
 
 // observeReadiness asks for the merge of a head that is ready without an apply, and withdraws the request once the head is not.

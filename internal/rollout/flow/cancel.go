@@ -47,7 +47,7 @@ func (st *State) DecideCancel(c Command, applies []Command, users People) (left 
 	stopped := cancellation{
 		nextPlans: !st.HasEnded() && (r == nil || r.Stale || r.Head != st.PullRequest.Head),
 		request:   len(applies) > 0 || st.Waiting != nil || st.MergeApply || (r != nil && (r.AwaitsRuleApply() || r.AwaitsBasePlans())),
-		autoMerge: st.awaitsMerge(),
+		autoMerge: st.awaitsMerge() || (r != nil && st.mayMergeWithoutApply() && r.HasRuleForUnchanged()),
 	}
 	st.Gate.holdRule(st.PullRequest.Head)
 	if r != nil && !r.Retired() {

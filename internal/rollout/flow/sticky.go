@@ -59,6 +59,9 @@ func (st *State) observeSticky(comments []forge.Comment) {
 func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	doc := r.Document()
 	doc.Blockers = problem.Refusals(withoutFailedRuns(withoutRepeats(r.Blockers)))
+	if doc.ApprovalRule != nil && doc.ApprovalRule.Unrelated {
+		doc.ApprovalRule = nil
+	}
 	for i, s := range doc.Stacks {
 		if s.RunCancelled { // a comment shows a cancelled run as cancelled, and not as failed
 			doc.Stacks[i].Status = report.StackCancelled

@@ -206,3 +206,12 @@ func (r *Rollout) describeRuleHold() (verdict, next string) {
 	}
 	return "", ""
 }
+
+// HasRuleForUnchanged reports whether a rule approves the pull request, and accepts plans without changes.
+func (r *Rollout) HasRuleForUnchanged() bool {
+	if r.ApprovalRule == nil || r.ApprovalRule.Outcome != v1.RuleApproved {
+		return false
+	}
+	rule, _ := r.Rules.FindApproval(r.ApprovalRule.Rule)
+	return rule.Accepts(settings.NoChanges)
+}

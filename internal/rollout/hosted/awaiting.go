@@ -52,7 +52,8 @@ func (r *Rollout) awaitsOnlyChecks() bool {
 // MergesUnchanged reports whether apply.auto_merge merges the pull request without an apply, once it is approved. The pull
 // request must affect a stack of its own, because Assize has checked nothing in any other pull request.
 func (r *Rollout) MergesUnchanged() bool {
-	if !r.Rules.MergeWhenReady || r.Kind != v1.RolloutPullRequest || !r.Appliable() || r.Stale || r.Status != v1.RolloutPlanned {
+	ruleMerges := r.Rules.AutoMerge != "" && r.HasRuleForUnchanged() && r.ApprovalRule.AutoApply
+	if (!r.Rules.MergeWhenReady && !ruleMerges) || r.Kind != v1.RolloutPullRequest || !r.Appliable() || r.Stale || r.Status != v1.RolloutPlanned {
 		return false
 	}
 	hasWork := slices.ContainsFunc(r.Members, func(m *Member) bool { return !m.Is(api.StackUnchanged) || m.IsSkipped() })

@@ -321,6 +321,8 @@ func (r *Rollout) mergeAdvice() string {
 		return ""
 	case r.isMerged():
 		return r.Members.ResumeAdvice()
+	case r.MergesUnchanged() && !r.KeepOpen && r.HasRuleForUnchanged():
+		return "Assize merges this pull request once nothing blocks it. To prevent that, comment `assize cancel`."
 	case r.MergesUnchanged() && !r.KeepOpen:
 		return "Assize merges this pull request once it is approved and meets the requirements of its stacks. You can also merge it yourself."
 	case r.Rules.OnMerge || r.Rules.AutoMerge == "" || r.Status != v1.RolloutApplied:

@@ -83,7 +83,7 @@ func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout, f
 }
 
 // storeFormerCode stores the base commit's version of the changed source files. A plan uses them to show the code edits
-// behind values that are unknown until the apply.
+// behind values that are unknown until the apply, and to find the providers that are updated in a lock file.
 func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *hosted.Rollout, files *hosted.PlanFiles) error {
 	former, err := m.readFormerCode(ctx, rd.request.Selection, files.Changed)
 	if err != nil {
@@ -104,7 +104,7 @@ func (m *mirror) readFormerCode(ctx context.Context, s hosted.Selection, changed
 	former := codeedit.Former{}
 	var dirs []string
 	for name := range changed {
-		if codeedit.IsSource(name) {
+		if codeedit.IsSource(name) || path.Base(name) == tfconfig.LockFileName {
 			former[name] = nil
 			dirs = append(dirs, path.Dir(name))
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout/approvalrule"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
@@ -119,9 +118,11 @@ func (r *selector) addPlanSettings(m *draft, defaultBranch *branchSettings, othe
 	m.Behind = slices.Contains(r.behind, k)
 	m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 	m.MinimalRefresh = trusted.MinimalRefresh()
-	m.Inputs = approvalrule.InputsOf(own)
+	if r.ruleInputs == nil {
+		r.ruleInputs = r.head.RuleInputs()
+	}
+	m.Inputs = r.ruleInputs(k, own, r.via[m.Key])
 	if s, found := r.head.Graph.Stack(k); found {
-		m.Inputs.Generated = s.Unit != ""
 		m.KnowsFiles, m.MayReadFiles = r.head.Graph.KnowsFiles(s), s.MayReadFiles
 	}
 	if keepFor := trusted.Requirements.KeepFor.Value; keepFor > 0 && r.knowsInputs(k) {

@@ -27,6 +27,7 @@ type selector struct {
 	former     *repo.Repository // the stacks before the change: base, or the environment branch
 	behind     []stack.Key
 	via        map[string][]api.Via // why each stack is selected, by stack key
+	ruleInputs repo.RuleInputs      // set on first use
 	elsewhere  []string             // affected keys that another branch applies
 }
 

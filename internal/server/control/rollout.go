@@ -83,8 +83,10 @@ func (c *Control) ReplayApprovalRules(ctx context.Context, who identity.Principa
 		return none, problem.New(api.Invalid, "approval rules concern only the rollouts of pull requests")
 	case len(shown.Document.Stacks) < len(r.Members):
 		return v1.RuleDecision{Outcome: v1.RuleUndecided, Reason: "you have no role in the project of one of its stacks"}, nil
-	case r.Commit != r.Head || r.Error != "": // the rollout has planned a merge commit, or has planned nothing
-		return v1.RuleDecision{Outcome: v1.RuleUndecided}, nil
+	case r.Commit != r.Head:
+		return v1.RuleDecision{Outcome: v1.RuleUndecided, Reason: "it was planned only after its merge"}, nil
+	case r.Error != "":
+		return v1.RuleDecision{Outcome: v1.RuleUndecided, Reason: "it could not be planned"}, nil
 	}
 	return c.runs.ReplayRules(ctx, r, root.ApprovalRules.Value)
 }

@@ -30,7 +30,7 @@ func (p *pass) readRuleFacts(ctx context.Context, users *people) (tipRules []set
 	if len(rules) == 0 || !p.state.CanJudgeHead() || p.state.PullRequest.Fork {
 		return nil, users.Err()
 	}
-	if r.RuleFacts.Tip != p.state.PushedTip() {
+	if r.RuleFacts.Tip != p.state.PushedTip() || r.RuleFacts.Code.IsOutdated() {
 		dependent, err := p.findNewDependent(ctx, r)
 		r.ObserveNewDependent(dependent)
 		if err != nil {
@@ -122,9 +122,9 @@ func (p *pass) outlinePlans(ctx context.Context, r *hosted.Rollout, members host
 		if err != nil {
 			return err
 		}
-		planned, _, err := p.plans.readComparedPlan(ctx, m)
+		planned, base, err := p.plans.readComparedPlan(ctx, m)
 		if err == nil {
-			r.SetOutline(m, approvalrule.Describe(planned, m.Key, m.Inputs, r.RuleFacts.Code))
+			r.SetOutline(m, approvalrule.DescribeWithBase(planned, base, m.Key, m.Inputs, r.RuleFacts.Code))
 		}
 		release()
 		if err != nil && problem.Code(err) != api.NotFound {

@@ -31,11 +31,11 @@ func (w *world) countRequests(route string) int {
 func TestRuleSuppliesTheForgesReview(t *testing.T) {
 	w := newProtectedWorld(t, ", forge_review: true")
 	p := w.openPull("bump", setDNS("traced"))
-	p.awaitComment("but not applied", "no ruleset dismisses stale approvals")
+	p.awaitComment("which waits", "no ruleset dismisses stale approvals")
 
 	w.AddReviewRule(map[string]any{"dismiss_stale_reviews_on_push": true})
 	w.ReportCheck(p.head, "test", "failure")
-	p.awaitComment("but not applied: required checks failed: test")
+	p.awaitComment("which waits: required checks failed: test")
 	w.expectApplied()
 
 	w.ReportCheck(p.head, "test", "success")

@@ -3,6 +3,7 @@ package pullrequest
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -23,19 +24,29 @@ func (e *Engine) ReplayRules(ctx context.Context, r *hosted.Rollout, rules []set
 	if err != nil {
 		return none, err
 	}
+	remote, err := p.client.Remote(ctx)
+	if err != nil {
+		return none, err
+	}
 	users := p.newPeople(ctx)
 	isWriter := users.CanPush(pr.Author)
 	decide := func() approvalrule.Decision {
 		c := r.DescribeChange()
 		c.AuthorIsWriter = isWriter
 		c.Fork = pr.Fork
+		if target := cmp.Or(r.Target, pr.Base); target != r.BaseBranch(remote.DefaultBranch) {
+			c.OtherBase = target
+		}
 		c.WithoutBase = true
 		c.WithholdsSecrets = p.state.Repository.WithholdsSecrets
 		c.Pushers = approvalrule.Pushers{Logins: []string{pr.Author}, Complete: true}
 		return approvalrule.Decide(rules, c)
 	}
 	r.SetCode(approvalrule.Code{}, "")
-	if d := decide(); d.Outcome == v1.RuleNotCovered || pr.Fork || users.Err() != nil {
+	change := r.DescribeChange()
+	change.AuthorIsWriter = isWriter
+	isConcerned := slices.ContainsFunc(rules, func(rule settings.ApprovalRule) bool { return approvalrule.Concerns(rule, change) })
+	if d := decide(); !isConcerned || pr.Fork || users.Err() != nil {
 		return d.Document(""), users.Err()
 	}
 	if err := p.readPastFacts(ctx, r, pr); err != nil {

@@ -31,6 +31,8 @@ type Recorder struct {
 	Progress Progress // the resource operations that the apply has printed
 	// SecretCommandFailed is set once a provisioner has failed whose command may hold a secret. The tool's error quotes that command.
 	SecretCommandFailed bool
+	// Signed lists the providers that init has downloaded and verified against a signed checksum. It needs a terse init.
+	Signed []string
 
 	providerLines map[position]bool
 }

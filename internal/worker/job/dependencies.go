@@ -17,13 +17,14 @@ import (
 // the results of init). They are in the working directory only while the bundle is packed or unpacked.
 const (
 	providersFile = dataDir + "/assize-providers.json"
-	stateFile     = dataDir + "/assize-state.json"    // the state's digest, if the server does not store the state
-	planKeyFile   = dataDir + "/assize-plan-key.json" // the passphrase of an encrypted plan
-	outsideFile   = dataDir + "/assize-outside.json"  // a [plan.Outside]
+	stateFile     = dataDir + "/assize-state.json"     // the state's digest, if the server does not store the state
+	planKeyFile   = dataDir + "/assize-plan-key.json"  // the passphrase of an encrypted plan
+	outsideFile   = dataDir + "/assize-outside.json"   // a [plan.Outside]
+	installedFile = dataDir + "/assize-installed.json" // a [plan.Installed]
 )
 
 func (w *workspace) removeRecords() {
-	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, outsideFile, sourceFile, inputsFile} {
+	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, outsideFile, installedFile, sourceFile, inputsFile} {
 		_ = w.module.Remove(name) // ignore the error, because most runs have only some of these files
 	}
 }
@@ -51,6 +52,9 @@ func (ph *planPhase) saveDependencies() error {
 			return err
 		}
 	}
+	if err := ph.recordInstalled(providers); err != nil {
+		return err
+	}
 	if err := ph.normaliseInit(); err != nil {
 		return err
 	}
@@ -65,7 +69,7 @@ func (ph *planPhase) saveDependencies() error {
 	if _, err := ph.module.Lstat(lockFile); err == nil {
 		names = append(names, lockFile)
 	}
-	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, outsideFile, sourceFile, inputsFile, modulesDir} {
+	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, outsideFile, installedFile, sourceFile, inputsFile, modulesDir} {
 		err := fs.WalkDir(ph.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err

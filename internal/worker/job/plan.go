@@ -25,10 +25,11 @@ const generatedConfig = "assize_generated.tf"
 // A planPhase makes the run's plan, and uploads it with the files that later phases need.
 type planPhase struct {
 	*stackWorkspace
-	started time.Time       // when the first user code could run
-	pending preview.Pending // the planned, unapplied outputs of upstream stacks that this plan uses
-	flags   plan.Flags      // the plan's flags from every source
-	pinned  []string        // the provider digests in the uploaded lock file
+	started   time.Time       // when the first user code could run
+	pending   preview.Pending // the planned, unapplied outputs of upstream stacks that this plan uses
+	flags     plan.Flags      // the plan's flags from every source
+	pinned    []string        // the provider digests in the uploaded lock file
+	keepsLock map[string]bool // by provider, whether it has an entry in the lock file that the pull request leaves alone
 
 	transfers errgroup.Group // the large providers that go to the server while the tool plans
 

@@ -145,9 +145,15 @@ func (ph *planPhase) linkStoredProviders() error {
 	if ph.stack.IsUnit() {
 		dir = ph.dir
 	}
+	if err := ph.sortLockedProviders(dir); err != nil {
+		return err
+	}
 	providers, err := ph.lockedProviders(dir)
 	for _, p := range providers {
 		ph.pinned = append(ph.pinned, p.allowed...)
+		if !ph.keepsLock[p.Source] { // only init can tell whether a new checksum is that of the registry's package
+			continue
+		}
 		var dir string
 		if p.Digest, dir = ph.findLocked(p); dir != "" {
 			linkErr := ph.linkProvider(p, dir)

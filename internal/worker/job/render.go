@@ -24,15 +24,16 @@ import (
 // The plan file holds its own configuration, so no user code runs if the server has stored the providers' schemas.
 type renderPhase struct {
 	*workspace
-	session tofu.Session // the stack's session, with the schemas and variables that the plan file needs
-	outside plan.Outside
+	session   tofu.Session // the stack's session, with the schemas and variables that the plan file needs
+	outside   plan.Outside
+	installed *plan.Installed
 }
 
 func (ph *renderPhase) execute(ctx context.Context) error {
 	var providers []provider
 	err := ph.prepareWorkspace(func() (err error) {
-		records := []string{providersFile, planKeyFile, sensitiveFile, outsideFile}
-		providers, err = ph.restorePlan(func(name string) bool { return slices.Contains(records, name) }, map[string]any{outsideFile: &ph.outside})
+		records := []string{providersFile, planKeyFile, sensitiveFile, outsideFile, installedFile}
+		providers, err = ph.restorePlan(func(name string) bool { return slices.Contains(records, name) }, map[string]any{outsideFile: &ph.outside, installedFile: &ph.installed})
 		return err
 	})
 	if err != nil {
@@ -79,6 +80,7 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 	sources = preview.NativeSources(sources)
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}
 	facts.Outside = ph.findOutside(p)
+	facts.Installed = ph.installed
 	facts.Lookups = supplement.TraceLookups(p, sources)
 	isCompared := ph.Request.Source == run.FromRollout
 	hasDrift := supplement.DriftNeedsFacts(p)

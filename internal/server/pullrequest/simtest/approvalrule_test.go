@@ -287,7 +287,7 @@ func (w *world) checkRuleComment(p *pull) {
 	})
 	hasFailed := slices.ContainsFunc(w.applies, func(a apply) bool { return a.pull == p && !a.complete })
 	// No webhook announces a check's result, or a change of the forge's rules.
-	awaitsForge := w.findRuleHold(p, w.moment) != "" || (strings.Contains(text, "but not applied") && w.clock.Sub(w.times[w.moment]) <= pollInterval)
+	awaitsForge := w.findRuleHold(p, w.moment) != "" || (strings.Contains(text, "which waits") && w.clock.Sub(w.times[w.moment]) <= pollInterval)
 	if w.ruleApplies(q) && !blocked && !hasFailed && !awaitsForge {
 		w.violate("needless: wait", "the rule does not apply #%d:\n%s", p.number, text)
 	}

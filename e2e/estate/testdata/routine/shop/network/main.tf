@@ -1,0 +1,3 @@
+resource "random_pet" "name" {}
+
+resource "null_resource" "marker" {}
