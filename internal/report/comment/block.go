@@ -198,6 +198,7 @@ func (style statusStyle) describe(s v1.RolloutStack) string {
 func describeChanges(s v1.RolloutStack) string {
 	var own page.Totals
 	own.Add(s.Summary, s.OutputChanges)
+	own.AddCauses(s.Causes)
 	return cmp.Or(strings.Trim(statemove.Tally(s.Moves, s.Key)+", "+own.Describe(s.Status == api.StackApplied), ", "), "no resource changes")
 }
 

@@ -41,3 +41,21 @@ func (d *differ) markInherited(edits []api.InheritedEdit) {
 		}
 	}
 }
+
+// IsApart reports whether views list an item apart from the pull request's own changes. An inherited destroy or
+// replacement stays with the others, because it does as much harm as any.
+func (it Item) IsApart() bool {
+	return it.Cause.IsInherited() && it.Kind() != "destroy" && it.Kind() != "replace"
+}
+
+// rank returns the keys by which items are sorted.
+func (it Item) rank() []int {
+	kind := slices.Index(Kinds, it.Kind())
+	switch {
+	case it.IsApart():
+		return []int{slices.Index(Kinds, "unchanged"), 1, kind}
+	case it.Cause.IsInherited():
+		return []int{kind, 1}
+	}
+	return []int{kind}
+}

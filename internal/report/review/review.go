@@ -78,7 +78,7 @@ type builder struct {
 }
 
 // Items returns an item for each change, action, drifted resource, failed check and changed output of a plan, in the order
-// of [Kinds]. The findings of the verdicts are attached to the resources that they concern.
+// of [Kinds], with the changes that are [Item.IsApart] after the others. The findings of the verdicts are attached to the resources that they concern.
 func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
 	b := builder{Options: o, plan: p, plans: []*plan.Plan{p}, blocks: p.Configuration(), findings: map[[2]string][]api.Finding{}}
 	b = b.withFormerSecrets()
@@ -106,7 +106,7 @@ func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
 	}
 	items = slices.Concat(items, b.driftItems(), b.checkItems(), b.outputItems())
 	numberMaskedAddresses(items)
-	slices.SortStableFunc(items, func(a, b Item) int { return slices.Index(Kinds, a.Kind()) - slices.Index(Kinds, b.Kind()) })
+	slices.SortStableFunc(items, func(a, b Item) int { return slices.Compare(a.rank(), b.rank()) })
 	return items
 }
 

@@ -9,21 +9,16 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// splitInherited separates the inherited changes from the rest. Inherited destroys and replacements stay in the rest,
-// after the other ones.
+// splitInherited separates the changes that are listed apart from the rest.
 func splitInherited(items []review.Item) (rest, inherited []review.Item) {
-	var losses []review.Item
 	for _, it := range items {
-		switch {
-		case !it.Cause.IsInherited():
-			rest = append(rest, it)
-		case it.Kind() == "destroy" || it.Kind() == "replace":
-			losses = append(losses, it)
-		default:
+		if it.IsApart() {
 			inherited = append(inherited, it)
+		} else {
+			rest = append(rest, it)
 		}
 	}
-	return append(rest, losses...), inherited
+	return rest, inherited
 }
 
 // Inherited lists what a plan inherits, if anything, because the tool's own text does not tell it from the user's edits.

@@ -18,7 +18,7 @@ func (st *State) DescribeHistory(m *hosted.Member, base *Record) (h plancause.Hi
 	if st.Kind != v1.RolloutPullRequest || !st.PullRequest.Open || m.Linked {
 		return h
 	}
-	h.BaseUnapplied = base.Push.mayBeUnapplied(m.Key) || st.base.mayBeUnapplied(m.Key)
+	h.BaseUnapplied = base.Push.mayBeUnapplied(m.Key)
 	// A branch has no scanned commit before its first push, and so nothing unapplied that the server could know of.
 	h.Known = base.Push.Scanned == "" || base.Push.Scanned == cmp.Or(r.EnvBranch.Tip, r.Tip)
 

@@ -16,7 +16,7 @@ import (
 )
 
 // readHistory returns what a new run of a stack needs to name the sources of inherited changes.
-func (p *pass) readHistory(ctx context.Context, m *hosted.Member) (_ cause.History, err error) {
+func (p *planReader) readHistory(ctx context.Context, m *hosted.Member) (_ cause.History, err error) {
 	if !p.state.PullRequest.Open {
 		return cause.History{}, nil
 	}
@@ -27,6 +27,22 @@ func (p *pass) readHistory(ctx context.Context, m *hosted.Member) (_ cause.Histo
 		}
 	}
 	return p.state.DescribeHistory(m, p.baseRecord), nil
+}
+
+// completeCauses finds a new plan's causes again if its run began before the server had read the base branch's newest
+// commit, as it does when a push to that branch has outdated the earlier plan.
+func (p *planReader) completeCauses(ctx context.Context, m *hosted.Member, x *postgres.Run, planned *control.ForgePlan) error {
+	e := x.DescribeEvidence()
+	if e.Reach == nil || e.History.Known {
+		return nil
+	}
+	now, err := p.readHistory(ctx, m)
+	if err == nil && now.Known {
+		e.History.Known = true
+		e.History.BaseUnapplied = now.BaseUnapplied
+		planned.Plan = planned.WithCauses(cause.Find(planned.Plan, e))
+	}
+	return err
 }
 
 // startBasePlans plans the base branch for the stacks that an approval rule would otherwise approve.

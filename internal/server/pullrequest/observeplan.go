@@ -35,7 +35,8 @@ type planReader struct {
 
 	compareRunInputs func(ctx context.Context, key, earlierRun, laterRun string) (sameConfiguration, sameFiles bool)
 
-	approved *hosted.Rollout // the last approved rollout, cached by readApproved
+	approved   *hosted.Rollout // the last approved rollout, cached by readApproved
+	baseRecord *flow.Record    // the record of the pull request's base branch, cached by readHistory
 }
 
 // Limits of what a rollout stores of its plans, apart from the diffs.
@@ -55,6 +56,9 @@ func (p *planReader) observePlan(ctx context.Context, m *hosted.Member, x *postg
 	planned, err := p.Control.ForgePlan(ctx, x)
 	verdicts, errResults := p.Control.RunResults(ctx, x)
 	if err := cmp.Or(err, errResults); err != nil {
+		return err
+	}
+	if err := p.completeCauses(ctx, m, x, &planned); err != nil {
 		return err
 	}
 	m.ObservePlan(planned.Plan)

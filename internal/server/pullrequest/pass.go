@@ -38,8 +38,6 @@ type pass struct {
 	// The following fields are read on first use.
 	links     []postgres.VCSLink
 	linksRead bool
-
-	baseRecord *flow.Record // the record of the pull request's base branch, cached by readHistory
 }
 
 func (e *Engine) newPass(s postgres.Subject) *pass {

@@ -113,7 +113,7 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 	if err := p.checkStates(ctx, m); err != nil {
 		return err
 	}
-	if n.Rollout.History, err = p.readHistory(ctx, m); err != nil {
+	if n.Rollout.History, err = p.plans.readHistory(ctx, m); err != nil {
 		return err
 	}
 	switch {

@@ -97,6 +97,9 @@ func selectChanges(items []review.Item, search, kind, from string) changeList {
 		if it.Flagged > 0 {
 			kinds = append(kinds, "findings")
 		}
+		if it.Cause != nil && len(it.Cause.Edits) > 0 {
+			kinds = append(kinds, "inherited")
+		}
 		for _, k := range kinds {
 			counts[k]++
 		}
@@ -104,7 +107,7 @@ func selectChanges(items []review.Item, search, kind, from string) changeList {
 			matched = append(matched, it)
 		}
 	}
-	for _, k := range slices.Concat([]string{"", "findings"}, review.Kinds) {
+	for _, k := range slices.Concat([]string{"", "findings"}, review.Kinds, []string{"inherited"}) {
 		if counts[k] > 0 || k == kind || k == "" {
 			list.Filters = append(list.Filters, changeFilter{k, counts[k]})
 		}
