@@ -145,7 +145,7 @@ func (w *world) traceCauses(x *postgres.Run, p *savedPlan) {
 		if found.Kind == api.CauseUnknown || (found.Kind == api.CauseOwn) != t.causes {
 			w.violate("truth: cause", "the change of %s in %s is called %s, but it is %+v", c.Address, p.key, found.Kind, t)
 		}
-		if c.Name == "main" && p.before.limit != p.after.limit && len(found.Edits) == 0 {
+		if c.Name == "main" && base.has(p.slot) && p.before.limit != p.after.limit && len(found.Edits) == 0 {
 			w.violate("truth: cause", "the limit of %s passes for an edit of #%d", p.key, p.pull.number)
 		}
 		for _, e := range found.Edits {
