@@ -9991,6 +9991,9 @@ components:
     StackDetails:
       additionalProperties: false
       properties:
+        backend_resources:
+          description: number of resources that the runs last saw, if the stack has its own backend
+          type: integer
         description:
           type: string
         name:
