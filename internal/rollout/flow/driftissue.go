@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 const (
@@ -36,7 +37,7 @@ func (st *State) issueUpdates() []IssueUpdate {
 		Issue: forge.Issue{Title: "Drift check failed", Body: report.DriftCheckIssue(r.Rollout), Closed: r.Error == ""}}}
 	for _, m := range r.Members {
 		name := report.Code(page.Clip(m.Key, 150))
-		u := IssueUpdate{key: m.Key, changes: rollout.ShortDigest(m.Changes),
+		u := IssueUpdate{key: m.Key, changes: digestChanges(m),
 			Issue: forge.Issue{Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
 		if m.Is(api.StackFailed) {
 			u.changes = checkFailed
@@ -98,6 +99,17 @@ func (pub *Publisher) ObserveIssue(u IssueUpdate, gone bool) {
 	if gone || u.Closed {
 		delete(pub.Issues, u.key)
 	}
+}
+
+// digestChanges identifies a stack's changes by address and action. Releases have stored this digest, and a change's
+// other fields hold pointers, which would give another digest in each pass.
+func digestChanges(m *hosted.Member) string {
+	type change struct{ address, action string }
+	var changes []change
+	for _, c := range m.Changes {
+		changes = append(changes, change{c.Address, c.Action})
+	}
+	return rollout.ShortDigest(changes)
 }
 
 func issueTitle(name, changes string) string {

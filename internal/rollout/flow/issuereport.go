@@ -269,7 +269,7 @@ func (x *branchIssue) observeResults(r *hosted.Rollout) (isNews bool) {
 	results := map[string]string{wholeCheck: rollout.ShortDigest(r.Error)}
 	isNews = results[wholeCheck] != x.Results[wholeCheck]
 	for _, m := range x.listMembers(r) {
-		results[m.Key] = rollout.ShortDigest(m.Status, m.Changes, m.Error)
+		results[m.Key] = rollout.ShortDigest(m.Status, digestChanges(m), m.Error)
 		isNews = isNews || (results[m.Key] != x.Results[m.Key] && !m.FailedInApply() && !m.Is(v1.StackUncertain))
 	}
 	x.Results = results

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
@@ -69,7 +70,25 @@ func (c client) IssueComments(_ context.Context, number int) ([]forge.Comment, e
 }
 
 func (c client) CommentOnIssue(_ context.Context, number int, body string) error {
-	return c.writeForge(func() { c.addIssueComment(number, forge.Comment{Author: "assize", Own: true, Body: body}) })
+	return c.writeForge(func() {
+		c.checkNewPlans(number, body)
+		c.addIssueComment(number, forge.Comment{Author: "assize", Own: true, Body: body})
+	})
+}
+
+// checkNewPlans checks that a comment with plans does not repeat the issue's last one.
+func (w *world) checkNewPlans(number int, body string) {
+	const prefix = flow.NotificationPrefix + "plans "
+	_, text, _ := strings.Cut(body, "\n")
+	for _, last := range slices.Backward(w.issueComments[number]) {
+		if strings.HasPrefix(last.Body, prefix) {
+			repeats := strings.HasPrefix(body, prefix) && strings.HasSuffix(last.Body, text)
+			if repeats && !w.exempt(commentLags, w.disturbed) {
+				w.violate("notice: plans on an issue", "issue %d gets the same plans again:\n%s", number, body)
+			}
+			return
+		}
+	}
 }
 
 func (c client) BranchChecks(_ context.Context, _, id string) (checks []forge.CheckResult, _ error) {
@@ -310,6 +329,14 @@ func (w *world) checkIssues() {
 		if !hasMerge && r.Error == "" && !slices.ContainsFunc(w.issues, isOpen) {
 			w.violate("truth: issue", "%s differs from %s, and no open issue says so", files.key, branch)
 		}
+	}
+}
+
+func TestRepairTakesOneAnswerForEachCommand(t *testing.T) {
+	w := newWorld(setup{Rules: rules{Approvals: 1}}, newMemory, &observer{log: &strings.Builder{}})
+	w.takeSteps("direct-push variant=9; apply-issue; wait; approve-issue user=bob; plan-issue; apply-issue; wait", dns)
+	if w.failed() || len(w.issueComments[1]) != 2*4 {
+		t.Errorf("four commands lead to %d comments:\n%s", len(w.issueComments[1]), w.log)
 	}
 }
 
