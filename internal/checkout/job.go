@@ -93,6 +93,9 @@ type Job struct {
 	report     diagnostic.Report
 	outputs    rootmodule.OutputIndex // the outputs of its dependencies
 
+	expectsLaterState bool         // another CI job may have applied the stack since its plan
+	laterState        *api.Binding // the inputs as they were observed after such an apply, or nil
+
 	appliedMoves   []api.StateMove
 	appliedChanges bool // an apply has changed a resource or an output
 }

@@ -146,8 +146,8 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 }
 
 func (j *Job) verifyInputs(ctx context.Context, w api.Warrant, stored rootmodule.Values) error {
-	_, err := j.verifyWarrant(ctx, w, w.Binding.Plan, w.Binding.Provenance, stored, false)
-	return err
+	now, err := j.verifyWarrant(ctx, w, w.Binding.Plan, w.Binding.Provenance, stored, false)
+	return j.acceptLaterState(w.Binding, now, err)
 }
 
 // savedPreview returns the stored preview, after checking it against its warrant. The returned plan is nil if

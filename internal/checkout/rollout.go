@@ -38,6 +38,8 @@ type Rollout struct {
 	Hold HoldFunc
 	// CheckStart returns the reason not to start the apply of another stack. It may be nil.
 	CheckStart func() error
+	// Continuation says what other CI jobs have left of the plans to apply. Its zero value changes nothing.
+	Continuation rollout.Continuation
 
 	record *record
 	named  bool // the apply selects its stacks with arguments

@@ -203,6 +203,9 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	}
 
 	forecast := func(ctx context.Context, j *Job) error {
+		if r.isRevised(j.Key) { // its refusal must hold only its dependents
+			return nil
+		}
 		if kind != api.RolloutDestroy {
 			return j.checkCurrent(ctx)
 		}
@@ -278,7 +281,18 @@ func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.S
 // applyStack takes the stack's next step.
 func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start applyStart) (api.StackResult, error) {
 	last := r.record.findResult(j.Key)
+	// Stacks that read an applied stack must be planned again, also if it was another job that applied it.
+	appliedElsewhere := api.StackResult{Status: api.StackApplied, Run: last.Run, Warrant: last.Warrant}
+	if slices.Contains(r.Continuation.Applied, j.Key.String()) {
+		return appliedElsewhere, nil
+	}
+	if err := r.Continuation.Held[j.Key.String()]; err != nil {
+		return last, err
+	}
 	step, warrant, err := r.chooseStep(j, r.Repository.Graph, start)
+	if j.expectsLaterState = slices.Contains(r.Continuation.Replan, j.Key.String()); j.expectsLaterState {
+		step = reviseStep(step, last, warrant != nil)
+	}
 	if err == nil && step != rollout.Skip && r.CheckStart != nil {
 		err = r.CheckStart()
 	}
@@ -303,7 +317,12 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	if err != nil {
 		return last, err
 	}
-	return j.replanStack(ctx, reviewed, binding, o)
+	result, err := j.replanStack(ctx, reviewed, j.withLaterState(binding), o)
+	if err == nil && j.expectsLaterState && result.Status == api.StackUnchanged && rollout.Unfinished(last) {
+		appliedElsewhere.Run, appliedElsewhere.Warrant = result.Run, result.Warrant
+		return appliedElsewhere, nil
+	}
+	return result, err
 }
 
 // markApplying returns the result to record before an apply, which remains if the process is killed. The

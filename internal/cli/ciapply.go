@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
@@ -28,14 +30,17 @@ const ciApplyHelp = `Apply the plans of assize ci plan, and record the commit fo
 failed or were held there are left out, and the job then fails. So are those that would
 start near the job's time limit, which GitLab or $` + ci.MinutesVariable + ` gives.
 
-Exits 3, before anything runs, if the plans are for another commit, if they include a
-stack outside this job's selection, or if another pipeline has applied their stacks since.`
+A stack that another job has applied since the plan is skipped. One that a job has changed
+in part is planned again, and applied only if its saved plan covers the new one.
+
+Exits 3, before anything runs, if the plans are for another commit, or if they include a
+stack outside this job's selection.`
 
 // errAlreadyApplied ends a rerun of an apply job whose plans were already applied.
 var errAlreadyApplied = errors.New("the plans have been applied")
 
 func newCIApplyCmd(g *globals) *cobra.Command {
-	c := &ciApply{ciCommand: ciCommand{g: g, silent: true}}
+	c := &ciApply{ciCommand: ciCommand{g: g}}
 	cmd := &cobra.Command{
 		Use:     "apply [STACK...]",
 		Short:   "Apply the plans of a merge",
@@ -57,6 +62,7 @@ type ciApply struct {
 	ciCommand
 	manifest ci.Manifest
 	limit    ci.TimeLimit
+	next     rollout.Continuation // what is left of the manifest's work
 
 	approvalFor string // the forge's environment whose approval the job needs, or ""
 
@@ -65,26 +71,31 @@ type ciApply struct {
 }
 
 func (c *ciApply) applyMerge(ctx context.Context) error {
+	if err := c.requireBranch(); err != nil {
+		c.silent = true
+		return err
+	}
 	if err := c.readPlans(ctx); err != nil {
 		return err
 	}
+	m := c.manifest
+	m.Rollout.Verdict, m.Rollout.NextStep = "Applied", ""
+	c.report.Rollout, c.job.Selection = m.Rollout, m.Selection
 	if err := c.checkApproval(ctx); err != nil {
 		return err
 	}
-	c.report.Verdict = "Applied"
 	if err := c.recordStart(ctx); errors.Is(err, errAlreadyApplied) {
+		c.silent = true
 		fmt.Fprintln(c.g.Out, "These plans have been applied; there is nothing left to do.")
 		return nil
 	} else if err != nil {
 		return err
 	}
 
-	m := c.manifest
-	m.Rollout.Verdict, m.Rollout.NextStep = c.report.Verdict, ""
-	c.report.Rollout, c.silent, c.job.Selection = m.Rollout, false, m.Selection
+	c.reportContinuation()
 	finished, failure := c.applyReady(ctx)
 	err := c.job.UpdateRecord(context.WithoutCancel(ctx), &c.history, func() (rollout.PipelineRecord, error) {
-		return c.history.Record.FinishWork(c.job.Commit, m.Work, finished), nil
+		return c.history.Record.FinishWork(c.job.Commit, c.next.Work, finished), nil
 	})
 	if err != nil {
 		return fmt.Errorf("the apply has ended, but the job %w", err)
@@ -92,7 +103,6 @@ func (c *ciApply) applyMerge(ctx context.Context) error {
 	return c.reportLeft(finished, failure)
 }
 
-// checkApproval tells the pull requests if their changes wait for a manual run.
 func (c *ciApply) checkApproval(ctx context.Context) error {
 	m := c.manifest
 	if c.approvalFor == "" || len(m.Work.Changing) == 0 {
@@ -101,14 +111,13 @@ func (c *ciApply) checkApproval(ctx context.Context) error {
 	warning, err := c.job.CheckApproval(ctx, c.approvalFor, m.Approval)
 	c.g.printWarnings(warning)
 	if err != nil {
-		c.report.Rollout, c.silent, c.job.Selection = m.Rollout, false, m.Selection
 		c.nextStep = "Approve these plans with a manual run that has accept set to " + report.Code(m.Approval.Accept) + "."
 	}
 	return err
 }
 
 func (c *ciApply) readPlans(ctx context.Context) (err error) {
-	if err := cmp.Or(c.requireBranch(), c.plans.CheckKey()); err != nil {
+	if err := c.plans.CheckKey(); err != nil {
 		return err
 	}
 	if c.limit, err = ci.ReadTimeLimit(os.Getenv, c.g.Now()); err != nil {
@@ -147,24 +156,51 @@ func (c *ciApply) readPlans(ctx context.Context) (err error) {
 // recordStart writes the start of the apply to the branch's record. It runs before the first change, so that a later
 // pipeline also catches up after a job that was killed.
 func (c *ciApply) recordStart(ctx context.Context) error {
-	m := c.manifest
-	return c.job.UpdateRecord(ctx, &c.history, func() (rollout.PipelineRecord, error) {
-		done, err := c.history.CheckApply(m.Rollout.ID, m.Seen, m.Work.Selected)
-		if done {
-			err = errAlreadyApplied
-		} else if err == nil {
-			err = c.job.CheckLossesStand(ctx, m)
+	return c.job.UpdateRecord(ctx, &c.history, func() (record rollout.PipelineRecord, _ error) {
+		m := c.manifest
+		facts, err := c.job.ReadContinuation(ctx, c.history, m)
+		if err != nil {
+			return record, err
 		}
-		return c.history.Start(m.Rollout.ID, m.Seen, m.Work), err
+		if facts.IsDone() {
+			return record, errAlreadyApplied
+		}
+		if c.next, err = facts.Continue(); err != nil {
+			return record, err
+		}
+		m.Work = c.next.Work
+		return c.history.Start(m.Rollout.ID, m.Seen, m.Work), c.job.CheckLossesStand(ctx, m)
 	})
+}
+
+// reportContinuation reports the stacks that the job leaves out because of what other jobs have done.
+func (c *ciApply) reportContinuation() {
+	if len(c.next.Applied) > 0 {
+		c.addNote("skipped, because another job has applied them since the plan: " + stack.Abbreviate(c.next.Applied, 10))
+	}
+	r := &c.report
+	for _, key := range slices.Sorted(maps.Keys(c.next.Held)) {
+		if !slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Key == key }) {
+			r.Stacks = append(r.Stacks, v1.RolloutStack{Key: key})
+		}
+	}
+	for i := range r.Stacks {
+		s := &r.Stacks[i]
+		if err := c.next.Held[s.Key]; err != nil {
+			s.Status, s.GateRefused = api.StackFailed, true
+			s.Error = problem.Join(err.Error(), problem.Hint(err))
+		} else if slices.Contains(c.next.Applied, s.Key) {
+			s.Status, s.GateRefused, s.Error = api.StackApplied, false, ""
+		}
+	}
 }
 
 // applyReady applies the plans that are ready, and returns the stacks that have nothing left to do. If no plan has
 // changes it runs nothing, and so needs neither approval nor credentials.
 func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 	work := c.manifest.Work
-	if len(work.Changing) == 0 {
-		return work.Ready, nil
+	if len(c.next.Work.Changing)+len(c.next.Replan) == 0 {
+		return c.next.Work.Ready, nil
 	}
 	top := c.job.Top
 	var options applyOptions
@@ -199,6 +235,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		}
 		r.Driver.Named = c.manifest.Named
 		r.Driver.LossesReviewed = true
+		r.Continuation = c.next
 		// [ci.Deletions.CheckDestroy] checks the dependents of deleted stacks instead.
 		r.Driver.IgnoreDependents = work.DestroyAt != ""
 		r.CheckStart = func() error { return c.limit.CheckStart(c.g.Now()) }
@@ -215,7 +252,9 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		finished = keyNames(keysWhere(keys, func(k stack.Key) bool { return !slices.Contains(left, k) }))
 		return err
 	})
-	return finished, err
+	// The rollout does not have an applied stack whose plan had failed in the plan job.
+	unplanned := slices.DeleteFunc(slices.Clone(c.next.Applied), func(key string) bool { return slices.Contains(work.Ready, key) })
+	return append(finished, unplanned...), err
 }
 
 // concludeStack handles a stack's failed apply. It saves any state that the tool could not write to its backend, before
@@ -248,12 +287,15 @@ func (c *ciApply) concludeStack(ctx context.Context, j *checkout.Job, failure er
 // reportLeft prints which commit the CI job has recorded as applied and which work remains, and returns the job's
 // error.
 func (c *ciApply) reportLeft(finished []string, failure error) error {
-	work := c.manifest.Work
+	work := c.next.Work
 	if later := slices.DeleteFunc(slices.Clone(work.Outdated), func(key string) bool { return slices.Contains(work.Planned, key) }); len(later) > 0 {
 		c.addNote("the next job that selects these dependents plans them: " + stack.Abbreviate(later, 10))
 	}
-	isComplete := failure == nil && len(finished) == len(work.Planned) && !work.Incomplete
-	if isComplete {
+	isLeft := func(key string) bool { return !slices.Contains(finished, key) }
+	isComplete := failure == nil && !slices.ContainsFunc(work.Planned, isLeft) && len(c.next.Held) == 0 && !work.Incomplete
+	if isComplete && len(work.Selected) == 0 && len(c.manifest.Work.Selected) > 0 {
+		fmt.Fprintln(c.g.Out, "The pipeline of a newer commit has applied these stacks; there is nothing left to do.")
+	} else if isComplete {
 		fmt.Fprintf(c.g.Out, "Recorded commit %.8s of %s as applied to %s.\n", c.job.Commit, c.job.Branch, problem.Count(len(work.Selected), "stack", "stacks"))
 	}
 	for _, text := range c.manifest.Left {
@@ -273,12 +315,15 @@ func (c *ciApply) reportLeft(finished []string, failure error) error {
 	}
 
 	for _, s := range c.report.Stacks {
-		if !slices.Contains(work.Ready, s.Key) {
+		if !slices.Contains(work.Ready, s.Key) && !slices.Contains(c.next.Applied, s.Key) {
 			fmt.Fprintln(c.g.Out, page.Visible("Not applied: "+s.Key+": "+cmp.Or(s.Error, report.StackStatusName(s)+" in the plan job")))
 		}
 	}
 	if work.Incomplete {
 		fmt.Fprintln(c.g.Out, "Not applied: the configuration that the plan job could not read")
+	}
+	if failure == nil && len(c.next.Held) > 0 {
+		failure = &command.Exit{Code: command.ExitRefused}
 	}
 	fmt.Fprintln(c.g.Out, "Next: follow the hints above, run the whole pipeline again, or merge a fix. The next pipeline plans what is left.")
 	return cmp.Or[error](failure, &command.Exit{Code: command.ExitError})

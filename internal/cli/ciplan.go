@@ -256,6 +256,7 @@ func listWork(r *repo.Repository, s ciSelection, planned api.Rollout) rollout.Pi
 		Ready:      keyNames(ready),
 		Changing:   keyNames(changing),
 		Incomplete: len(r.Scan.Problems) > 0,
+		Forced:     s.forced,
 	}
 	if w.Incomplete { // after a problem in the scan, the stacks without a plan may be affected too
 		w.Selected = w.Planned

@@ -106,10 +106,11 @@ func verifyPipeline(t *testing.T, release string) {
 	s := newPipelineSession(t)
 	s.unpackDirectory(filepath.Join(release, "pipeline.zip"))
 
-	// The record refuses an older pipeline, and a second attempt of the failed apply.
+	// The record refuses an older pipeline. A second attempt of the failed apply skips net, and fails in app again.
 	s.runJob(3, "plan", "main~2", "older")
-	s.runJob(3, "apply", "main~1", "failed")
-	s.expectFile("net.tfstate", `"two"`)
+	before := s.readFile("net.tfstate")
+	s.runJob(1, "apply", "main~1", "failed")
+	s.expectFile("net.tfstate", before)
 	if got := s.runJob(0, "plan", "main", "replanned"); !slices.Equal(got, []string{"app", "net"}) {
 		t.Errorf("planned %q, want the changed stack app and the reverted stack net", got)
 	}

@@ -27,6 +27,7 @@ type StackProgress struct {
 	Applied string   `json:"applied,omitempty"` // the last commit that left the stack nothing to do
 	Started string   `json:"started,omitempty"` // the commit of the last apply job that selected the stack
 	Rollout string   `json:"rollout,omitempty"` // the last rollout that started to change the stack
+	Applies int      `json:"applies,omitempty"` // how many attempts have started to change it; a repeated job has the same rollout
 	Pending bool     `json:"pending,omitempty"` // the stack needs a plan even if no diff shows that, as after a revert
 	Unsaved []string `json:"unsaved,omitempty"` // IDs of the states that an apply could not write
 
@@ -37,6 +38,11 @@ type StackProgress struct {
 
 // IsNew reports whether the stack awaits a plan, and no pipeline has ever changed it.
 func (p StackProgress) IsNew() bool { return p.Pending && p.Rollout == "" }
+
+// isTouchedSince reports whether a job has started to change the stack since an earlier version of its entry.
+func (p StackProgress) isTouchedSince(earlier StackProgress) bool {
+	return p.Rollout != earlier.Rollout || p.Applies != earlier.Applies
+}
 
 // retiredMax limits [PipelineRecord.Retired].
 const retiredMax = 200
@@ -108,8 +114,9 @@ type PipelineWork struct {
 	Ready    []string `json:"ready"` // the planned stacks that have not failed and are not held back
 	Changing []string `json:"changing"`
 
-	Outdated   []string `json:"outdated"`   // the dependents of Changing, which need a plan after the apply
-	Incomplete bool     `json:"incomplete"` // some stacks could not be read, so the list in Branch may be incomplete
+	Outdated   []string `json:"outdated"`         // the dependents of Changing, which need a plan after the apply
+	Incomplete bool     `json:"incomplete"`       // some stacks could not be read, so the list in Branch may be incomplete
+	Forced     bool     `json:"forced,omitempty"` // the stacks were planned whether or not they had changed
 
 	Released  []string `json:"released,omitempty"`   // deleted stacks whose entries can now be removed from the pipeline's record
 	DestroyAt string   `json:"destroy_at,omitempty"` // for a destroy of deleted stacks: the last commit that had them
@@ -145,40 +152,6 @@ func (f PipelineFacts) CheckOrder(selected []string) error {
 	return nil
 }
 
-// CheckApply returns an error if the job must not apply the plans of the rollout id. seen is the record as it was when
-// the plans were made. done means that an earlier attempt of the job has applied all the plans.
-func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []string) (done bool, _ error) {
-	attempted := slices.ContainsFunc(selected, func(key string) bool { return f.Record.Of(key).Rollout == id })
-	pending := slices.ContainsFunc(selected, func(key string) bool { return f.Record.Of(key).Pending })
-	if attempted && !pending {
-		return true, nil
-	}
-	if err := f.CheckOrder(selected); err != nil {
-		return false, err
-	}
-
-	const hint = "run the plan job again, and then the apply job"
-	if attempted {
-		return false, problem.New(api.Stale, "an earlier attempt has started to apply these plans").
-			WithRefusal("outdated_pipeline").
-			WithHint(hint)
-	}
-	for _, key := range selected {
-		was := seen.Of(key)
-		now := f.Record.Of(key)
-		// The stack is already finished at this job's commit, for example by an earlier attempt of the job that had
-		// nothing to change.
-		settledHere := now.Applied == f.Commit && !now.Pending
-		pendingChanged := was.Pending != now.Pending && !settledHere
-		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || pendingChanged {
-			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).
-				WithRefusal("outdated_pipeline").
-				WithHint(hint)
-		}
-	}
-	return false, nil
-}
-
 // ListMissing returns the record's stacks that the job's commit no longer has. branch lists the stacks that it has.
 func (f PipelineFacts) ListMissing(branch []string) []string {
 	return slices.DeleteFunc(f.Record.Keys(), func(key string) bool {
@@ -205,7 +178,7 @@ func (f PipelineFacts) Start(id string, seen PipelineRecord, w PipelineWork) Pip
 		}
 		// Drop a deleted stack's entry only if no apply has touched the stack since the plan job found its state empty.
 		// Such an apply may have filled the state again.
-		isUntouched := p.Rollout == seen.Of(key).Rollout && len(p.Unsaved) == 0
+		isUntouched := !p.isTouchedSince(seen.Of(key)) && len(p.Unsaved) == 0
 		return slices.Contains(w.Released, key) && p.Existed != "" && isUntouched
 	})
 	return r.noteRetired(w.Released)
@@ -241,7 +214,10 @@ func (r PipelineRecord) startWork(id, commit string, w PipelineWork) PipelineRec
 	r = r.Edit(w.Selected, func(p *StackProgress) { p.Started = commit })
 	r = r.Finish(commit, slices.DeleteFunc(slices.Clone(w.Selected), func(key string) bool { return slices.Contains(w.Planned, key) }))
 	r = r.Edit(slices.Concat(w.Planned, w.Outdated), func(p *StackProgress) { p.Pending = true })
-	return r.Edit(w.Changing, func(p *StackProgress) { p.Rollout = id })
+	return r.Edit(w.Changing, func(p *StackProgress) {
+		p.Rollout = id
+		p.Applies++
+	})
 }
 
 // Finish returns the record with the stacks in keys marked as fully applied at commit. It skips a stack that a newer

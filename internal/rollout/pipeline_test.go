@@ -16,16 +16,17 @@ type pipelineWorld struct {
 	commits []map[string]int // each stack's value
 	cloud   map[string]int
 	newest  map[string]int // commit that has changed each stack
+	applies map[string]int // how often each stack was changed
 	record  PipelineRecord
 	plans   []*pipelinePlan
 }
 
 type pipelinePlan struct {
-	id     string
-	commit int
-	work   PipelineWork
-	seen   PipelineRecord
-	used   bool
+	id      string
+	commit  int
+	work    PipelineWork
+	seen    PipelineRecord
+	applies map[string]int // see [pipelineWorld]; when the plan was made
 }
 
 func (w *pipelineWorld) facts(commit int) PipelineFacts {
@@ -39,39 +40,48 @@ func (w *pipelineWorld) facts(commit int) PipelineFacts {
 	return f
 }
 
-func (w *pipelineWorld) plan(commit int, selected []string) {
-	work := PipelineWork{Branch: pipelineStacks, Selected: selected}
-	for _, key := range selected {
+func (w *pipelineWorld) listDue(commit int, selected []string) []string {
+	return slices.DeleteFunc(slices.Clone(selected), func(key string) bool {
 		base, unknown := strconv.Atoi(w.facts(commit).Base(key))
-		wanted := w.commits[commit][key]
-		if unknown == nil && wanted == w.commits[base][key] && !w.record.Of(key).Pending {
-			continue
-		}
-		work.Planned = append(work.Planned, key)
-		if wanted != w.cloud[key] {
-			work.Changing = append(work.Changing, key)
-		}
+		return unknown == nil && w.commits[commit][key] == w.commits[base][key] && !w.record.Of(key).Pending
+	})
+}
+
+func (w *pipelineWorld) plan(commit int, selected []string) {
+	if w.facts(commit).CheckOrder(selected) != nil {
+		return
 	}
-	w.plans = append(w.plans, &pipelinePlan{id: strconv.Itoa(len(w.plans)), commit: commit, seen: w.record, work: work})
+	due := w.listDue(commit, selected)
+	changing := slices.DeleteFunc(slices.Clone(due), func(key string) bool { return w.commits[commit][key] == w.cloud[key] })
+	work := PipelineWork{Branch: pipelineStacks, Selected: selected, Planned: due, Ready: due, Changing: changing}
+	w.plans = append(w.plans, &pipelinePlan{id: strconv.Itoa(len(w.plans)), commit: commit, seen: w.record, work: work, applies: maps.Clone(w.applies)})
 }
 
 // apply is killed after steps stacks.
 func (w *pipelineWorld) apply(p *pipelinePlan, steps int) {
-	f, changing := w.facts(p.commit), p.work.Changing
-	if done, err := f.CheckApply(p.id, p.seen, p.work.Selected); done || err != nil {
+	f := ContinuationFacts{PipelineFacts: w.facts(p.commit), ID: p.id, Seen: p.seen, Work: p.work, Due: w.listDue(p.commit, p.work.Selected)}
+	next, err := f.Continue()
+	if f.IsDone() || err != nil {
 		return
 	}
 
-	w.record = f.Start(p.id, p.seen, p.work)
+	w.record = f.Start(p.id, p.seen, next.Work)
+	changing, finished := next.Work.Changing, slices.Clone(next.Work.Ready)
+	for _, key := range next.Replan { // an approved plan without changes covers no new one
+		if !slices.Contains(changing, key) && w.cloud[key] != w.commits[p.commit][key] {
+			finished = slices.DeleteFunc(finished, func(other string) bool { return other == key })
+		}
+	}
 	for _, key := range changing[:min(steps, len(changing))] {
-		if p.used || p.commit < w.newest[key] {
-			w.t.Fatalf("%+v is applied twice, or after commit %d", p, w.newest[key])
+		isStale := w.applies[key] != p.applies[key] && !slices.Contains(next.Replan, key)
+		if isStale || p.commit < w.newest[key] {
+			w.t.Fatalf("%+v is applied to another state of %s, or after commit %d", p, key, w.newest[key])
 		}
 		w.cloud[key], w.newest[key] = w.commits[p.commit][key], p.commit
+		w.applies[key]++
 	}
-	p.used = true
 	if steps > len(changing) {
-		w.record = w.record.Finish(f.Commit, p.work.Planned)
+		w.record = w.record.Finish(f.Commit, finished)
 	}
 	for key, progress := range w.record.Stacks {
 		if n, never := strconv.Atoi(progress.Applied); never == nil && !progress.Pending && w.cloud[key] != w.commits[n][key] {
@@ -83,7 +93,7 @@ func (w *pipelineWorld) apply(p *pipelinePlan, steps int) {
 func TestPipelinesInAnyOrder(t *testing.T) {
 	for seed := range uint64(5000) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		w := &pipelineWorld{t: t, commits: []map[string]int{{"a": 1, "b": 1, "c": 1}}, cloud: map[string]int{}, newest: map[string]int{}}
+		w := &pipelineWorld{t: t, commits: []map[string]int{{"a": 1, "b": 1, "c": 1}}, cloud: map[string]int{}, newest: map[string]int{}, applies: map[string]int{}}
 		w.plan(0, pipelineStacks)
 		for range 40 {
 			switch random.IntN(4) {

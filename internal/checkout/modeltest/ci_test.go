@@ -51,6 +51,19 @@ func TestRevertWithdrawsADestroyInPipelines(t *testing.T) {
 	}
 }
 
+func TestLateAndRepeatedJobsInPipelines(t *testing.T) {
+	installToolAndGit(t)
+	w := withNewService(func(s *service) {
+		s.overlap("blue", false)
+		s.overlap("green", true)
+		s.repeat("green", "dev/net halfway", false)
+		s.repeat("blue", "dev/app apply", true)
+	})
+	if w.violation != nil {
+		t.Error(w.describeViolation())
+	}
+}
+
 func TestCutoverInPipelines(t *testing.T) {
 	installToolAndGit(t)
 	w := withNewService(func(s *service) {
@@ -130,7 +143,7 @@ func (t team) act() {
 	}
 	defer clear(t.faults)
 
-	switch t.random.IntN(15) {
+	switch t.random.IntN(17) {
 	case 0, 1:
 		t.merge(t.open(t.chooseEdits()))
 	case 2:
@@ -151,6 +164,12 @@ func (t team) act() {
 		t.applyJob(t.planJob(t.random.IntN(len(t.commits)), environment, nil), false)
 	case 11:
 		t.merge(t.open(cutOver(environment)))
+	case 12:
+		clear(t.faults)
+		t.overlap(pickFrom(t, "blue", "green"), pickFrom(t, true, false))
+	case 13:
+		clear(t.faults)
+		t.repeat(pickFrom(t, "blue", "green"), pickFrom(t, "dev/net ", "dev/app ")+pickFrom(t, "apply", "halfway", "lock"), pickFrom(t, true, false))
 	default:
 		t.runPipeline(environment, nil)
 	}

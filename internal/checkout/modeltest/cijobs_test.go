@@ -22,6 +22,7 @@ type pipeline struct {
 	out         string // the directory of its artifacts
 	accepted    []loss
 	planned     *command
+	hasStarted  bool // its apply job
 	applyExit   int
 }
 
@@ -83,6 +84,7 @@ func (p *pipeline) asksForApproval() bool {
 func (s *service) applyJob(p *pipeline, killed bool) {
 	const ref = "refs/assize/ci/main"
 	s.note("%s: apply (killed: %t)", filepath.Base(p.out), killed)
+	p.hasStarted = true
 	s.shown, s.broken = p.planned.plans, p.planned.broken
 	record, earlier := s.git("origin", "for-each-ref", ref), s.listAppliedPlans()
 
@@ -97,7 +99,8 @@ func (s *service) applyJob(p *pipeline, killed bool) {
 		}
 	}
 
-	overtaken := slices.ContainsFunc(s.order, func(key string) bool { return s.changed[key] > p.commit })
+	// A newer pipeline can also finish without changes, as after a revert.
+	overtaken := slices.ContainsFunc(s.pipelines, func(other *pipeline) bool { return other.commit > p.commit && other.hasStarted })
 	if left := s.findUnmatched(p); c.exit == 0 && !overtaken && len(left) > 0 {
 		s.violate("truth: work is left", "the job has passed, but %v do not match commit %d", left, p.commit)
 	}
@@ -189,6 +192,38 @@ func (s *service) runPipeline(environment string, held *command) *pipeline {
 		}
 	}
 	return p
+}
+
+// overlap plans two merges before either is approved, and approves them in any order. Both jobs must pass if the
+// merges edit different resources of dev, and nothing else is wrong.
+func (s *service) overlap(value string, newerFirst bool) {
+	s.settle()
+	var both []*pipeline
+	for _, edit := range []string{"set dev/net spare " + value, "set dev/app spare " + value} {
+		s.merge(s.open([]string{edit}))
+		both = append(both, s.planJob(s.tip(), "dev", nil))
+	}
+	if newerFirst {
+		slices.Reverse(both)
+	}
+	for _, p := range both {
+		if s.applyJob(p, false); p.applyExit != 0 {
+			s.violate("no needless work: overlapping approvals", "the job of commit %d exits %d", p.commit, p.applyExit)
+		}
+	}
+}
+
+// repeat lets an apply job fail in one stack, and requires its second attempt to finish.
+func (s *service) repeat(value, fault string, killed bool) {
+	s.settle()
+	s.merge(s.open([]string{"set dev/net first " + value, "set dev/net second " + value, "output dev/net name " + value, "set dev/app spare " + value}))
+	p := s.planJob(s.tip(), "dev", nil)
+	s.step("fail " + fault)
+	s.applyJob(p, killed)
+	clear(s.faults)
+	if s.applyJob(p, false); p.applyExit != 0 {
+		s.violate("no needless work: repeated job", "the second attempt exits %d", p.applyExit)
+	}
 }
 
 func (s *service) findUnmatched(p *pipeline) []string {

@@ -59,7 +59,7 @@ func (w *world) checkReviewed(p *plan) {
 	switch shown := w.lastShown(p.stack); {
 	case len(p.previewed) > 0:
 		w.violate("consent: preview", "a preview of %s was applied", p.stack)
-	case shown == nil || shown.applied || !covers(shown, p):
+	case shown == nil || shown.applied && !w.continues || !covers(shown, p):
 		w.violate("consent: unseen change", "the last plan shown for %s does not have %+v", p.stack, p.changes)
 	case w.denies(p):
 		w.violate("consent: policy", "%s was applied although %s denies it", p.stack, w.policy)

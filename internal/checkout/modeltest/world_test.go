@@ -38,6 +38,8 @@ type world struct {
 
 	checkPairApply func(*plan) // replaces the checks of one user's applies, if it is set
 
+	continues bool // a repeated apply may finish the rest of a plan, as in CI
+
 	running    *command
 	history    []string
 	transcript strings.Builder

@@ -13,6 +13,9 @@ const blockMax = 32 << 10
 
 var (
 	heading = lazy.Regexp(`^(Error|Warning): (.*)`)
+	// bareError matches the errors that the tools print as a sentence, such as "Error refreshing state: ...". They are
+	// never trusted, so they count only if a failed command has printed no other error.
+	bareError = lazy.Regexp(`^(?:Error [a-z]|Failed to )`)
 	// resumed matches lines of the tools' ordinary output. Such a line ends a diagnostic that has no box-drawing frame
 	// around it.
 	resumed = lazy.Regexp(`^(?:─{8}|(?:Apply|Destroy) complete!|(?:Changes to )?Outputs:$|No changes\. |Planning failed\. |Saved the plan to: |` +
@@ -63,6 +66,8 @@ func (p *parser) readLine(line string) {
 		p.open.addLine(line)
 	case m != nil && (p.open == nil || p.open.lastEmpty): // the tools print an empty line before a heading
 		p.startUnframed(&block{severity: strings.ToLower(m[1]), summary: m[2], heading: line, trusted: p.plain})
+	case p.open == nil && bareError().MatchString(line):
+		p.startUnframed(&block{severity: api.SeverityError, summary: line, heading: line})
 	case p.open == nil:
 	case stateStart().MatchString(line) || strings.HasPrefix(line, "Releasing state lock. "):
 		p.close()

@@ -1,0 +1,53 @@
+package ci
+
+import (
+	"context"
+	"path/filepath"
+	"reflect"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// ReadContinuation gathers the facts that decide what is left of an apply job's work.
+func (j *Job) ReadContinuation(ctx context.Context, h History, m Manifest) (rollout.ContinuationFacts, error) {
+	f := rollout.ContinuationFacts{PipelineFacts: h.PipelineFacts, ID: m.Rollout.ID, Seen: m.Seen, Work: m.Work, Due: m.Work.Selected}
+	if reflect.DeepEqual(m.Seen, h.Record) || m.Work.DestroyAt != "" || f.IsDone() {
+		return f, nil
+	}
+
+	r, err := repo.Open(ctx, filepath.Join(j.Top, j.Dir))
+	if err != nil {
+		return f, err
+	}
+	f.Dependencies, f.Predecessors = map[string][]string{}, map[string][]string{}
+	ordered := r.Graph.Ordered()
+	var selected []stack.Key
+	for _, k := range r.Keys() {
+		f.Dependencies[k.String()] = listNames(r.Graph.Dependencies(k))
+		if slices.Contains(m.Work.Selected, k.String()) {
+			f.Predecessors[k.String()] = listNames(ordered.Dependencies(k))
+			selected = append(selected, k)
+		}
+	}
+	for _, s := range m.Rollout.Stacks {
+		if len(s.Moves) > 0 {
+			f.Moving = append(f.Moving, s.Key)
+		}
+	}
+	if len(r.Scan.Problems) > 0 { // a comparison of commits could miss a stack, so all stay due
+		return f, nil
+	}
+	due, _, err := j.FindPending(ctx, r, h, selected)
+	f.Due = listNames(due)
+	return f, err
+}
+
+func listNames(keys []stack.Key) (names []string) {
+	for _, k := range keys {
+		names = append(names, k.String())
+	}
+	return names
+}
