@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,7 +17,7 @@ import (
 
 // cmdForge starts a forge with the pull requests and comments of both GitHub's and GitLab's API, and sets $FORGE.
 // The file $WORK/head-N has the head of request N, and $WORK/comments-N gets its last written comment.
-// On GitLab, $WORK/merged-COMMIT has the number of the request that has added a commit.
+// On GitLab, $WORK/merged-COMMIT has the number of the request that has added a commit. $FORGE/state is a [stateFile].
 func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 	type comment struct {
 		ID           int
@@ -65,8 +66,34 @@ func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 		fmt.Fprintf(w, `[{"iid": %s, "state": "merged"}]`, number)
 	})
 	mux.HandleFunc("/repos/a/b/actions/runs/{run}/approvals", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") })
+	mux.Handle("/state", stateFile(filepath.Join(work, "state")))
 	mux.Handle("/api/v4/", http.StripPrefix("/api/v4", mux))
 	server := httptest.NewServer(mux)
 	ts.Defer(server.Close)
 	ts.Setenv("FORGE", server.URL)
+}
+
+// A stateFile is an HTTP backend. Its lock is the file whose name adds .lock.
+type stateFile string
+
+func (f stateFile) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body) // the tool reports a failure
+	lockFile := string(f) + ".lock"
+	lock, errLock := os.ReadFile(lockFile)
+	var held, sent struct{ ID string }
+	_, _ = json.Unmarshal(lock, &held), json.Unmarshal(body, &sent) // either may be missing
+
+	switch {
+	case r.Method == http.MethodGet:
+		http.ServeFile(w, r, string(f))
+	case r.Method == http.MethodPost:
+		_ = os.WriteFile(string(f), body, 0o600)
+	case errLock == nil && held.ID != sent.ID:
+		w.WriteHeader(http.StatusLocked)
+		_, _ = w.Write(lock)
+	case r.Method == "LOCK":
+		_ = os.WriteFile(lockFile, body, 0o600)
+	default:
+		_ = os.Remove(lockFile)
+	}
 }

@@ -2,6 +2,7 @@ package ci
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -187,19 +188,27 @@ func (d *Deletions) listObjects(ctx context.Context, k stack.Key) ([]string, err
 	return contents.Objects, err
 }
 
-// CheckDestroyAccepted refuses the destroy plans of deleted stacks until a manual run supplies the accept code of each
-// plan. No pull request has shown these plans, and a user who names a stack has not seen its plan yet.
-func CheckDestroyAccepted(w rollout.PipelineWork, changes map[string][]shown.Change, accepted []string) error {
+// CheckDestroyReviewed refuses the destroy plans of deleted stacks unless a merged pull request has shown each of their
+// losses, or the manual run has the code for the rest. A user who names a stack has not seen its plan yet.
+func (d *Deletions) CheckDestroyReviewed(ctx context.Context, w rollout.PipelineWork, changes map[string][]shown.Change, accepted []string) error {
+	reviews := d.Job.NewReviews(d.Repository)
+	cause := "no merged pull request showed"
 	var codes []string
+	var unreviewed []shown.Change
 	for _, key := range w.Changing {
-		if losses, _ := shown.Unreviewed(nil, changes[key]); len(losses) > 0 {
+		reviewed, err := reviews.DestroySince(ctx, d.History.Base(key), key)
+		if err != nil {
+			cause = fmt.Sprintf("the forge cannot be read (%v), so there is no review of", err)
+		}
+		if losses, _ := shown.Unreviewed(reviewed, changes[key]); len(losses) > 0 {
 			codes = append(codes, shown.AcceptCode(key, w.DestroyAt, losses))
+			unreviewed = append(unreviewed, losses...)
 		}
 	}
 	if !slices.ContainsFunc(codes, func(code string) bool { return !slices.Contains(accepted, code) }) {
 		return nil
 	}
-	return problem.New(api.Refused, "nobody has reviewed the destroy of %s", stack.Abbreviate(w.Changing, 10)).
+	return problem.New(api.Refused, "%s this in the destroy of %s: %s", cause, stack.Abbreviate(w.Changing, 10), listChanges(unreviewed)).
 		WithRefusal("unreviewed_destroy").
 		WithHint("read the plan; to accept exactly this, start a manual run with the same stacks, and accept set to %s (%s=%[1]s)", strings.Join(codes, ","), AcceptVariable)
 }

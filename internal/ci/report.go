@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"path"
@@ -44,6 +45,29 @@ func (r *Report) MaskMessages(mask func(string) string) {
 			texts[i] = mask(text)
 		}
 	}
+}
+
+// AddDestroys adds the destroy plans of deleted stacks that another report has, and returns their keys. It leaves out
+// the plans that have failed or are denied.
+func (r *Report) AddDestroys(destroys Report) (keys []string) {
+	for _, s := range destroys.Stacks {
+		if !s.Status.Good() || len(destroys.Shown[s.Key]) == 0 {
+			continue
+		}
+		if r.Shown == nil {
+			r.Shown, r.Verdicts = map[string][]shown.Change{}, map[string][]api.Verdict{}
+		}
+		keys = append(keys, s.Key)
+		r.Stacks = append(r.Stacks, s)
+		r.Shown[shown.DestroyKey(s.Key)] = destroys.Shown[s.Key]
+		r.Verdicts[s.Key] = destroys.Verdicts[s.Key]
+	}
+	if len(keys) > 0 {
+		diffs := maps.Clone(destroys.Diffs)
+		maps.Copy(diffs, r.Diffs)
+		r.Diffs = diffs
+	}
+	return keys
 }
 
 // WriteReports writes the comment's Markdown, and GitLab's terraform and code quality reports.

@@ -71,6 +71,17 @@ func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes 
 	return changes, recorded && !unrecorded, nil
 }
 
+// DestroySince returns the destroy of a deleted stack as the pull requests merged after base have shown it.
+func (r *Reviews) DestroySince(ctx context.Context, base, key string) (changes []shown.Change, _ error) {
+	commits, err := r.readSince(ctx, base)
+	for _, commit := range commits {
+		for _, record := range r.byCommit[commit] {
+			changes = append(changes, record.Stacks[shown.DestroyKey(key)]...)
+		}
+	}
+	return changes, err
+}
+
 // VariablesSince returns the variables with which the pull requests merged after base were planned.
 func (r *Reviews) VariablesSince(ctx context.Context, base string) (variables []shown.Variables, _ error) {
 	commits, err := r.readSince(ctx, base)

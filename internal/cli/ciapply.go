@@ -305,9 +305,9 @@ func (c *ciApply) reportLeft(finished []string, failure error) error {
 	case isComplete && len(c.manifest.Left) == 0:
 		return nil
 	case isComplete:
-		c.nextStep = "Destroy or keep the resources of the deleted stacks with a manual run."
-		fmt.Fprintln(c.g.Out, "Next: destroy or keep them with a manual run. Until then, this job applies the other stacks, and fails.")
-		return &command.Exit{Code: command.ExitError}
+		c.report.NextStep = "Destroy or keep the resources of the deleted stacks with a manual run."
+		fmt.Fprintln(c.g.Out, "Next: destroy or keep them with a manual run.")
+		return nil
 	case work.DestroyAt != "":
 		c.nextStep = "Follow the hints, and start the manual run again."
 		fmt.Fprintln(c.g.Out, "Next: follow the hints above, and start the manual run again. It plans what is left.")

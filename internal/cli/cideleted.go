@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -30,19 +33,22 @@ func (c *ciCommand) answersFor(k stack.Key) bool {
 	return c.selects(k.String()) && c.job.OtherBranch(k) == ""
 }
 
-// noteProposedDeletions warns of the stacks that a pull request deletes with their resources. unapplied lists the
-// stacks that the target branch's pipeline has yet to apply.
-func (c *ciCommand) noteProposedDeletions(ctx context.Context, d *ci.Deletions, base *repo.Repository, unapplied []stack.Key) error {
+// noteProposedDeletions warns of the stacks that a pull request deletes with their resources, and returns those whose
+// state it could read. unapplied lists the stacks that the target branch's pipeline has yet to apply.
+func (c *ciCommand) noteProposedDeletions(ctx context.Context, d *ci.Deletions, base *repo.Repository, unapplied []stack.Key) (left []stack.Key, _ error) {
 	if len(d.Repository.Scan.Problems) > 0 { // a stack that cannot be read would look deleted, so warn of nothing
-		return nil
+		return nil, nil
 	}
 	for _, k := range keysWhere(base.Keys(), c.answersFor) {
 		if isDeleted, err := d.IsDeleted(k); err != nil {
-			return err
+			return nil, err
 		} else if !isDeleted {
 			continue
 		}
 		remains := d.Examine(ctx, base, k)
+		if remains.Resources > 0 {
+			left = append(left, k)
+		}
 		switch {
 		case !remains.AreLeft():
 		case slices.Contains(unapplied, k):
@@ -53,7 +59,41 @@ func (c *ciCommand) noteProposedDeletions(ctx context.Context, d *ci.Deletions, 
 				"so start a manual run with stacks set to %[1]s afterwards%[3]s", k, remains, remains.AdviseMove()))
 		}
 	}
-	return nil
+	return left, nil
+}
+
+// showDestroys adds the destroy of the stacks that a pull request deletes to its review, so that the manual run after
+// the merge needs no code. The merge destroys nothing, so a destroy that fails or is denied is only a warning.
+func (c *ciCommand) showDestroys(ctx context.Context, base *repo.Repository, deleted []stack.Key) {
+	if len(deleted) == 0 || len(c.job.Queued) > 0 || ctx.Err() != nil {
+		return
+	}
+	fmt.Fprintf(c.g.Out, "\nThe destroy of the deleted %s, which only a manual run applies:\n", page.Visible(stack.Abbreviate(keyNames(deleted), 10)))
+	former := *c
+	former.report = ci.Report{}
+	former.choice.dir = base.Config.Root
+	var o planOptions
+	var failure error
+	o.flags.Destroy = true
+	if o.policies, failure = former.enterFormer(ci.Former{Repository: base}); failure == nil {
+		failure = former.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error {
+			r.BaseRef = c.job.Tip
+			r.Driver.IgnoreDependents = true // the manual run checks the dependents that are left then
+			_, err := former.planStacks(ctx, r, deleted, o)
+			return err
+		})
+	}
+	former.describeEnvironments(base.Graph, nil)
+
+	shownKeys := c.report.AddDestroys(former.report)
+	if failure != nil {
+		others := keysWhere(deleted, func(k stack.Key) bool { return !slices.Contains(shownKeys, k.String()) })
+		c.addRisks("the destroy of " + stack.Abbreviate(keyNames(others), 10) + " fails or is denied, so it is not part of this review; the job's log has the reason")
+	}
+	if len(shownKeys) > 0 && (c.report.NextStep == "" || c.report.NextStep == reviewStep) {
+		c.report.Verdict = "Planned"
+		c.report.NextStep = reviewStep + " To destroy the deleted stacks, then start a manual run with stacks set to " + report.Code(strings.Join(shownKeys, " ")) + "."
+	}
 }
 
 // reviewDeletions is [ci.Deletions.Review] for the pipeline of a merge.
@@ -123,7 +163,7 @@ func (c *ciCommand) planDestroy(ctx context.Context, current *repo.Repository, h
 		m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Seen: h.Record, Rollout: c.report.Rollout, Withheld: search.Found()}
 		m.Work = listWork(r.Repository, ciSelection{branch: s.branch, selected: s.deleted}, planned)
 		m.Work.DestroyAt, m.Work.Outdated, m.Work.Incomplete = commit, nil, false
-		if err := ci.CheckDestroyAccepted(m.Work, c.report.Shown, c.holds.Accepted); err != nil {
+		if err := deletions.CheckDestroyReviewed(ctx, m.Work, c.report.Shown, c.holds.Accepted); err != nil {
 			return err
 		}
 		return c.savePlans(r, m, former.Top, before)

@@ -24,13 +24,17 @@ import (
 
 const ciRecoverHelp = `If an apply job cannot write a state, it keeps it on origin and holds the stack. This
 command pushes that state to the backend, unless the backend has a newer one, and ends
-the hold. It needs $` + ci.KeyVariable + `, the apply's credentials and the right to push.`
+the hold. It needs $` + ci.KeyVariable + `, the apply's credentials and the right to push.
+
+With --unlock, release the state lock that a lost runner has left instead.`
 
 const manualRecoveryHint = "get the file with --export DIR, repair the state with `assize exec`, and end the hold with --discard"
 
 type ciRecovery struct {
 	ciCommand
 	discard bool
+	unlock  bool
+	lockID  string
 	export  string // the directory to export the unsaved state to
 }
 
@@ -39,18 +43,27 @@ func newCIRecoverCmd(g *globals) *cobra.Command {
 	c := &ciRecovery{ciCommand: ciCommand{g: g}}
 	cmd := &cobra.Command{
 		Use:     "recover STACK",
-		Short:   "Restore or discard a state that an apply job could not write",
+		Short:   "Restore or discard a state that an apply job could not write, or unlock one",
 		Long:    ciRecoverHelp,
 		Example: "  " + example,
 		Args:    command.RequireOneArg("stack", example),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			// Trim spaces, because a manual pipeline run passes its input exactly as typed.
-			return c.recoverStack(cmd.Context(), strings.TrimSpace(args[0]))
+			key := strings.TrimSpace(args[0])
+			if c.unlock {
+				return c.releaseLock(cmd.Context(), key)
+			}
+			if c.lockID != "" {
+				return problem.New(api.Invalid, "--lock-id needs --unlock")
+			}
+			return c.recoverStack(cmd.Context(), key)
 		},
 	}
 	c.addJobFlags(cmd)
 	cmd.Flags().BoolVar(&c.discard, "discard", false, "delete the unsaved state instead; resources that only it has are then unmanaged")
 	cmd.Flags().StringVar(&c.export, "export", "", "only write the unsaved state to `DIR`, unencrypted")
+	cmd.Flags().BoolVar(&c.unlock, "unlock", false, "release the stack's state lock instead")
+	cmd.Flags().StringVar(&c.lockID, "lock-id", "", "with --unlock: the `ID` of the lock (default $"+ci.AcceptVariable+")")
 	cmd.MarkFlagsMutuallyExclusive("discard", "export")
 	g.addToolFlags(cmd, "var", "var-file", "backend-config")
 	return cmd

@@ -16,6 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
+const reviewStep = "Review and merge."
+
 // planPullRequest plans the result of the merge, under the policies of the target branch.
 func (c *ciCommand) planPullRequest(ctx context.Context) error {
 	if len(c.job.Queued) > 0 {
@@ -48,7 +50,7 @@ func (c *ciCommand) planPullRequest(ctx context.Context) error {
 		}
 	}()
 
-	c.report.NextStep = "Review and merge."
+	c.report.NextStep = reviewStep
 	return c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error { return c.planProposed(ctx, r, base) })
 }
 
@@ -85,7 +87,8 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 	if behind := keysWhere(unapplied, func(k stack.Key) bool { return slices.Contains(s.selected, k) }); len(behind) > 0 {
 		c.addNote(fmt.Sprintf("the newest commit of %s is not applied to %s yet; the pipeline after the merge also applies the rest", c.job.Target, stack.Abbreviate(keyNames(behind), 5)))
 	}
-	if err := c.noteProposedDeletions(ctx, c.newDeletions(r.Repository, h, due), base, unapplied); err != nil {
+	deleted, err := c.noteProposedDeletions(ctx, c.newDeletions(r.Repository, h, due), base, unapplied)
+	if err != nil {
 		return err
 	}
 	keys := keysWhere(s.selected, func(k stack.Key) bool { return s.forced || slices.Contains(due, k) })
@@ -101,6 +104,7 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 			c.addRisks(risk)
 		}
 	}
+	c.showDestroys(ctx, base, deleted)
 	if err != nil || len(c.job.Queued) == 0 {
 		return err
 	}

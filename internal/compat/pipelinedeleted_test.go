@@ -66,7 +66,11 @@ func recordDeleted(t *testing.T, release string) {
 	s.git("rm", "-r", "dns", "net")
 	s.git("commit", "-m", "Delete two stacks")
 	s.runJob(0, "plan", "main", "deleted")
-	_, log := s.runLoggedJob(1, "apply", "main", "deleted")
+	code := 0
+	if filepath.Base(release) == "7eac51c" { // its apply job fails while a deleted stack has resources
+		code = 1
+	}
+	_, log := s.runLoggedJob(code, "apply", "main", "deleted")
 	s.writeFile("keep-code", findCode(t, log, "net is deleted.*? accept set to "))
 
 	_, log = s.runLoggedJob(3, "plan", "main", "destroy", "--stacks", "dns")
@@ -86,7 +90,9 @@ func verifyDeleted(t *testing.T, release string) {
 
 	// Only the record knows of net.
 	s.runJob(0, "plan", "main", "left")
-	s.runJob(1, "apply", "main", "left")
+	if _, log := s.runLoggedJob(0, "apply", "main", "left"); !strings.Contains(log, "net is deleted") {
+		t.Errorf("the job does not warn of net:\n%s", log)
+	}
 	s.runJob(0, "plan", "main", "kept", "--accept", s.readFile("keep-code"))
 	s.runJob(0, "apply", "main", "kept")
 	s.expectFile("net.tfstate", `"kept"`)

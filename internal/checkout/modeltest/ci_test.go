@@ -64,6 +64,18 @@ func TestLateAndRepeatedJobsInPipelines(t *testing.T) {
 	}
 }
 
+func TestDeletionsInPipelines(t *testing.T) {
+	installToolAndGit(t)
+	w := withNewService(func(s *service) {
+		s.retireExtra(reviewedDeletion)
+		s.retireExtra(pushedDeletion)
+		s.retireExtra(outgrownDeletion)
+	})
+	if w.violation != nil {
+		t.Error(w.describeViolation())
+	}
+}
+
 func TestCutoverInPipelines(t *testing.T) {
 	installToolAndGit(t)
 	w := withNewService(func(s *service) {
@@ -143,7 +155,7 @@ func (t team) act() {
 	}
 	defer clear(t.faults)
 
-	switch t.random.IntN(17) {
+	switch t.random.IntN(18) {
 	case 0, 1:
 		t.merge(t.open(t.chooseEdits()))
 	case 2:
@@ -170,6 +182,9 @@ func (t team) act() {
 	case 13:
 		clear(t.faults)
 		t.repeat(pickFrom(t, "blue", "green"), pickFrom(t, "dev/net ", "dev/app ")+pickFrom(t, "apply", "halfway", "lock"), pickFrom(t, true, false))
+	case 14:
+		clear(t.faults)
+		t.retireExtra(pickFrom(t, reviewedDeletion, pushedDeletion, outgrownDeletion))
 	default:
 		t.runPipeline(environment, nil)
 	}

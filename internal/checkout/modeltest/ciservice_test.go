@@ -22,6 +22,8 @@ type service struct {
 	pulls     []*pullRequest
 	pipelines []*pipeline
 
+	extra extraStack
+
 	reviewed     []loss         // by any merged pull request
 	lastReviewed []loss         // by the last one, if no commit has followed it
 	changed      map[string]int // the newest commit that has changed each stack
@@ -78,6 +80,7 @@ func (s *service) commitEdits(base map[string]*config, edits []string) commit {
 
 	origin := world{root: filepath.Join(s.root, "origin"), stacks: s.stacks, policy: s.policy, files: map[string]string{}}
 	origin.writeCheckout()
+	s.writeExtra(&origin)
 	origin.updateFile("assize.yaml", rootSettings+environmentSettings)
 	s.git("origin", "add", "--all")
 	s.git("origin", "commit", "--allow-empty", "-m", fmt.Sprint("Step ", len(s.history)))
@@ -129,6 +132,7 @@ func (s *service) runJob(at commit, environment string, args ...string) *command
 
 	s.stacks = at.stacks
 	c := s.parseCommand([]string{args[0], environment + "/**"})
+	defer s.includeExtra(c)()
 	s.running = c
 	common := []string{"--environment", environment, "--branch=main", "--forge=github", "--repository=a/b", "--api-url=" + s.forgeURL}
 	c.output, c.exit = s.execute(slices.Concat([]string{"ci"}, args, common))

@@ -27,6 +27,10 @@ type Record struct {
 	Variables Variables `json:"variables,omitzero"`
 }
 
+// DestroyKey returns the key in [Record.Stacks] for the destroy of a deleted stack. No stack has such a key, so that
+// review never counts for a change that a merge would apply.
+func DestroyKey(stack string) string { return "/deleted/" + stack }
+
 // Encode returns the record as one hidden line of a comment. If that would be too long, it keeps
 // only the losses and the variables, then only the losses, and failing that nothing. whole is then false.
 func (r Record) Encode() (line string, whole bool) {
