@@ -87,6 +87,13 @@ func compareModules(p, base *plan.Plan, own []Edit) (c moduleComparison) {
 	return c
 }
 
+// callsRemote reports whether a block of that name calls a remote module in any module of a plan.
+func callsRemote(p *plan.Plan, block string) bool {
+	return slices.ContainsFunc(p.Modules, func(call plan.ModuleCall) bool {
+		return strings.HasSuffix("."+call.Address, "."+block) && !tfconfig.IsLocalSource(call.Source)
+	})
+}
+
 // listHiddenModules returns the [ModuleFacts.Hidden] of the updates.
 func listHiddenModules(hidden *plan.HiddenCode, updates, all []Edit) map[string]string {
 	found := map[string]string{}

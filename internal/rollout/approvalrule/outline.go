@@ -140,7 +140,8 @@ func (o *Outline) describeEdits(p, base *plan.Plan, dir string, in Inputs, code 
 	} else {
 		o.Files = listOwnFiles(p, dir, in, code.Files)
 	}
-	own := slices.DeleteFunc(slices.Clone(code.Edits), func(e Edit) bool { return !slices.Contains(o.Files, e.File) })
+	// The stack may read another stack's file through a link.
+	own := slices.DeleteFunc(slices.Clone(code.Edits), func(e Edit) bool { return !slices.Contains(o.Files, e.File) && !callsRemote(p, e.Block) })
 	modules := compareModules(p, base, own)
 	o.Modules = modules.ModuleFacts
 	o.Outputs = listOutputChanges(p, in, slices.Concat(code.Edits, modules.edits))
@@ -206,7 +207,7 @@ func listValues(p *plan.Plan, c *plan.Change) (values []Value) {
 		return nil
 	}
 	for _, e := range compare.ListEdits(p, c) {
-		values = append(values, Value{Path: e.Path.String(), Unknown: e.Unknown, Sensitive: e.Sensitive, Step: measureValueStep(e.Before, e.After)})
+		values = append(values, Value{Path: e.Path.String(), Unknown: e.Unknown, Sensitive: e.Sensitive, Step: measureValueStep(e)})
 	}
 	return values
 }

@@ -160,6 +160,8 @@ func TestModuleUpdates(t *testing.T) {
 		"major":               {rule: named, files: file("main.tf", block(`module "m"`, `source = "acme/m/t?ref=vN.0.0"`)), module: "locals {}", want: "is a major step"},
 		"commit":              {rule: named, files: file("main.tf", block(`module "m"`, `source = "acme/m/t?ref=abcN"`)), module: "locals {}", want: "not a step up"},
 
+		"linked file": {rule: named, files: file("other/main.tf", call["main.tf"]), module: fmt.Sprintf(runs, "N"), want: hidden},
+
 		"base is awaited": adjusted("awaits the base", func(head, _ *plan.Plan, _ *Change) { head.Flags.Causes.Compared = false }),
 		"base is skipped": adjusted("were not compared", func(head, _ *plan.Plan, c *Change) {
 			head.Flags.Causes.Compared = false
@@ -286,10 +288,13 @@ func TestExtras(t *testing.T) {
 		"unit's module":    unit("code.tf", "locals { a = N }", "may affect a hook"),
 		"no units":         {rule: allow, files: file("a.tfvars", "ami = N"), inputs: unit("a.tfvars", "", "").inputs, change: updatesSize, want: "does not accept terragrunt_inputs"},
 
-		"patch":      versioned("1.0.23", "1.0.24", ""),
-		"minor":      versioned("1.0.23", "1.1.0", "is a minor step, and max_step is patch"),
-		"to latest":  versioned("app:1.2", "app:latest", "not a step up"),
-		"from main":  versioned("main", "v2", "not a step up"),
+		"patch":     versioned("1.0.23", "1.0.24", ""),
+		"minor":     versioned("1.0.23", "1.1.0", "is a minor step, and max_step is patch"),
+		"to latest": versioned("app:1.2", "app:latest", "not a step up"),
+		"from main": versioned("main", "v2", "not a step up"),
+		"caret":     versioned("^1.2", "^2.0", "is a major step"),
+		"named version": {rule: `allow: [{type: t}], max_step: minor`, files: file("main.tf", "locals { a = N }"), want: "not a step up",
+			change: `"actions":["update"],"before":{"engine_version":"19.0.0.0.ru"},"after":{"engine_version":"21.0.0.0.ru"}`},
 		"no version": versioned("task:3", "task:9", ""),
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
@@ -36,7 +37,7 @@ func findStepExcess(rule settings.ApprovalRule, s Step) string {
 }
 
 // versionText splits a version from what surrounds it, as in ~> 5.1, app:v1.2.3-alpine or 1.18.1-eksbuild.3.
-var versionText = lazy.Regexp(`^((?:.*?[-:/_=<>\s])??v?)(\d{1,18}(?:\.\d{1,18}){0,2})([-+][\w.+-]*)?$`)
+var versionText = lazy.Regexp(`^((?:.*?[-:/_=<>^~\s])??v?)(\d{1,18}(?:\.\d{1,18}){0,2})([-+][\w.+-]*)?$`)
 
 var digits = lazy.Regexp(`\d+`)
 
@@ -112,16 +113,20 @@ func measureOneStep(before, after string) Step {
 	return PatchStep
 }
 
-// measureValueStep returns the step of an attribute whose old or new value looks like a version, and otherwise "".
-// A bare number does not look like one, because it may be a count or a revision.
-func measureValueStep(before, after any) Step {
+// measureValueStep returns the step of an attribute whose name or whose old or new value says that it is a version, and
+// otherwise "". A bare number does not say so, because it may be a count or a revision.
+func measureValueStep(e compare.AttributeEdit) Step {
 	looksLikeVersion := func(text string) bool {
 		v, valid := parseVersion(text)
 		return valid && (len(v.numbers) > 1 || strings.HasSuffix(v.prefix, "v"))
 	}
-	old, wasText := before.(string)
-	now, _ := after.(string)
-	if !wasText || (!looksLikeVersion(old) && !looksLikeVersion(now)) {
+	old, wasText := e.Before.(string)
+	now, isText := e.After.(string)
+	if !wasText {
+		return ""
+	}
+	isNamed := isText && strings.HasSuffix(strings.ToLower(e.Path[len(e.Path)-1].Key), "version")
+	if !isNamed && !looksLikeVersion(old) && !looksLikeVersion(now) {
 		return ""
 	}
 	return measureStep(old, now)

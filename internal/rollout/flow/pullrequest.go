@@ -35,7 +35,7 @@ func (st *State) NeedsForge() bool {
 	if needsPlans || st.Hinted || st.Now.Sub(st.Read) >= st.rereadInterval() {
 		return true
 	}
-	if st.isMergeOutdated() || st.hasAwaitedPlans() {
+	if st.isMergeOutdated() || st.hasAwaitedPlans() || st.MustWithdrawReview() {
 		return true
 	}
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
