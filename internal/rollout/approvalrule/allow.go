@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/settings"
 )
@@ -79,6 +80,28 @@ func findExcess(rule settings.ApprovalRule, c ResourceChange, hidesValues bool) 
 		}
 	}
 	return ""
+}
+
+// findWorstExcess is [findExcess] for a stack's plan. It prefers a destroy, and says if the pull request does not cause the change.
+func findWorstExcess(rule settings.ApprovalRule, s Stack) (worst string) {
+	for _, c := range s.Outline.Changes {
+		excess := findExcess(rule, c, s.HidesValues)
+		if excess == "" {
+			continue
+		}
+		inherited := s.Outline.Causes.Inherited[c.Address]
+		isOwn := func(v Value) bool {
+			return !slices.ContainsFunc(inherited, func(e api.InheritedEdit) bool { return e.Path == "" || e.Path == v.Path })
+		}
+		if len(inherited) > 0 && !slices.ContainsFunc(c.Values, isOwn) {
+			excess += ", which is inherited: " + inherited[0].Origin.Describe()
+		}
+		if c.Action == plan.Delete {
+			return excess
+		}
+		worst = cmp.Or(worst, excess)
+	}
+	return worst
 }
 
 // coversPath reports whether an entry allows the edit of a value: one of its paths leads to the value, or to a value around it.

@@ -245,10 +245,8 @@ func checkPlan(rule settings.ApprovalRule, s Stack, outputs []OutputChange) (_ D
 	if !SelectsStack(rule, s.Key, s.Environment) && (s.Edited || len(s.Outline.Changes)+len(outputs) > 0) {
 		return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: "the change affects " + s.Key + ", which is not one of the rule's stacks"}, true
 	}
-	for _, change := range s.Outline.Changes {
-		if excess := findExcess(rule, change, s.HidesValues); excess != "" {
-			return s.needsReview(excess), true
-		}
+	if excess := findWorstExcess(rule, s); excess != "" {
+		return s.needsReview(excess), true
 	}
 	for _, o := range outputs {
 		if excess := findOutputExcess(rule, o); excess != "" {

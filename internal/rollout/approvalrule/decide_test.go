@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 )
 
@@ -48,6 +49,11 @@ func TestDecide(t *testing.T) {
 	editing := func(kind, argument string) func(*Change) {
 		return func(c *Change) {
 			c.Code.Edits = append(c.Code.Edits, Edit{File: "live/app/main.tf", Block: kind + ".a", Type: kind, Argument: argument})
+		}
+	}
+	inheriting := func(path string) func(*Change) {
+		return func(c *Change) {
+			c.Stacks[0].Outline.Causes.Inherited = map[string][]api.InheritedEdit{"module.jobs.service.b": {{Path: path}}}
 		}
 	}
 	both := func(a, b func(*Change)) func(*Change) { return func(c *Change) { a(c); b(c) } }
@@ -94,28 +100,31 @@ func TestDecide(t *testing.T) {
 		"changed reader":     {edit: reader(Stack{Outline: newChange().Stacks[0].Outline}), want: refused + "the change affects live/dns, which is not one of the rule's stacks"},
 		"edited other stack": {edit: reader(Stack{Outline: &Outline{}, Edited: true}), want: refused + "the change affects live/dns, which is not one of the rule's stacks"},
 
-		"allowed unknown":    {edit: adding("service", plan.Update, Value{Path: "task", Unknown: true}), want: approved},
-		"inside a path":      {edit: adding("service", plan.Update, Value{Path: "task.revision"}), want: approved},
-		"bare index":         {edit: adding("service", plan.Update, Value{Path: "ports[0]"}), want: approved},
-		"other index":        {edit: adding("service", plan.Update, Value{Path: "ports[1]"}), want: in + "ports[1] of module.jobs.service.b changes"},
-		"second attribute":   {edit: adding("service", plan.Update, Value{Path: "task"}, Value{Path: "role"}), want: in + "role of module.jobs.service.b changes"},
-		"whole resource":     {edit: adding("service", plan.Update, Value{}), want: in + "every attribute of module.jobs.service.b changes"},
-		"around a path":      {edit: adding("task", plan.Replace, Value{Path: "containers[1]"}), want: in + "containers[1] of module.jobs.task.b changes"},
-		"beside a path":      {edit: adding("task", plan.Replace, Value{Path: "containers[0].command"}), want: in + "containers[0].command of module.jobs.task.b changes"},
-		"hidden keys":        {edit: both(adding("task", plan.Replace, Value{Path: "containers[0].command"}), func(c *Change) { c.Stacks[0].HidesValues = true }), want: in + "containers of module.jobs.task.b changes"},
-		"unknown":            {edit: adding("task", plan.Replace, Value{Path: "containers[0].image", Unknown: true}), want: in + "containers[0].image of module.jobs.task.b is known only after the apply"},
-		"sensitive":          {edit: adding("service", plan.Update, Value{Path: "task", Sensitive: true}), want: in + "task of module.jobs.service.b changes, and is sensitive"},
-		"tainted":            {edit: adding("task", plan.Replace), want: in + "module.jobs.task.b is replaced, although no allowed attribute changes"},
-		"other action":       {edit: adding("service", plan.Replace, Value{Path: "task"}), want: in + "module.jobs.service.b is replaced"},
-		"destroy":            {edit: adding("task", plan.Delete), want: in + "module.jobs.task.b is destroyed"},
-		"allowed destroy":    {edit: adding("queue", plan.Delete), want: approved},
-		"other type":         {edit: adding("policy", plan.Update, Value{Path: "task"}), want: in + "module.jobs.policy.b is updated"},
-		"any attribute":      {edit: adding("queue", plan.Create, Value{Path: "name"}), want: approved},
-		"unknown, any path":  {edit: adding("queue", plan.Create, Value{Path: "name", Unknown: true}), want: in + "name of module.jobs.queue.b is known only after the apply"},
-		"excepted type":      {edit: adding("quota", plan.Create), want: in + "module.jobs.quota.b is created"},
-		"other address":      {edit: both(adding("queue", plan.Create), func(c *Change) { c.Stacks[0].Outline.Changes[1].Address = "queue.b" }), want: in + "queue.b is created"},
-		"too many":           {edit: both(adding("queue", plan.Create), adding("queue", plan.Delete)), want: refused + "the plans change more than 2 resources (max_changes)"},
-		"too many, together": {edit: func(c *Change) { c.Stacks = slices.Repeat(c.Stacks, 3) }, want: refused + "the plans change more than 2 resources (max_changes)"},
+		"allowed unknown":     {edit: adding("service", plan.Update, Value{Path: "task", Unknown: true}), want: approved},
+		"inside a path":       {edit: adding("service", plan.Update, Value{Path: "task.revision"}), want: approved},
+		"bare index":          {edit: adding("service", plan.Update, Value{Path: "ports[0]"}), want: approved},
+		"other index":         {edit: adding("service", plan.Update, Value{Path: "ports[1]"}), want: in + "ports[1] of module.jobs.service.b changes"},
+		"second attribute":    {edit: adding("service", plan.Update, Value{Path: "task"}, Value{Path: "role"}), want: in + "role of module.jobs.service.b changes"},
+		"whole resource":      {edit: adding("service", plan.Update, Value{}), want: in + "every attribute of module.jobs.service.b changes"},
+		"around a path":       {edit: adding("task", plan.Replace, Value{Path: "containers[1]"}), want: in + "containers[1] of module.jobs.task.b changes"},
+		"beside a path":       {edit: adding("task", plan.Replace, Value{Path: "containers[0].command"}), want: in + "containers[0].command of module.jobs.task.b changes"},
+		"hidden keys":         {edit: both(adding("task", plan.Replace, Value{Path: "containers[0].command"}), func(c *Change) { c.Stacks[0].HidesValues = true }), want: in + "containers of module.jobs.task.b changes"},
+		"unknown":             {edit: adding("task", plan.Replace, Value{Path: "containers[0].image", Unknown: true}), want: in + "containers[0].image of module.jobs.task.b is known only after the apply"},
+		"sensitive":           {edit: adding("service", plan.Update, Value{Path: "task", Sensitive: true}), want: in + "task of module.jobs.service.b changes, and is sensitive"},
+		"tainted":             {edit: adding("task", plan.Replace), want: in + "module.jobs.task.b is replaced, although no allowed attribute changes"},
+		"other action":        {edit: adding("service", plan.Replace, Value{Path: "task"}), want: in + "module.jobs.service.b is replaced"},
+		"destroy":             {edit: adding("task", plan.Delete), want: in + "module.jobs.task.b is destroyed"},
+		"destroy comes first": {edit: both(adding("policy", plan.Create), adding("task", plan.Delete)), want: in + "module.jobs.task.b is destroyed"},
+		"inherited excess":    {edit: both(adding("service", plan.Update, Value{Path: "role"}), inheriting("role")), want: in + "role of module.jobs.service.b changes, which is inherited: " + api.Origin{}.Describe()},
+		"partly inherited":    {edit: both(adding("service", plan.Update, Value{Path: "role"}, Value{Path: "task"}), inheriting("task")), want: in + "role of module.jobs.service.b changes"},
+		"allowed destroy":     {edit: adding("queue", plan.Delete), want: approved},
+		"other type":          {edit: adding("policy", plan.Update, Value{Path: "task"}), want: in + "module.jobs.policy.b is updated"},
+		"any attribute":       {edit: adding("queue", plan.Create, Value{Path: "name"}), want: approved},
+		"unknown, any path":   {edit: adding("queue", plan.Create, Value{Path: "name", Unknown: true}), want: in + "name of module.jobs.queue.b is known only after the apply"},
+		"excepted type":       {edit: adding("quota", plan.Create), want: in + "module.jobs.quota.b is created"},
+		"other address":       {edit: both(adding("queue", plan.Create), func(c *Change) { c.Stacks[0].Outline.Changes[1].Address = "queue.b" }), want: in + "queue.b is created"},
+		"too many":            {edit: both(adding("queue", plan.Create), adding("queue", plan.Delete)), want: refused + "the plans change more than 2 resources (max_changes)"},
+		"too many, together":  {edit: func(c *Change) { c.Stacks = slices.Repeat(c.Stacks, 3) }, want: refused + "the plans change more than 2 resources (max_changes)"},
 
 		"odd code":          {edit: func(c *Change) { c.Code.Obstacle = "100% odd" }, want: refused + "100% odd"},
 		"hidden edit":       {edit: func(c *Change) { c.Stacks[0].Outline.HiddenEdit = "it hides" }, want: in + "it hides"},

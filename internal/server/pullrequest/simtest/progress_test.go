@@ -170,9 +170,9 @@ func (w *world) followReview(p *pull, text string) bool {
 	s := p.state()
 	switch {
 	case w.followChecks(s.head, text):
-	case strings.Contains(text, "meet that rule on the forge") && s.blocked:
+	case containsAny(text, "meet that rule on the forge", "Meet the forge's requirements") && s.blocked:
 		w.setBlocked(p, false)
-	case s.open && containsAny(text, "request a review", "approve this commit"):
+	case s.open && containsAny(text, "request a review", "approve this commit", "requires "+forgeApproval):
 		w.approve(p, "fay")
 		w.approve(p, "gus")
 	case strings.Contains(text, "comment `assize approve` here"):
