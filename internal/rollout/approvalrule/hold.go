@@ -55,7 +55,7 @@ func (f MergeFacts) FindHold(rule settings.ApprovalRule) Hold {
 	case rule.ForgeReview:
 		reason += "; forge_review gives no approval, because " + f.Outlook.NoApproval
 	default:
-		reason += "; with forge_review: true, the rule can give one"
+		reason += "; with forge_review, the rule can give one"
 	}
 	return Hold{Kind: v1.HoldUnmergeable, Reason: reason}
 }

@@ -202,7 +202,7 @@ func (r *Rollout) describeRuleHold() (verdict, next string) {
 	case v1.HoldChecksFailed:
 		return ", required checks failed", "Fix the checks, or run them again. Assize applies the plans once they pass."
 	case v1.HoldUnmergeable:
-		return ", not ready to merge", "Meet the forge's requirements for the merge. Assize then applies the plans."
+		return ", not ready to merge", "Meet the forge's requirements for the merge. Assize applies the plans once they are met."
 	}
 	return "", ""
 }

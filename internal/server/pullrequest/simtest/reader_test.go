@@ -38,7 +38,7 @@ var (
 	errorText    = regexp.MustCompile(`^- (?:Error: .*|DENY .*|the \w+ (?:failed|was interrupted).*)`)
 	holderText   = regexp.MustCompile("locked by `?(#\\d+|the )")
 	// blockerText captures what a blocker asks for, without its counts and the stacks and names that follow.
-	blockerText = regexp.MustCompile(`^(?:- \*\*(?:review|plan|check):\*\*|\*\*Approved.*, but not applied:) ([^:;→\d]*)`)
+	blockerText = regexp.MustCompile(`^(?:- \*\*(?:review|plan|check):\*\*|\*\*Approved\*\* by the rule \S+, (?:which waits:|but)) ([^:;→\d]*)`)
 )
 
 // passingTexts are in the blockers that ask nothing of the reader, who only has to wait a moment.
@@ -152,6 +152,9 @@ func (r *reader) knows(seen impression) bool {
 	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && strings.Contains(last.next, "other tool") == strings.Contains(seen.next, "other tool")
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
 	sameCause := !seen.waits || last.next == seen.next
+	if strings.Contains(last.next, "Assize applies the plans") && strings.Contains(seen.next, "`assize apply`") {
+		return false // a person must now start what a rule was going to
+	}
 	sameRemovals := strings.Count(last.text, "is removed from") == strings.Count(seen.text, "is removed from")
 	return sameVerdict && sameResult && sameCause && sameRemovals && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
 }
