@@ -29,7 +29,11 @@ func listRunChanges(p *page.Page, id string, changes []v1.PlannedChange, failure
 				continue
 			}
 		}
-		p.Line(2, page.Visible(fmt.Sprintf("%-9s %s", strings.Join(kinds, ", "), c.Address)))
+		line := fmt.Sprintf("%-9s %s", strings.Join(kinds, ", "), c.Address)
+		if cause := page.DescribeCause(c.Cause); cause != "" {
+			line += "  # " + cause
+		}
+		p.Line(2, page.Visible(line))
 	}
 	if failure != nil {
 		p.Line(2, "The changes cannot be listed: "+page.Visible(failure.Error()))

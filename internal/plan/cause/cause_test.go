@@ -351,3 +351,11 @@ func TestLimitDropsAHugeReach(t *testing.T) {
 		t.Errorf("got %+v, want only an opaque reach", got)
 	}
 }
+
+func TestEvidenceHoldsNoLiteral(t *testing.T) {
+	t.Parallel()
+	_, reach := traceEdit(`"api", "worker"]`, `"api", "worker", "hunter2"]`)
+	if text := (cause.Evidence{Reach: reach}).Encode(); len(reach.Keys) != 1 || strings.Contains(string(text), "hunter2") {
+		t.Errorf("got %s", text)
+	}
+}

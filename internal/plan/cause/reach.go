@@ -1,6 +1,8 @@
 package cause
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -18,6 +20,7 @@ type Reach struct {
 	// Blocks has the links of the arguments of resources and module calls, by address without instance keys.
 	Blocks map[string]map[string]Link `json:"blocks,omitempty"`
 	// Keys has the keys that lead to each edited member of a literal, for the arguments that have the link [Keyed].
+	// Each is stored as its [digestKey], because a string in a list may be a secret.
 	Keys [][]string `json:"keys,omitempty"`
 	// OnlyKeyed means that no argument has the link [Edited], so that Keys also limit the link [Follows].
 	OnlyKeyed bool `json:"only_keyed,omitempty"`
@@ -85,15 +88,18 @@ func listCalls(address string) (calls []string) {
 	return calls
 }
 
+// digestKey returns a digest that is just long enough to tell the keys of one plan apart.
+func digestKey(key string) string { return fmt.Sprintf("%.3x", sha256.Sum256([]byte(key))) }
+
 // A keyIndex has the keys by which the edits of a plan differ from their siblings.
 type keyIndex struct{ instances, members map[string]bool }
 
 func (k keyIndex) add(c *plan.Change, at plan.Path) {
 	for _, key := range c.InstanceKeys() {
-		k.instances[key] = true
+		k.instances[digestKey(key)] = true
 	}
 	for _, key := range listMembers(at) {
-		k.members[key] = true
+		k.members[digestKey(key)] = true
 	}
 }
 
@@ -111,13 +117,12 @@ func listMembers(at plan.Path) (keys []string) {
 // another member of the attribute, than the edit at a path does.
 func (k keyIndex) namesOther(keys []string, c *plan.Change, at plan.Path) bool {
 	for _, key := range keys {
-		own := c.InstanceKeys()
-		if k.instances[key] && len(own) > 0 {
-			return !slices.Contains(own, key)
+		isKey := func(text string) bool { return digestKey(text) == key }
+		if own := c.InstanceKeys(); k.instances[key] && len(own) > 0 {
+			return !slices.ContainsFunc(own, isKey)
 		}
-		own = listMembers(at)
-		if k.members[key] && len(own) > 0 {
-			return !slices.Contains(own, key)
+		if own := listMembers(at); k.members[key] && len(own) > 0 {
+			return !slices.ContainsFunc(own, isKey)
 		}
 	}
 	return false

@@ -202,7 +202,13 @@ func listEditedKeys(r codeedit.Revision) (paths [][]string) {
 
 func (t *tracer) listKeys() (all [][]string) {
 	for _, name := range slices.Sorted(maps.Keys(t.keys)) {
-		all = append(all, t.keys[name]...)
+		for _, keys := range t.keys[name] {
+			var digests []string
+			for _, key := range keys {
+				digests = append(digests, digestKey(key))
+			}
+			all = append(all, digests)
+		}
 	}
 	return all
 }

@@ -136,7 +136,7 @@ func documentFor(contract *api.Contract, run policy.Run, p *plan.Plan) (policy.D
 	if contract == nil {
 		deposed := slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Deposed != "" })
 		return policy.Document{JSON: p.Raw, UniqueAddresses: !deposed, Now: run.Now, Cost: p.Cost.Amounts(),
-			Stack: p.Flags.Stack, Causes: p.ListCauses(), HasModules: hasModuleResources(p)}, nil
+			Stack: p.Flags.Stack, HasModules: hasModuleResources(p)}, nil
 	}
 	named, err := input.ContractNamed(contract.Name)
 	if err != nil {
@@ -148,5 +148,5 @@ func documentFor(contract *api.Contract, run policy.Run, p *plan.Plan) (policy.D
 	}
 	contract.PolicyInput = in.Digest
 	copies, err := in.WithCopies(p, run.Of(p))
-	return policy.Document{JSON: in.Text, Notes: in.Notes, Causes: p.ListCauses(), Copies: copies}, err
+	return policy.Document{JSON: in.Text, Notes: in.Notes, Copies: copies}, err
 }

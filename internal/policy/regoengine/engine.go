@@ -79,6 +79,7 @@ func (Engine) EvaluateWith(program policy.Program, src policy.Source, p *plan.Pl
 	contract := program.Contract()
 	doc, err := documentFor(contract, src.Run, p)
 	if err == nil {
+		doc.Causes = listCauses(src, p)
 		v, err = program.Eval(doc)
 	}
 	switch {

@@ -72,6 +72,7 @@ func Trace(src policy.Source, p *plan.Plan, tracer topdown.QueryTracer) (map[str
 	if err != nil {
 		return nil, err
 	}
+	doc.Causes = listCauses(src, p)
 	b, err := c.bindingFor(doc)
 	if err != nil {
 		return nil, err
