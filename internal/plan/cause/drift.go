@@ -23,8 +23,7 @@ func indexDrift(p *plan.Plan) map[string]drift {
 	for i := range p.Drifted {
 		c := &p.Drifted[i]
 		named, isDrift := attributes[p.RedactAddress(c.Address)]
-		// A file on the runner is missing from every new checkout, although nobody has deleted it.
-		if !isDrift || c.IsLocalFile() && c.Action == plan.Delete {
+		if !isDrift {
 			continue
 		}
 		d := drift{Change: c}

@@ -88,6 +88,11 @@ func TestRuleApprovesOnlyOwnChanges(t *testing.T) {
 		{name: "a tainted object", edit: adding("role", plan.Replace, []Value{tag}, ""), want: "the change of role.b is inherited"},
 		{name: "a create", edit: adding("queue", plan.Create, []Value{{Path: "name"}}, ""), want: "the change of queue.b is inherited", inheriting: "approved"},
 		{name: "a destroy", edit: adding("queue", plan.Delete, nil, ""), want: "the change of queue.b is inherited"},
+		{name: "drift outside the rule", edit: adding("role", plan.Update, []Value{{Path: "login"}}, "login"), want: "login of role.b changes, which is inherited: undoes a change made outside."},
+		{name: "an own edit outside the rule", edit: adding("role", plan.Update, []Value{limit, {Path: "login"}}, "limit"), want: "login of role.b changes."},
+		{name: "an own destroy", edit: all(adding("disk", plan.Delete, nil), adding("key", plan.Delete, nil)), want: "disk.b is destroyed."},
+		{name: "the first excess", edit: all(adding("disk", plan.Create, nil), adding("key", plan.Create, nil)), want: "disk.b is created."},
+		{name: "the worst excess", edit: all(adding("file", plan.Create, nil, ""), adding("disk", plan.Delete, nil, "")), want: "disk.b is destroyed, which is inherited: "},
 		{name: "an output", edit: withOutput, want: "the output url is inherited"},
 		{name: "an output that may follow", edit: all(withOutput, adding("queue", plan.Create, nil, "")), want: "is inherited", inheriting: "approved"},
 		{name: "an unapplied base", edit: func(c *Change) { c.Stacks[0].BaseUnapplied = true }, want: string(Pending), inheriting: "approved"},
@@ -112,7 +117,7 @@ func TestRuleApprovesOnlyOwnChanges(t *testing.T) {
 			tc.edit(&c)
 			changes := slices.Clone(c.Stacks[0].Outline.Changes)
 			d := Decide(root.ApprovalRules.Value, c)
-			if got := fmt.Sprint(d.Outcome, " ", d.AwaitsBase, " ", d.Reason); !strings.Contains(got, want) {
+			if got := fmt.Sprint(d.Outcome, " ", d.AwaitsBase, " ", d.Reason, "."); !strings.Contains(got, want) {
 				t.Errorf("%s, with inherited changes allowed %t: got %q, want %q", tc.name, text != causeRules, got, want)
 			}
 			if fmt.Sprint(changes) != fmt.Sprint(c.Stacks[0].Outline.Changes) {
