@@ -121,7 +121,10 @@ resource "x_role" "worker" {
   vpc    = var.vpc
   subnet = data.terraform_remote_state.net.outputs.subnet
   script = file("run.sh")
+  disk   = module.lib.size
 }
+resource "x_alarm" "a" { of = x_alarm.b.id }
+resource "x_alarm" "b" { of = x_role.worker.peerID }
 resource "x_task" "all" {
   for_each = local.services
   image    = each.value.image
@@ -141,6 +144,7 @@ module "lib" {
 variable "size" {}
 resource "x_disk" "this" { size = var.size }
 resource "x_fixed" "this" { count = 1 }
+output "size" { value = 1 }
 `
 	values = "size = 2\n"
 )
@@ -183,6 +187,8 @@ func TestInferredCauses(t *testing.T) {
 	}
 	moved := newChange("x_queue.new", `{}`, `{}`, "no-op")
 	moved["previous_address"] = "x_queue.old"
+	imported := newChange("x_queue.old", `{}`, `{}`, "no-op")
+	imported["change"].(object)["importing"] = object{"id": "1"}
 
 	tests := []struct {
 		name, old, new string
@@ -196,6 +202,9 @@ func TestInferredCauses(t *testing.T) {
 		{name: "drift of another tag", old: `"ann"`, new: `"bob"`, history: applied,
 			changes: []object{update("x_role.api", `{"tags": {"Owner": "ann", "Tier": "x"}}`, `{"tags": {"Owner": "bob", "Tier": "web"}}`)},
 			drift:   []object{update("x_role.api", `{"tags": {"Owner": "ann", "Tier": "web"}}`, `{"tags": {"Owner": "ann", "Tier": "x"}}`)}, want: "own -tags.Tier:outside"},
+		{name: "a normalised attribute beside drift", old: `name  = "api"`, new: `name = "b"`, history: applied,
+			changes: []object{update("x_role.api", `{"limit": 0, "name": ""}`, `{"limit": 10, "name": "b"}`)},
+			drift:   []object{update("x_role.api", `{"limit": 10, "name": null}`, `{"limit": 0, "name": ""}`)}, want: "own -limit:outside"},
 		{name: "a new value for a drifted one", old: "limit = 10", new: "limit = 20", changes: []object{update("x_role.api", `{"limit": 0}`, `{"limit": 20}`)},
 			drift: []object{update("x_role.api", `{"limit": 10}`, `{"limit": 0}`)}, want: "own -limit:outside"},
 		{name: "an edit without effect on a drifted value", old: "limit = 10", new: "limit = 5 + 5", changes: []object{update("x_role.api", `{"limit": 0}`, `{"limit": 10}`)},
@@ -243,6 +252,12 @@ func TestInferredCauses(t *testing.T) {
 		{name: "a requested replacement", history: behind, changes: []object{replace("x_role.api", `{}`, `{}`, "replace_by_request")}, want: "own"},
 		{name: "a moved block", old: `resource "x_queue" "old"`, new: "moved {\nfrom = x_queue.old\nto = x_queue.new\n}\nresource \"x_queue\" \"new\"", changes: []object{moved}, want: "own"},
 		{name: "a move of the base", history: behind, changes: []object{moved}, want: "unknown:base"},
+		{name: "an import block", old: `variable "vpc" {}`, new: "import {\nto = x_queue.old\nid = 1\n}", history: behind, changes: []object{imported}, want: "own"},
+		{name: "another stack's variable file", files: []string{"db/a.tfvars.json"}, history: behind, changes: []object{otherLimit}, want: "inherited:base"},
+		{name: "a module's output", old: "1.0.0", new: "1.1.0", history: behind, changes: []object{worker("disk", "b")}, want: "own"},
+		{name: "a chain of references", old: "limit = 10", new: "limit = 20", history: behind, changes: []object{update("x_alarm.a", `{"of": "a"}`, `{"of": "?"}`)}, want: "own"},
+		{name: "default tags beside a member", old: "\"w1\" }\n  }\n}\nprovider \"x\" {\n  region = \"north\"\n  default_tags { tags = { Team = \"a\"",
+			new: "\"w2\" }\n  }\n}\nprovider \"x\" {\n  region = \"north\"\n  default_tags { tags = { Team = \"b\"", history: behind, changes: images[2:], want: "own, own"},
 		{name: "invalid code", old: "limit = 10", new: "limit = {", history: behind, changes: []object{otherLimit}, want: "unknown:base"},
 	}
 	for _, tc := range tests {
@@ -338,8 +353,8 @@ func TestInheritedOutputs(t *testing.T) {
 	kept := object{"actions": []string{"no-op"}, "before": "a", "after": "a"}
 	head := newPlan(t, "", nil, object{"output_changes": object{"same": set("b"), "other": set("b"), "own": set("b"), "unknown": unknown, "kept": kept}})
 	base := newPlan(t, "", nil, object{"output_changes": object{"same": set("b"), "other": set("c"), "own": kept, "unknown": unknown, "kept": kept}})
-	if got := cause.Find(head, cause.Evidence{Base: base}).Outputs; !slices.Equal(got, []string{"same"}) {
-		t.Errorf("inherited outputs: %v", got)
+	if got := cause.Find(head, cause.Evidence{Base: base}); !got.Compared || !slices.Equal(got.Outputs, []string{"same"}) {
+		t.Errorf("got %+v", got)
 	}
 	if got := cause.Find(head, cause.Evidence{Base: base, History: cause.History{UpstreamApplied: true}}).Outputs; got != nil {
 		t.Errorf("after the pull request has applied an upstream: %v", got)

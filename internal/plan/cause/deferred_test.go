@@ -12,7 +12,7 @@ import (
 )
 
 func supplemented(p *plan.Plan, code string) *plan.Plan {
-	sources := tfconfig.Sources{"": {"main.tf": []byte(code)}}
+	sources := tfconfig.Sources{"": {"main.tf": []byte(code)}, "lib": {"main.tf": []byte(libraryCode)}}
 	return p.WithSupplement(plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Lookups: supplement.TraceLookups(p, sources)})
 }
 
@@ -36,6 +36,7 @@ type policyPlans struct {
 	basePolicy       object
 	read, region     string // by the base's plan
 	note             string
+	drift            []object
 	withoutBase      bool
 	baseDefersSource bool
 }
@@ -45,7 +46,7 @@ func (f policyPlans) isAccepted(t *testing.T) bool {
 		return object{"address": address, "mode": "data", "values": json.RawMessage(values)}
 	}
 	more := func(note string, read ...object) object {
-		return object{"variables": object{"note": object{"value": note}}, "prior_state": object{"values": object{"root_module": object{"resources": read}}}}
+		return object{"resource_drift": f.drift, "variables": object{"note": object{"value": note}}, "prior_state": object{"values": object{"root_module": object{"resources": read}}}}
 	}
 	deferred := newChange(f.source, "null", f.inputs, "read")
 	head := newPlan(t, f.code, []object{f.topic, deferred, f.policy}, more("a", data("data.x_region.this", `{"name": "north"}`)))
@@ -100,6 +101,10 @@ func TestDeferredDataSource(t *testing.T) {
 		}},
 		{name: "a base without the resource", edit: func(f *policyPlans) { f.basePolicy = create("x_policy.other", `{}`) }},
 		{name: "drift between the plans", edit: func(f *policyPlans) { f.policy = update("x_policy.publish", `{"policy": "q"}`, `{"policy": "?"}`) }},
+		{name: "drift before the base's plan", edit: func(f *policyPlans) {
+			f.drift = []object{update("x_policy.publish", `{"policy": "o"}`, `{"policy": "p"}`)}
+			f.withoutBase = true
+		}},
 		{name: "a replacement", edit: func(f *policyPlans) {
 			f.policy = replace("x_policy.publish", `{"policy": "p"}`, `{"policy": "?"}`, "", "policy")
 		}},

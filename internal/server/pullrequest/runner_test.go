@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
@@ -128,6 +129,9 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 		}
 		if err != nil {
 			return err
+		}
+		if _, edited := m.Inputs.Changed[m.Directory+"/main.tf"]; edited && after == "computed" {
+			result.Reach = &cause.Reach{Blocks: map[string]map[string]cause.Link{"terraform_data.x": {"input": cause.Edited}}}
 		}
 		if after == "computed" {
 			if result.CodeDiffs, err = w.diffFormerCode(ctx, a, m); err != nil {

@@ -167,7 +167,7 @@ type Inputs struct {
 	// Reviewed is set when a Terragrunt unit is planned again. It holds the variables of the earlier, reviewed plan, with
 	// which the new plan is compared.
 	Reviewed map[string]json.RawMessage `json:"reviewed,omitempty"`
-	// Changed lists the files that the run's pull request changes. Only a check's manifest has it.
+	// Changed lists the files that the run's pull request changes. Checks need it, and a plan traces their edits.
 	Changed check.ChangedFiles `json:"changed,omitzero"`
 	// Deleted means that the pull request deletes the stack, as in [check.Subject].
 	Deleted bool `json:"deleted,omitempty"`

@@ -12,7 +12,8 @@ const GitCredentialsVariable = "ASSIZE_GIT_CREDENTIALS"
 
 // ForManifest returns the inputs that a plan gets, and an apply before its grant.
 func (i Inputs) ForManifest() Inputs {
-	i.ApplyVariables, i.Changed, i.Ignores = nil, nil, check.Ignores{}
+	i.ApplyVariables = nil
+	i.Ignores = check.Ignores{}
 	return i
 }
 

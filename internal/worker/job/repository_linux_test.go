@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/preview"
@@ -101,10 +102,14 @@ func TestRepositoryHiddenCode(t *testing.T) {
 	s := newServer(t, "tofu", map[string]string{"app/main.tf": strings.Replace(code, "old", "new", 1)})
 	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app", Mode: "plan"}
 	s.stored[string(run.FileFormerCode)], _ = json.Marshal(codeedit.Former{"app/main.tf": []byte(code)})
+	s.Inputs.Changed = check.ChangedFiles{"app/main.tf": nil}
 	s.expectPhase(run.PhasePlan, run.OutcomeSucceeded)
 	want := []string{"#app/main.tf:3", `-input = jsonencode([terraform_data.id.id, "old"])`, `+input = jsonencode([terraform_data.id.id, "new"])`}
 	if got := s.result.CodeDiffs; len(got) != 1 || !slices.Equal(got[0].Rows, want) {
 		t.Errorf("got %+v", got)
+	}
+	if r := s.result.Reach; r == nil || r.Opaque || len(r.Blocks) != 1 || r.Blocks["terraform_data.task"]["input"] == 0 {
+		t.Errorf("the edit reaches %+v", r)
 	}
 }
 
