@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-layouts e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -171,7 +171,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|PlantedSecrets)' ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|PlantedSecrets|Layouts)' ./e2e
 	GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -p 3 -run 'TestUnit|Pooler|PgBouncer|AgainstTerragrunt|PublishedClients' \
 		$(addprefix ./internal/,compat worker/job server/postgres repo/terragrunt worker/executor/daytona)
 	.bin/e2e/actionlint -shellcheck .bin/e2e/shellcheck .github/workflows/*.yml
@@ -183,6 +183,11 @@ e2e-pipelines: build ## run the pipelines of assize init --ci under act and gitl
 	@tools/build tofu gotest
 	.bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 30m -run '^TestPipelineOn' ./e2e
 	go test -tags e2e -count=1 -vet=off -v -timeout 40m -run '^TestPipelineOnEstate$$' ./e2e/estate
+
+e2e-layouts: build ## promote releases in three layouts of environments, on a laptop, in both pipelines and on Gitea; needs micromamba and Node.js
+	@tools/install moto act gitlab-ci-local node-26 terragrunt-1.0 providers gitea
+	@tools/build tofu gotest postgres
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 2 -timeout 30m -run '^TestLayouts' ./e2e
 
 e2e-clouds: build ## test the azurerm, gcs, kubernetes, pg and consul backends and the starter pack, with only loopback; needs root, ip, openssl, micromamba and Node.js
 	@tools/install cloud-providers azurite kubernetes consul terraform-1.15 terragrunt-1.0

@@ -198,7 +198,10 @@ func (s *pipelineSite) commitPipeline(file, config string) {
 	s.project.Commit("main", map[string]string{file: config})
 }
 
-func (s *pipelineSite) backendText(name string) string {
+func (s *pipelineSite) backendText(name string) string { return formatS3Backend(s.aws, name) }
+
+// formatS3Backend returns the arguments of a backend that keeps the state with a name in moto's bucket "states".
+func formatS3Backend(aws *moto.Server, name string) string {
 	return fmt.Sprintf(`
     bucket         = "states"
     key            = %q
@@ -206,7 +209,7 @@ func (s *pipelineSite) backendText(name string) string {
     use_lockfile   = true
     use_path_style = true
     endpoints      = { s3 = %[2]q, iam = %[2]q, sts = %[2]q }
-`, name, s.aws.URL())
+`, name, aws.URL())
 }
 
 // stackText returns a stack whose apply fails while the file NAME-outage exists.

@@ -57,6 +57,11 @@ func (j *journey) connectGitea(g *giteaServer, endpoint string) {
 
 // hostExample starts a server and a Gitea that has the example. Guides run in its clone, estate.
 func (j *journey) hostExample(name, endpoint string) *giteaServer {
+	return j.hostDirectory("../examples/"+name, endpoint)
+}
+
+// hostDirectory is [journey.hostExample] for the files of any directory.
+func (j *journey) hostDirectory(dir, endpoint string) *giteaServer {
 	providers, forgeAddress := j.useLauncherMirror(), j.freeAddress()
 	j.check(os.Symlink(installedPath(j.t, terragruntProgram), filepath.Join(j.dir, "bin", "terragrunt")))
 	j.t.Cleanup(func() { j.check(daemontest.DeleteSandboxes(filepath.Dir(j.ca))) })
@@ -71,7 +76,7 @@ func (j *journey) hostExample(name, endpoint string) *giteaServer {
 		"CHECKPOINT_DISABLE=1", "GOGC=400")
 
 	j.writeFile(".gitconfig", "[user]\nname = author\nemail = author@example.test\n")
-	j.check(os.CopyFS(filepath.Join(j.dir, "estate"), os.DirFS("../examples/"+name)))
+	j.check(os.CopyFS(filepath.Join(j.dir, "estate"), os.DirFS(dir)))
 	j.run("/bin/bash", "-ec", `cd estate; git init -qb main; git add -A; git commit -qm Add; git remote add origin "$0"; git push -q origin main`, g.remoteURL("author"))
 	j.reader.Dir = filepath.Join(j.dir, "estate")
 	return g
