@@ -42,6 +42,9 @@ func (st *State) issueUpdates() []IssueUpdate {
 		if m.Is(api.StackFailed) {
 			u.changes = checkFailed
 		}
+		if st.Repository.PlanOnly && m.Is(api.StackDrifted) {
+			u.Body = "**Assize only plans this repository, so it ignores comments here.** Repair the drift with your other tool.\n\n" + u.Body
+		}
 		if slices.Contains(st.Published.listRepaired(r), m.Key) {
 			u.Body = name + " matches its branch again.\n"
 		}

@@ -191,6 +191,8 @@ func (st *State) explainPending(keys []string) string {
 func (st *State) describeStacks(keys []string) v1.Rollout {
 	doc := forgeDocument(st.Rollout)
 	doc.Stacks = slices.DeleteFunc(doc.Stacks, func(s v1.RolloutStack) bool { return !slices.Contains(keys, s.Key) })
+	// A closed pull request's new stack is not on the branch. Its own comment says what becomes of it.
+	doc.Warnings, _ = problem.Retract(doc.Warnings, st.Rollout.Notices, func(n problem.Notice) bool { return n.Code == rollout.NoMatch })
 	doc.NextStep = ""
 	doc.Blockers = nil
 	doc.Refusals = nil
@@ -229,8 +231,8 @@ func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []prob
 	apply := "comment `assize apply`." + members.ApplyWarnings()
 	if r.Error != "" || slices.ContainsFunc(members, hasProblem) {
 		doc.NextStep = "Push a fix, or comment `assize plan` to try again."
-		if slices.ContainsFunc(members, (*hosted.Member).LacksCredentials) {
-			doc.NextStep = hosted.CredentialsAdvice + " Then comment `assize plan`."
+		if advice := r.AdviseOnMissingInputs(members); advice != "" {
+			doc.NextStep = advice + " Then comment `assize plan`."
 		}
 		doc.Blockers = problem.Refusals(others)
 		return

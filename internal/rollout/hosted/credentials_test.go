@@ -11,6 +11,7 @@ import (
 func TestMissingCredentialsNeedNoPush(t *testing.T) {
 	for summary, lacks := range map[string]bool{
 		"No valid credential sources found": true,
+		"No value for required variable":    true,
 		"Attempted to load application default credentials since neither `credentials` nor `access_token` was set. No credentials loaded.": true,
 		"storage.NewClient() failed: dialing: google: could not find default credentials":                                                  true,
 		"unable to build authorizer for Resource Manager API: could not configure AzureCli Authorizer":                                     true,

@@ -90,8 +90,11 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 		out.add(LayerPlan, "", "%s", r.Error)
 	}
 	if name := r.Rules.Unconverted; name != "" && len(r.Unapplied()) > 0 {
-		out.add(LayerPlan, "run `assize init`, and merge the `assize.yaml` that it writes",
-			"%s has requirements that Assize would ignore, because the default branch has no assize.yaml", name)
+		hint := "run `assize init`, and merge the `assize.yaml` that it writes"
+		if r.proposesPolicies() {
+			hint = "this pull request adds it, so comment `assize skip ** --reason setup` and merge; Assize then offers these plans under the new settings"
+		}
+		out.add(LayerPlan, hint, "%s has requirements that Assize would ignore, because the default branch has no assize.yaml", name)
 	}
 	if r.Stale {
 		out.add(LayerPlan, "wait for the new plans", "the plans are out of date, because %s", cmp.Or(r.StaleCause, "their inputs have changed"))

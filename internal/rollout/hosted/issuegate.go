@@ -27,7 +27,7 @@ func (r *Rollout) IssueRefusals(people require.People, login string, selected []
 	for _, part := range r.splitByReview(selected, merged) {
 		// As on a merged pull request, only a comment can still approve, so the hints must ask for one.
 		part.PullRequest.Merged = true
-		part.Voided = rollout.Union(part.Voided, issue.Voided)
+		part.Voided = issue.Voided
 		if part.review.PullRequest.Number == 0 {
 			part.Checks = r.Checks
 		}

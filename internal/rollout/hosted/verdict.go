@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func countStacks(keys []string) string { return problem.Count(len(keys), "stack", "stacks") }
@@ -140,19 +139,11 @@ func (r *Rollout) failureVerdict() (verdict, next string) {
 		return r.describeDenial(denied), retry + r.Members.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case r.breaksPolicies():
 		return "The changed policies fail", retry
-	case slices.ContainsFunc(r.Members, (*Member).LacksCredentials):
-		return "The plan of " + countStacks(failed) + " failed", CredentialsAdvice + " Then " + plan + "."
+	}
+	if advice := r.AdviseOnMissingInputs(r.Members); advice != "" {
+		retry = advice + " Then " + plan + "."
 	}
 	return "The plan of " + countStacks(failed) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
-}
-
-// CredentialsAdvice is the next step after a plan that has found no credentials, which no push can correct.
-const CredentialsAdvice = "The plan found no credentials, and runs inherit none from the server. " +
-	"Have an owner add them with `assize variable set --repository OWNER/NAME --env --sensitive --file FILE`, or `assize credential add`."
-
-// LacksCredentials reports whether the stack's plan has failed for lack of credentials.
-func (m *Member) LacksCredentials() bool {
-	return m.Is(api.StackFailed) && !m.IsSkipped() && slices.ContainsFunc(m.Diagnostics, diagnostic.LacksCredentials)
 }
 
 // describeDenial returns the verdict for denied stacks, which names checks only if no policy has a part in it.

@@ -27,3 +27,15 @@ func TestUnconvertedRequirementsStopApplies(t *testing.T) {
 	p.awaitComment("Applied 1")
 	w.expectApplied("dns=d3")
 }
+
+func TestConvertingPullRequestCanBeMerged(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "", "atlantis.yaml": "projects: [{dir: dns, apply_requirements: [approved]}]\n"})
+	w.setCloud("dns", "edited")
+	p := w.openPull("convert", files{"assize.yaml": oneApproval})
+	p.awaitComment("this pull request adds it", "assize skip ** --reason setup")
+	p.postComment("ann", "assize skip ** --reason setup", "Skipped")
+	p.awaitChecks(forge.Success, forge.Success)
+	w.must(w.Merge(p.number, "ann"))
+	w.awaitIssue("Unapplied changes on `main`", false)
+	w.expectApplied()
+}

@@ -35,6 +35,9 @@ func LacksCredentials(d api.Diagnostic) bool {
 	return missingLogin().MatchString(Message(d)) || LacksCluster(d)
 }
 
+// LacksValue reports whether an input variable of the root module has no value.
+func LacksValue(d api.Diagnostic) bool { return d.Summary == "No value for required variable" }
+
 // LacksCluster reports whether a Kubernetes client has found no kubeconfig.
 func LacksCluster(d api.Diagnostic) bool {
 	return strings.Contains(Message(d), "try setting KUBERNETES_MASTER")

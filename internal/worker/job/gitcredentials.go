@@ -62,7 +62,7 @@ func (w *stackWorkspace) explainGitFailure(err error, output string) error {
 	unauthenticated := mentions("could not read Username", "could not read Password", "Authentication failed for")
 	module := w.failedForgeModule(text)
 	switch {
-	case module != "" && (unauthenticated || mentions("Could not read from remote repository", "cannot run ssh", "Repository not found")):
+	case module != "" && (unauthenticated || mentions("Could not read from remote repository", "cannot run ssh", "Repository not found", "unable to access")):
 		return withAdvice(err, "to read a private module, the forge's App or account needs access to it, and an organisation administrator must run: assize repo allow %s %s",
 			w.Repository.Name, module)
 	case unauthenticated:
