@@ -200,10 +200,14 @@ func (x *branchIssue) queueReplies(texts ...string) {
 // reportApply sends a notification about an apply to the issues that have one of its stacks.
 func (is *Issues) reportApply(selected []string, text string) {
 	for _, x := range is.listActive() {
-		if x.Number != 0 && slices.ContainsFunc(x.Keys, func(key string) bool { return slices.Contains(selected, key) }) {
+		if x.Number != 0 && x.hasAny(selected) {
 			x.queueReplies(text)
 		}
 	}
+}
+
+func (x *branchIssue) hasAny(keys []string) bool {
+	return slices.ContainsFunc(x.Keys, func(key string) bool { return slices.Contains(keys, key) })
 }
 
 func (x *branchIssue) hasWrites() bool {

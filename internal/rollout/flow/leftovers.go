@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
@@ -22,17 +23,46 @@ func (st *State) listLeftovers() []string {
 // SelectLeftoverChecks returns the commands that make an ended pull request's leftovers pending, by the name of their
 // branch's subject. They only lead to plans: nothing undoes the pull request by itself.
 func (st *State) SelectLeftoverChecks() map[string][]hosted.Command {
+	return st.addressBranches(hosted.Command{Verb: verbRecheck}, st.listLeftovers())
+}
+
+// verbReopened is the internal command that tells a branch that a pull request wants its leftovers again.
+const verbReopened = "reopened"
+
+// SelectReopenNotices is like [State.SelectLeftoverChecks], for a pull request that the forge now reports as pr.
+// Call it before [State.ObservePullRequest].
+func (st *State) SelectReopenNotices(pr forge.PullRequest) map[string][]hosted.Command {
+	if !pr.Open || !st.LeftoversReported {
+		return nil
+	}
+	return st.addressBranches(hosted.Command{Verb: verbReopened, Reopened: pr.Number}, st.ownApplies())
+}
+
+// addressBranches returns a copy of the command for each branch that applies some of the stacks.
+func (st *State) addressBranches(c hosted.Command, stacks []string) map[string][]hosted.Command {
 	rules := cmp.Or(st.Rollout, &hosted.Rollout{}).Rules
 	keys := map[string][]string{}
-	for _, key := range st.listLeftovers() {
+	for _, key := range stacks {
 		subject := PushSubject(rules.BranchOf(key, st.DefaultBranch))
 		keys[subject] = append(keys[subject], key)
 	}
 	commands := map[string][]hosted.Command{}
-	for subject, stacks := range keys {
-		commands[subject] = []hosted.Command{{Verb: verbRecheck, Stacks: stacks}}
+	for subject, own := range keys {
+		c.Stacks = own
+		commands[subject] = []hosted.Command{c}
 	}
 	return commands
+}
+
+// observeReopen voids what users have said on the issues that would undo a pull request, because they took it to be closed.
+func (is *Issues) observeReopen(number int, keys []string) {
+	for _, x := range is.listActive() {
+		if x.Number != 0 && x.hasAny(keys) {
+			x.Ledger.VoidAll()
+			x.queueReplies("**" + hosted.HolderName(number) + " is open again,** and these plans would undo it, so their approvals no longer count. " +
+				"To keep its changes, merge it; this issue then closes by itself.")
+		}
+	}
 }
 
 // reportLeftovers says once what becomes of an ended pull request's applies.
@@ -52,7 +82,7 @@ func (st *State) reportLeftovers() {
 
 	isNew := func(key string) bool { return st.Stacks[key].Unmerged[st.PullRequest.Number].Added }
 	if slices.ContainsFunc(keys, func(key string) bool { return !isNew(key) }) {
-		reply += "\n\nAssize now plans the branch of these stacks, and opens an issue if they differ from it. To undo the changes, comment `assize apply` on that issue."
+		reply += "\n\nAssize now plans the branch of these stacks, and opens an issue if they differ from it. To undo the changes, get any approvals that the issue asks for, and comment `assize apply` there."
 	}
 	if added := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !isNew(key) }); len(added) > 0 && !st.PullRequest.Merged {
 		reply += "\n\nOnly this pull request has the code of " + report.StackList(added) + ". To remove those resources, reopen it and comment `assize destroy STACK`."

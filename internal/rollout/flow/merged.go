@@ -30,7 +30,7 @@ func (st *State) ForwardCommands(commands []Command, users People) (forwarded []
 			continue
 		}
 		if c.Verb == hosted.VerbApprove && st.MergedSubject() != "" {
-			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
+			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, comment on its issue about unapplied changes, or run `assize rollout approve ROLLOUT`.")
 			continue
 		}
 		plain := (c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbApply) && !c.Operation.HasOptions()

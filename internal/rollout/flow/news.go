@@ -52,6 +52,9 @@ func findGist(r *hosted.Rollout) gist {
 		return gist{Status: unsettled}
 	}
 	g := gist{Status: r.Status, Needs: map[string]int{}, Waits: r.ListLastingWaits(), Trial: r.PlanOnly && !r.Busy(), Paused: r.IsPaused()}
+	if r.Rules.Unconverted != "" && len(r.Unapplied()) > 0 { // another pull request ends this wait
+		g.Waits = append(g.Waits, "unconverted")
+	}
 	if r.Status == v1.RolloutApplied {
 		g.Status = v1.RolloutPlanned // with nothing left, the next step is the same
 	}

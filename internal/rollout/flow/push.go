@@ -137,6 +137,8 @@ func (st *State) readPushCommands() (requests []hosted.Command) {
 		switch {
 		case c.Push != nil && c.Push.Since != "":
 			s.startFrom(c.Push.Since)
+		case c.Verb == verbReopened:
+			st.Issues.observeReopen(c.Reopened, c.Stacks)
 		case c.Verb == verbRecheck:
 			s.recheck(r, c.Stacks)
 		case c.Push != nil && c.Push.Operation != nil:

@@ -150,6 +150,13 @@ func (b *Branch) IsUnplannedMerge(c Contributor) bool {
 	return b.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
 }
 
+// hasApplied reports whether the pull request has applied all of its own last change to a stack.
+func (c Contributor) hasApplied(key string) bool {
+	m := c.Rollout.Member(key)
+	isCurrent := m != nil && c.Rollout.Head == c.PullRequest.Head
+	return isCurrent && !departsFromCommit(m) && slices.Contains(c.Rollout.Finished(), key)
+}
+
 // HasPending reports whether any stack of a rollout is pending on the branch.
 func (b *Branch) HasPending(r *hosted.Rollout) bool {
 	return slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return b.Pending[m.Key] != nil })
@@ -167,6 +174,10 @@ func (b *Branch) DeductPullRequests(stacks map[string]hosted.ServerStack, contri
 	for _, c := range contributors {
 		pr := c.PullRequest
 		finished := c.Rollout.Finished()
+		// A stack that is pending only because of another commit is not this pull request's to hear about.
+		if n := b.Notices[pr.Number]; n != nil && n.Comment == 0 {
+			n.Keys = slices.DeleteFunc(n.Keys, func(key string) bool { return c.hasApplied(key) && !slices.Contains(c.Same, key) })
+		}
 		for _, m := range c.Rollout.Members {
 			if b.Pending[m.Key] == nil || !slices.Contains(c.Same, m.Key) {
 				continue
@@ -243,7 +254,9 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 	for _, key := range keys {
 		pending := b.addPending(r, key)
 		pending.Commits = slices.DeleteFunc(pending.Commits, func(commit string) bool { return commit == pr.MergeCommit })
-		pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
+		if !c.hasApplied(key) {
+			pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
+		}
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
 		// Drop the pending imports and state removals that the pull request chose to plan without. The import of a

@@ -42,7 +42,8 @@ type Command struct {
 	Stacks  []string `json:"stacks,omitempty"`
 	RerunBy string   `json:"rerun_by,omitempty"` // the forge login of the user who reran a check; not yet authorised
 
-	Issue int `json:"issue,omitempty"` // an issue of the branch whose comments must be read
+	Issue    int `json:"issue,omitempty"`    // an issue of the branch whose comments must be read
+	Reopened int `json:"reopened,omitempty"` // for a branch, a pull request that has been reopened after it left applied changes
 
 	Push *PushRequest `json:"push,omitempty"`
 	By   *run.Actor   `json:"by,omitempty"` // the user of the server who asked for a plan

@@ -100,9 +100,8 @@ func (p *pass) readBranchChecks(ctx context.Context, facts *flow.PushFacts) erro
 	return nil
 }
 
-// queueLeftovers has the branches plan the stacks that an ended pull request has applied without being merged.
-func (k *stackKeeper) queueLeftovers(ctx context.Context) error {
-	commands := k.state.SelectLeftoverChecks()
+// queueForBranches queues commands by the name of their branch's subject.
+func (k *stackKeeper) queueForBranches(ctx context.Context, commands map[string][]hosted.Command) error {
 	for _, subject := range slices.Sorted(maps.Keys(commands)) {
 		if err := k.Store.QueueSubject(ctx, k.state.Repository.ID, subject, commands[subject]...); err != nil {
 			return err

@@ -37,6 +37,9 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	if err := p.publisher.resetInheritedChecks(ctx, pr); err != nil {
 		return err
 	}
+	if err := p.stacks.queueForBranches(ctx, p.state.SelectReopenNotices(pr)); err != nil {
+		return err
+	}
 	p.readClock()
 	lastRead := p.state.ObservePullRequest(pr)
 
@@ -222,7 +225,7 @@ func (p *pass) close(ctx context.Context) error {
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}
-	if err := p.stacks.queueLeftovers(ctx); err != nil {
+	if err := p.stacks.queueForBranches(ctx, p.state.SelectLeftoverChecks()); err != nil {
 		return err
 	}
 	unlockErr := p.stacks.releaseStacks(ctx, p.state.FinishClose(undestroyed))

@@ -340,6 +340,16 @@ func TestRepairTakesOneAnswerForEachCommand(t *testing.T) {
 	}
 }
 
+func TestHotfixIsNotBlamedOnAnAppliedMerge(t *testing.T) {
+	w := newWorld(setup{Rules: rules{Approvals: 1}}, newMemory, &observer{log: &strings.Builder{}})
+	w.takeSteps("push variant=9; review; apply user=dan", dns)
+	before := len(w.pulls[0].comments)
+	w.takeSteps("merge steps=1; direct-push user=bob variant=9; approve-issue user=ann; apply-issue user=bob", dns)
+	if w.failed() || len(w.pulls[0].comments) != before || len(w.applies) != 2 {
+		t.Errorf("the merged pull request hears of the hotfix, or its author cannot approve that:\n%s", w.log)
+	}
+}
+
 func TestRepairOnAnIssue(t *testing.T) {
 	const hotfix = "direct-push user=ann variant=9; "
 	const closed = "push variant=9; review; apply user=dan; close; "
@@ -373,6 +383,9 @@ func TestRepairOnAnIssue(t *testing.T) {
 		{name: "lost webhook", steps: hotfix + "apply-issue fault=lost-webhook; wait", repaired: true},
 		{name: "closed and left alone", steps: closed + "wait"},
 		{name: "closed", rules: rules{Approvals: 1}, steps: closed + "approve-issue user=bob; apply-issue", repaired: true},
+		{name: "reopened after the approval", rules: rules{Approvals: 1}, steps: closed + "approve-issue user=bob; reopen; apply-issue"},
+		{name: "reopened and approved again", rules: rules{Approvals: 1}, steps: closed + "reopen; approve-issue user=bob; apply-issue", repaired: true},
+		{name: "reopened and merged", steps: closed + "reopen; merge", repaired: true},
 		{name: "closed after an unlock", steps: "push variant=9; apply; unlock; close; apply-issue", repaired: true},
 		{name: "drift without a plan", steps: drift + "apply-issue"},
 		{name: "drift", rules: rules{Approvals: 1}, steps: drift + "plan-issue; approve-issue user=bob; apply-issue", repaired: true},
