@@ -102,6 +102,7 @@ func (is *Issues) ObserveDriftIssues(check *Record) {
 	for _, key := range sortedKeys(open) {
 		if number := open[key].Number; key != wholeCheck && is.find(number) == nil {
 			is.All = append(is.All, &branchIssue{Number: number, Drift: key})
+			is.Polled = time.Time{} // the webhook of an early comment has found no branch that knows the issue
 		}
 	}
 

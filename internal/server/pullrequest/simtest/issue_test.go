@@ -350,6 +350,19 @@ func TestHotfixIsNotBlamedOnAnAppliedMerge(t *testing.T) {
 	}
 }
 
+func TestEarlyCommandOnADriftIssue(t *testing.T) {
+	w := newWorld(setup{}, newMemory, &observer{log: &strings.Builder{}})
+	w.takeSteps("direct-push variant=9; apply-issue; tamper; drift steps=1", dns)
+	for len(w.issues) < 2 {
+		w.work(2, 0)
+	}
+	w.commentOnIssue(2, "ann", "plan")
+	w.work(0, 0)
+	if w.failed() || len(w.issueComments[2]) != 2 {
+		t.Errorf("the command waits for a poll:\n%s", w.log)
+	}
+}
+
 func TestRepairOnAnIssue(t *testing.T) {
 	const hotfix = "direct-push user=ann variant=9; "
 	const closed = "push variant=9; review; apply user=dan; close; "
