@@ -176,7 +176,7 @@ func (c *ciApply) recordStart(ctx context.Context) error {
 // reportContinuation reports the stacks that the job leaves out because of what other jobs have done.
 func (c *ciApply) reportContinuation() {
 	if len(c.next.Applied) > 0 {
-		c.addNote("skipped, because another job has applied them since the plan: " + stack.Abbreviate(c.next.Applied, 10))
+		c.addNote("skipped, because they have been applied since the plan: " + stack.Abbreviate(c.next.Applied, 10))
 	}
 	r := &c.report
 	for _, key := range slices.Sorted(maps.Keys(c.next.Held)) {
@@ -294,7 +294,7 @@ func (c *ciApply) reportLeft(finished []string, failure error) error {
 	isLeft := func(key string) bool { return !slices.Contains(finished, key) }
 	isComplete := failure == nil && !slices.ContainsFunc(work.Planned, isLeft) && len(c.next.Held) == 0 && !work.Incomplete
 	if isComplete && len(work.Selected) == 0 && len(c.manifest.Work.Selected) > 0 {
-		fmt.Fprintln(c.g.Out, "The pipeline of a newer commit has applied these stacks; there is nothing left to do.")
+		fmt.Fprintln(c.g.Out, "The pipeline of a newer commit has taken over these stacks, so this job has nothing left to do.")
 	} else if isComplete {
 		fmt.Fprintf(c.g.Out, "Recorded commit %.8s of %s as applied to %s.\n", c.job.Commit, c.job.Branch, problem.Count(len(work.Selected), "stack", "stacks"))
 	}
