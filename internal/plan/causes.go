@@ -9,7 +9,8 @@ type Causes struct {
 
 	// The remaining fields are for approval rules.
 
-	Compared bool `json:"-"` // the base's plan was among the evidence
+	Compared    bool `json:"-"` // the base's plan was among the evidence
+	BaseIsEmpty bool `json:"-"` // that plan changes no resource or output, and invokes no action
 	// Outputs names the outputs to which the base's plan gives the same new value.
 	Outputs []string `json:"-"`
 	// Recurring has the keys of the helpers, such as a null_resource, that change in every plan.

@@ -85,3 +85,8 @@ func (f *finder) listInheritedOutputs() (names []string) {
 	}
 	return names
 }
+
+func isEmpty(p *plan.Plan) bool {
+	changesOutput := slices.ContainsFunc(p.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp })
+	return p.CountCauses() == nil && !changesOutput && len(p.Invocations)+len(p.Deferred) == 0
+}

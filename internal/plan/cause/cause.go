@@ -50,6 +50,7 @@ func Find(p *plan.Plan, e Evidence) *plan.Causes {
 	}
 	causes.Deferred = f.listDeferred()
 	if e.Base != nil {
+		causes.BaseIsEmpty = isEmpty(e.Base)
 		causes.Recurring = f.listRecurring()
 		causes.Outputs = f.listInheritedOutputs()
 	}

@@ -375,3 +375,18 @@ func TestEvidenceHoldsNoLiteral(t *testing.T) {
 		t.Errorf("got %s", text)
 	}
 }
+
+func TestEmptyBase(t *testing.T) {
+	t.Parallel()
+	output := object{"output_changes": object{"a": object{"actions": []string{"update"}, "before": "a", "after": "b"}}}
+	unchanged := []object{newChange("x_role.api", `{}`, `{}`, "no-op")}
+	for base, want := range map[*plan.Plan]bool{
+		newPlan(t, "", unchanged, nil):            true,
+		newPlan(t, "", unchanged, output):         false,
+		newPlan(t, "", []object{otherLimit}, nil): false,
+	} {
+		if got := cause.Find(newPlan(t, "", []object{apiLimit}, nil), cause.Evidence{Base: base}).BaseIsEmpty; got != want {
+			t.Errorf("%s: empty is %t", base.Raw, got)
+		}
+	}
+}

@@ -13,7 +13,8 @@ import (
 
 // Causes hold what rules need of a plan's [plan.Causes]. Their JSON is stored.
 type Causes struct {
-	Compared bool `json:"compared,omitempty"` // the base's plan was among the evidence
+	Compared    bool `json:"compared,omitempty"`      // the base's plan was among the evidence
+	BaseIsEmpty bool `json:"base_is_empty,omitempty"` // that plan has no changes
 
 	Inherited map[string][]api.InheritedEdit `json:"inherited,omitempty"` // by address
 	Outputs   []string                       `json:"outputs,omitempty"`   // the names of the inherited outputs
@@ -38,7 +39,7 @@ func describeCauses(p *plan.Plan) Causes {
 	if found == nil {
 		found = &plan.Causes{}
 	}
-	causes := Causes{Compared: found.Compared}
+	causes := Causes{Compared: found.Compared, BaseIsEmpty: found.BaseIsEmpty}
 	causes.ChangesOutputs = slices.ContainsFunc(p.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp })
 	for _, name := range found.Outputs {
 		causes.Outputs = append(causes.Outputs, p.Redact(name))
@@ -100,6 +101,10 @@ func checkCauses(rule settings.ApprovalRule, c Change) (_ Decision, refused bool
 			return s.needsReview(reason), true
 		}
 		switch {
+		// An unapplied commit may have edited hidden code, such as a helper's provisioner. An empty plan of the base shows
+		// that the branch's record only lags, as it does just after a merge.
+		case !s.needsBase() && s.BaseUnapplied && !s.Outline.Causes.BaseIsEmpty && !allowsInherited(rule):
+			return s.refuseFor(Pending), true
 		case !s.needsBase() || c.WithoutBase:
 		case s.Base == BaseFailed:
 			return s.needsReview("the plan of the base branch has failed, so the causes of the changes are unknown"), true

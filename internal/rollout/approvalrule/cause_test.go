@@ -96,6 +96,8 @@ func TestRuleApprovesOnlyOwnChanges(t *testing.T) {
 		{name: "an output", edit: withOutput, want: "the output url is inherited"},
 		{name: "an output that may follow", edit: all(withOutput, adding("queue", plan.Create, nil, "")), want: "is inherited", inheriting: "approved"},
 		{name: "an unapplied base", edit: func(c *Change) { c.Stacks[0].BaseUnapplied = true }, want: string(Pending), inheriting: "approved"},
+		{name: "a record that lags", edit: func(c *Change) { c.Stacks[0].BaseUnapplied, c.Stacks[0].Outline.Causes.BaseIsEmpty = true, true }, want: "approved"},
+		{name: "a record that may lag", edit: all(uncompared(BaseAwaited), func(c *Change) { c.Stacks[0].BaseUnapplied = true }), want: "undecided [db]"},
 		{name: "an unapplied base and a denial", edit: func(c *Change) { c.Stacks[0].BaseUnapplied, c.Stacks[0].Obstacle = true, Denied }, want: string(Denied)},
 		{name: "a deferred source", edit: all(adding("role", plan.Update, []Value{tag}), deferring(text)), want: "approved"},
 		{name: "an unconfirmed source", edit: all(deferring(text), uncompared(BaseAwaited)), want: "undecided [db]"},

@@ -138,6 +138,10 @@ func needsReview(format string, args ...any) Decision {
 	return Decision{Outcome: v1.RuleNeedsReview, Reason: fmt.Sprintf(format, args...)}
 }
 
+func (s Stack) refuseFor(o Obstacle) Decision {
+	return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: s.Key + " " + string(o), Waits: o == Pending}
+}
+
 func (s Stack) needsReview(reason string) Decision {
 	return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: "in " + s.Key + ", " + reason}
 }
@@ -230,12 +234,9 @@ func checkPullRequest(rule settings.ApprovalRule, c Change) (_ Decision, refused
 }
 
 func checkPlan(rule settings.ApprovalRule, s Stack, outputs []OutputChange) (_ Decision, refused bool) {
-	if s.Obstacle == "" && s.BaseUnapplied && !allowsInherited(rule) {
-		s.Obstacle = Pending
-	}
 	switch {
 	case s.Obstacle != "":
-		return Decision{Outcome: v1.RuleNeedsReview, Stack: s.Key, Reason: s.Key + " " + string(s.Obstacle), Waits: s.Obstacle == Pending}, true
+		return s.refuseFor(s.Obstacle), true
 	case s.Outline == nil:
 		return Decision{}, false
 	case s.Outline.Obstacle != "":
