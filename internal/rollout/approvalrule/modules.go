@@ -76,11 +76,12 @@ func compareModules(p, base *plan.Plan, own []Edit) (c moduleComparison) {
 		return c
 	}
 
+	runsCode := slices.ContainsFunc(updates, func(e Edit) bool { return findEffect(now.Effects[e.Block], e) != "" })
 	for _, key := range listKeys(old.Modules, now.Modules) {
 		isUpdated := slices.ContainsFunc(updates, func(e Edit) bool { return strings.Contains("."+tfconfig.ModulePrefix(key), "."+e.Block+".") })
 		if isUpdated {
 			c.compareCode(key, old.Modules[key], now.Modules[key], now.Effects)
-			c.compareFiles(key, base.Supplement.Installed.Files[key], p.Supplement.Installed.Files[key])
+			c.compareFiles(key, base.Supplement.Installed.Files[key], p.Supplement.Installed.Files[key], runsCode)
 		}
 	}
 	c.compareProviders(base.Supplement.Installed, p.Supplement.Installed)
@@ -159,9 +160,11 @@ func hidesInModule(block, argument string, whole bool) bool {
 	return !isShown(tfconfig.Edit{Kind: "resource", Block: block, Argument: argument})
 }
 
-func (c *moduleComparison) compareFiles(key string, old, now map[string]string) {
+// compareFiles compares the files of a package other than configuration. Most releases change their own housekeeping,
+// such as .github, so hidden files count only if the updated modules have code that could run them.
+func (c *moduleComparison) compareFiles(key string, old, now map[string]string, runsCode bool) {
 	for _, name := range listKeys(old, now) {
-		if old[name] != now[name] {
+		if old[name] != now[name] && (runsCode || !strings.HasPrefix(name, ".")) {
 			c.noteHidden("the module's update changes the file " + name + " in " + strings.TrimSuffix(tfconfig.ModulePrefix(key), ".") + ", which a program may run")
 		}
 	}

@@ -109,7 +109,7 @@ func TestProviderUpdates(t *testing.T) {
 		"constraint":       {rule: rule, files: constraint},
 		"short constraint": {rule: rule, files: requirement(`"1.N.0"`)},
 		"lock file":        {rule: rule, files: locked},
-		"unit's lock file": {rule: rule, files: locked, inputs: Inputs{Generated: true, Changed: []string{tfconfig.LockFileName}}},
+		"unit's lock file": {rule: rule, files: locked, inputs: Inputs{Generated: true, Changed: []string{"root.hcl"}}},
 		"from a mirror":    {rule: rule, files: locked, adjust: vouch(plan.ByMirror)},
 		"locked already":   {rule: rule, files: constraint, adjust: vouch(plan.ByLockFile)},
 		"unused":           {rule: rule, files: lock("hashicorp/other", `version = "1.N.0"`)},
@@ -137,6 +137,15 @@ func TestProviderUpdates(t *testing.T) {
 	})
 }
 
+func TestNewLockFileNeedsAPerson(t *testing.T) {
+	text := []byte(`provider "registry.opentofu.org/hashicorp/t" {}`)
+	for _, f := range []File{{Name: tfconfig.LockFileName, Before: text}, {Name: tfconfig.LockFileName, After: text}} {
+		if got := ReadCode([]File{f}).Obstacle; !strings.Contains(got, "adds or removes") {
+			t.Errorf("got %q", got)
+		}
+	}
+}
+
 func TestModuleUpdates(t *testing.T) {
 	const released, named = `allow: [{type: t, path: size}]`, `modules: "acme/*", max_step: minor, allow: [{type: t, path: size}], accept: no_changes`
 	const runs = "resource \"t\" \"r\" {\n provisioner \"local-exec\" { command = %s }\n}\n"
@@ -149,6 +158,10 @@ func TestModuleUpdates(t *testing.T) {
 		return proposal{rule: named, files: call, module: "locals { a = N }", adjust: adjust, want: want}
 	}
 	block := func(header, body string) string { return header + " {\n" + body + "\n}\n" }
+
+	addWorkflow := func(head, _ *plan.Plan, _ *Change) {
+		head.Supplement.Installed.Files = map[string]map[string]string{"m": {".github/ci.yml": "1"}}
+	}
 
 	all := map[string]proposal{
 		"same provisioner":    update(named, fmt.Sprintf(runs, `"id"`)+"locals { a = N }", ""),
@@ -178,6 +191,8 @@ func TestModuleUpdates(t *testing.T) {
 		"script": adjusted("the file run.sh in module.m", func(head, _ *plan.Plan, _ *Change) {
 			head.Supplement.Installed.Files = map[string]map[string]string{"m": {"run.sh": "1"}}
 		}),
+		"housekeeping":  adjusted("", addWorkflow),
+		"hidden script": {rule: named, files: call, module: fmt.Sprintf(runs, `"id"`), adjust: addWorkflow, want: "the file .github/ci.yml"},
 		"nested module": adjusted("t.b.lifecycle in module.m.module.n", func(_, base *plan.Plan, _ *Change) {
 			base.Supplement.Hidden.Modules["m.n"] = map[string]map[string]string{"t.b": {"lifecycle": "1"}}
 		}),
@@ -276,9 +291,11 @@ func TestExtras(t *testing.T) {
 		"anything":           {rule: `allow: [{type: "*"}], accept: no_changes`, files: file("main.tf", "locals { a = N }")},
 		"any tags":           {rule: `allow: [{type: "*", path: tags}], accept: no_changes`, files: file("main.tf", "locals { a = N }"), want: "no plan shows what"},
 
-		"input":            unit("terragrunt.hcl", "inputs = {\n ami = \"N\"\n id = local.id\n}", ""),
-		"merged input":     unit("terragrunt.hcl", "inputs = merge(local.a, { tags = { a = N } })", ""),
-		"var file":         unit("a.tfvars", "ami = N", ""),
+		"input":        unit("terragrunt.hcl", "inputs = {\n ami = \"N\"\n id = local.id\n}", ""),
+		"merged input": unit("terragrunt.hcl", "inputs = merge(local.a, { tags = { a = N } })", ""),
+		"var file":     unit("a.tfvars", "ami = N", ""),
+		"another unit's input": {rule: allow + ", accept: terragrunt_inputs", files: map[string]string{"a.tfvars": "a = N", "b/terragrunt.hcl": "inputs = { a = N }"},
+			inputs: unit("a.tfvars", "", "").inputs, change: updatesSize, want: "b/terragrunt.hcl, which is not part of a planned stack"},
 		"provider's input": unit("terragrunt.hcl", "inputs = { region = N }", "provider.t"),
 		"computed input":   unit("terragrunt.hcl", `inputs = { ami = run_cmd("N") }`, notLiteral),
 		"referring input":  unit("terragrunt.hcl", `inputs = { ami = local.aN }`, notLiteral),
@@ -336,7 +353,7 @@ func TestMeasureStep(t *testing.T) {
 
 func TestNearestRule(t *testing.T) {
 	rules := map[string]string{
-		"tags":      `authors: "*", allow: [{type: "*", path: tags}, {type: null_resource, actions: replace}]`,
+		"tags":      `authors: "*", allow: [{type: "*", path: tags}, {type: [null_resource, local_file], actions: replace}]`,
 		"images":    `authors: bot, allow: [{type: other}]`,
 		"charts":    `authors: "*", allow: [{type: helm_release, path: version}]`,
 		"providers": `authors: bot, providers: "*", accept: no_changes`,
@@ -370,7 +387,8 @@ func TestNearestRule(t *testing.T) {
 		for id := range strings.FieldsSeq(tt.rules) {
 			text += fmt.Sprintf("- {id: %s, %s}\n", id, rules[id])
 		}
-		changes := []ResourceChange{{Address: "helm_release.a", Type: "helm_release", Action: plan.Update, Values: tt.values}, {Type: "null_resource", Action: plan.Replace}}
+		changes := []ResourceChange{{Address: "helm_release.a", Type: "helm_release", Action: plan.Update, Values: tt.values},
+			{Type: "null_resource", Action: plan.Replace}, {Type: "local_file", Action: plan.Replace}}
 		c := Change{Author: "bot", AuthorIsWriter: !tt.outsider, Stacks: []Stack{{Key: "prod", Edited: true, Outline: &Outline{Changes: changes}}}}
 		if tt.provider {
 			c.Code.Providers = []ProviderUpdate{{Source: "hashicorp/helm"}}

@@ -112,6 +112,10 @@ func (st *State) ObserveMergeAttempt(refusals []problem.Notice) {
 	st.queueReply(headline + " Assize keeps trying until the next push; you can also merge it yourself." + st.mentionApprovingRule() + "\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
+// uncheckedAttempts is how often a merge may wait for the forge's check for conflicts before a person is told. Gitea
+// repeats that check for every pull request after each merge.
+const uncheckedAttempts = 10
+
 // countMergeAttempt doubles the delay before the next attempt to merge, and reports whether the refusals need a reply.
 // The forge may need a moment to notice that assize/apply has passed, so only a repeated refusal needs a reply.
 func (g *Gate) countMergeAttempt(f Facts, refusals []problem.Notice) (needsReply bool) {
@@ -119,7 +123,8 @@ func (g *Gate) countMergeAttempt(f Facts, refusals []problem.Notice) (needsReply
 	m.Next = f.Now.Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*f.Poll))
 	m.Attempts++
 	reasons := rollout.ShortDigest(problem.Refusals(refusals))
-	needsReply = len(refusals) > 0 && reasons == m.Refused && reasons != m.Reported
+	isPassing := hosted.OnlyUnchecked(refusals) && m.Attempts < uncheckedAttempts
+	needsReply = len(refusals) > 0 && !isPassing && reasons == m.Refused && reasons != m.Reported
 	if needsReply {
 		m.Reported = reasons
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestMergeWithoutApply(t *testing.T) {
@@ -41,4 +42,14 @@ func TestMergeWithoutApply(t *testing.T) {
 		expectEqual(t, tc.name, due && len(refusals) == 0, tc.merges)
 	}
 	expectEqual(t, "reads the required checks", setup{whenReady, unchanged, needsCheck}.build().NeedsMergeStatus(nil), true)
+}
+
+func TestUncheckedMergeTellsNobodyAtFirst(t *testing.T) {
+	for code, want := range map[problem.NoticeCode]int{hosted.Conflicts: 2, hosted.MergeUnchecked: uncheckedAttempts} {
+		st := setup{}.build()
+		for len(st.Published.Replies) == 0 && st.Merge.Attempts < 100 {
+			st.ObserveMergeAttempt([]problem.Notice{{Code: code, What: hosted.LayerReview, Message: "not yet"}})
+		}
+		expectEqual(t, "attempts before the reply for "+string(code), st.Merge.Attempts, want)
+	}
 }

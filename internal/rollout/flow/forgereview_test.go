@@ -61,6 +61,7 @@ func TestCheckMerge(t *testing.T) {
 	} {
 		st := tc.given.build(approvedByRule)
 		expectEqual(t, tc.name, describeStep(st.CheckMerge(tc.facts)), tc.want)
+		expectEqual(t, tc.name+": reads the outlook", st.MaySupplyReview(), st.counted.approvers.Rule != nil && st.Rollout.Rules.Approval[0].ForgeReview)
 		expectEqual(t, tc.name+": recorded", st.MustWithdrawReview() && len(st.Audit) == 1, tc.want == "review")
 	}
 }
@@ -110,4 +111,6 @@ func TestMentionRuleContacts(t *testing.T) {
 	expectEqual(t, "a person's apply", st.mentionRuleContacts(""), "")
 	r.ApprovalRule.AutoApply = false
 	expectEqual(t, "a person's merge", st.mentionApprovingRule(), "")
+	r.ApprovalRule = nil
+	expectEqual(t, "no rule", st.mentionApprovingRule(), "")
 }

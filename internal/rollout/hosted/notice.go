@@ -53,3 +53,8 @@ func (r *Rollout) Warns(code problem.NoticeCode, subject string) bool {
 func (r *Rollout) Retract(code problem.NoticeCode, subject string) {
 	r.Warnings, r.Notices = problem.Retract(r.Warnings, r.Notices, func(n problem.Notice) bool { return n.Code == code && n.Subject == subject })
 }
+
+// OnlyUnchecked reports whether there are no refusals other than that the forge is still checking for conflicts.
+func OnlyUnchecked(refusals []problem.Notice) bool {
+	return !slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != MergeUnchecked })
+}

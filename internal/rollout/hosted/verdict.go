@@ -325,7 +325,7 @@ func (r *Rollout) mergeAdvice() string {
 		return "Merge this pull request yourself: Assize leaves it open."
 	case len(r.ChangesRequestedBy) > 0:
 		return "Assize merges this pull request once nobody requests changes. You can also merge it yourself."
-	case len(r.Reviews) > 0:
+	case !OnlyUnchecked(r.Reviews):
 		return "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
 	}
 	return "Assize merges this pull request. You can also merge it yourself."
