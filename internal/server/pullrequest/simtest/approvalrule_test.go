@@ -219,7 +219,9 @@ func (w *world) ruleApproves(a apply, p *pull, t moment) bool {
 	updatesMain := a.before.main != 0 && !a.replaces && !a.destroys && !a.targeted && !a.changesExtra() && len(a.moves) == 0
 	last := w.lastApply(a.slot)
 	ownValue := a.before.main == a.after.main || a.after.main != base.stacks[a.slot].main || last.pull == p || w.isForgotten(last.at)
-	return updatesMain && a.slot <= app && ownValue && !a.overwrites && (p.merge == nil || w.wasShown(a, p, a.at)) && !w.wasOverridden(a)
+	// A plan outlives a change of the target branch, and is then compared with the new base.
+	overwrites := a.overwrites && (a.before.main != base.stacks[a.slot].main || (a.before.limit != a.after.limit && !w.Inherits))
+	return updatesMain && a.slot <= app && ownValue && !overwrites && (p.merge == nil || w.wasShown(a, p, a.at)) && !w.wasOverridden(a)
 }
 
 // checkRuleApply is [world.checkConsent] for an apply that the rule has started.
