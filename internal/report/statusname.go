@@ -13,6 +13,7 @@ const (
 	StackDestroyed api.StackStatus = "destroyed" // applied by a destroy
 	StackGated     api.StackStatus = "gated"     // refused by the gate, and not by a policy
 	StackCancelled api.StackStatus = "cancelled" // failed because a user cancelled its run
+	StackWaiting   api.StackStatus = "waiting"   // being planned or applied, but its run cannot go on
 )
 
 // StatusName returns the word for a stack's status in the terminal, in comments and in the web UI

@@ -38,10 +38,10 @@ type blockSection struct {
 
 // diffOrder returns the parts of a block's diff. The first ones need no title, because their entries say what they are.
 func (l *layout) diffOrder() (parts []*group.Part, untitled int) {
-	parts = []*group.Part{&l.Errors, &l.Results, &l.Moves, &l.Destroys, &l.Checks, &l.Changes}
+	parts = []*group.Part{&l.Errors, &l.Results, &l.Moves, &l.Destroys, &l.Checks, &l.Changes, &l.Warnings}
 	untitled = len(parts)
 	for _, p := range l.Parts() {
-		if !l.IsProse(p) && !slices.Contains(parts, p) {
+		if !l.IsProse(p) && !l.IsAppendix(p) && !slices.Contains(parts, p) {
 			parts = append(parts, p)
 		}
 	}
@@ -224,7 +224,7 @@ func (m *markdown) writeStacks() {
 		m.writeParagraph("Not shown: %s. See %s.", page.Plural(hidden, "stack"), m.elsewhere)
 	}
 	for _, p := range m.Parts() {
-		if omitted := m.hiddenSections(p); omitted != "" && p != &m.PolicyNotes {
+		if omitted := m.hiddenSections(p); omitted != "" && !m.IsAppendix(p) {
 			m.writeParagraph("Not shown: %s. See %s.", omitted, m.elsewhere)
 		}
 	}

@@ -49,8 +49,10 @@ func PullRequestWithin(r v1.Rollout, limit int) string {
 		l.chooseForms()
 		m.writeStacks()
 		m.writeNotes()
-		if len(l.PolicyNotes.Sections) > 0 {
-			m.writeFold(l.PolicyNotes.Title, func() { m.writeSections(&l.PolicyNotes) })
+		for _, p := range l.Parts() {
+			if l.IsAppendix(p) && len(p.Sections) > 0 {
+				m.writeFold(p.Title, func() { m.writeSections(p) })
+			}
 		}
 		m.toolPlans(withText)
 		m.writeParagraph("%s", report.CommitLine(r))

@@ -110,7 +110,11 @@ func TestMessagesAndResults(t *testing.T) {
 	s.Apply = &api.ApplyResult{Done: api.AddressList{Count: 1}, Outputs: []api.OutputResult{{Name: "url", Value: `"x"`}}, OutputsOmitted: 2}
 	body := comment.PullRequest(r)
 	inOrder(t, body, "`a`", "Quota exceeded", "the apply failed; plan again", "3 done, 1 failed, 1 never started", "failed: a.bad", "never started: a.later",
-		"done: a.done", "2 more done", "! Warning: Deprecated", "Not shown: 3 warnings", "`b`", "Quota exceeded", "`c`", "+ Applied", `output.url = "x"`, "2 more outputs", "Not shown: 7 findings")
+		"done: a.done", "2 more done", "Not shown: 3 warnings", "`b`", "Quota exceeded", "`c`", "+ Applied", `output.url = "x"`, "2 more outputs", "Not shown: 7 findings",
+		"<details><summary>Warnings of several stacks", "! Warning: Deprecated")
+	if strings.Count(body, "Deprecated") != 1 {
+		t.Errorf("want the common warning once:\n%s", body)
+	}
 }
 
 // releasedRollout has no diffs, like the rollouts that earlier releases stored.

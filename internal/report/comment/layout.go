@@ -159,7 +159,7 @@ func (l *layout) spendingOrder() []budget.Step {
 	failed := func(e *entry) bool { return strings.HasPrefix(e.Rows[0], "-") }
 	errors, partial := l.collectTopic(nil, &l.Errors), l.collectTopic(failed, &l.Results)
 	destroys, since := l.collectTopic(nil, &l.Moves, &l.Destroys), l.collectTopic(nil, &l.Differences, &l.SinceApproval)
-	findings, warnings := l.collectTopic(nil, &l.Checks, &l.Findings), l.collectTopic(nil, &l.Warnings, &l.PolicyNotes)
+	findings, warnings := l.collectTopic(nil, &l.Checks, &l.Findings), l.collectTopic(nil, &l.Warnings, &l.CommonWarnings, &l.PolicyNotes)
 	updates, creations := l.collectTopic(func(e *entry) bool { return !creation(e) }, &l.Changes, &l.Inherited, &l.Drift), l.collectTopic(creation, &l.Changes, &l.Inherited)
 	results, notes, statuses := l.collectTopic(nil, &l.Results), []*budget.List{l.risks, l.notes}, l.listStatusLines()
 	extras := l.collectTopic(nil, &l.Cost, &l.Hooks)

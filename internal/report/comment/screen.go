@@ -12,7 +12,7 @@ import (
 
 // Heights in lines of a code block, as measured on Gitea. With the headline, the next step and the commit, a screen is 900 pixels.
 const (
-	screenLines = 35
+	screenLines = 34
 	blockLines  = 5 // a stack's status line, and the margins of its diff
 	foldLines   = 2
 )

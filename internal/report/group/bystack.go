@@ -29,7 +29,8 @@ func ByStack(r v1.Rollout) *Report {
 		c.finding = c.finding.Shorten()
 		c.Rows = []string{c.finding.Text}
 	}
-	parts := slices.DeleteFunc(g.Parts(), func(p *Part) bool { return p == &g.PolicyNotes })
+	g.separateCommonWarnings()
+	parts := slices.DeleteFunc(g.Parts(), g.IsAppendix)
 	if classes := classify(parts); len(classes) <= separateMax {
 		for _, p := range parts {
 			p.splitEntries(classes)
@@ -37,6 +38,23 @@ func ByStack(r v1.Rollout) *Report {
 	}
 	g.arrange(stacks)
 	return g
+}
+
+// IsAppendix reports whether a part of a report from [ByStack] belongs after the stacks. Most stacks have the same
+// entries in such a part, and they say nothing about the change.
+func (r *Report) IsAppendix(p *Part) bool { return p == &r.CommonWarnings || p == &r.PolicyNotes }
+
+func (r *Report) separateCommonWarnings() {
+	r.CommonWarnings = Part{Title: "Warnings of several stacks", Noun: r.Warnings.Noun}
+	all := r.Warnings.entries
+	r.Warnings.entries = nil
+	for _, c := range all {
+		part := &r.Warnings
+		if len(c.stacks) > 1 {
+			part = &r.CommonWarnings
+		}
+		part.entries = append(part.entries, c)
+	}
 }
 
 // classify returns the indexes of the stacks that have entries, in groups whose entries are all the same.

@@ -18,11 +18,13 @@ import (
 // A Report is the grouped content of a rollout.
 type Report struct {
 	Errors, Results, Moves, Destroys, Differences, SinceApproval, Checks, Findings, Cost, Hooks, Changes, Inherited, Drift, Warnings, PolicyNotes Part
+
+	CommonWarnings Part // only [ByStack] fills it, with the warnings that several stacks have
 }
 
 // Parts returns the parts in display order.
 func (r *Report) Parts() []*Part {
-	return []*Part{&r.Errors, &r.Results, &r.Moves, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Inherited, &r.Drift, &r.Warnings, &r.PolicyNotes}
+	return []*Part{&r.Errors, &r.Results, &r.Moves, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Inherited, &r.Drift, &r.Warnings, &r.CommonWarnings, &r.PolicyNotes}
 }
 
 // IsProse reports whether a part of the report consists of sentences. They need wrapping, so they do not belong in a code

@@ -65,6 +65,8 @@ func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	for i, s := range doc.Stacks {
 		if s.RunCancelled { // a comment shows a cancelled run as cancelled, and not as failed
 			doc.Stacks[i].Status = report.StackCancelled
+		} else if r.Members[i].IsHeldUp() {
+			doc.Stacks[i].Status = report.StackWaiting
 		}
 	}
 	if r.IsPaused() {

@@ -68,6 +68,9 @@ func (m *Member) findLastingWait() string {
 	return string(m.Wait.Code)
 }
 
+// IsHeldUp reports whether the stack's run waits until a person removes an obstacle.
+func (m *Member) IsHeldUp() bool { return m.isRunning() && m.findLastingWait() != "" }
+
 // ListLastingWaits returns, sorted, the kinds of obstacles that a person must remove before the rollout's runs go on.
 func (r *Rollout) ListLastingWaits() (kinds []string) {
 	for _, m := range r.Members {
@@ -86,7 +89,7 @@ func (r *Rollout) IsSettled() bool {
 	if !r.Busy() {
 		return true
 	}
-	advances := func(m *Member) bool { return m.isRunning() && !m.Undecided && m.findLastingWait() == "" }
+	advances := func(m *Member) bool { return m.isRunning() && !m.Undecided && !m.IsHeldUp() }
 	isHeldUp := len(r.ListLastingWaits())+len(r.Held()) > 0
 	return isHeldUp && len(r.YieldsTo) == 0 && !slices.ContainsFunc(r.Members, advances)
 }
