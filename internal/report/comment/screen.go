@@ -18,8 +18,11 @@ const (
 )
 
 const (
-	shortRows = 4  // a diff of this many rows is never shortened, because its summary and its fold would be as long
-	listedMax = 15 // the entries of one block that get a line outside its fold, apart from destroys and errors
+	shortRows = 4 // a diff of this many rows is never shortened, because its summary and its fold would be as long
+
+	// The blocks share listedMax lines for the changes that destroy nothing, but each block may have listedMin.
+	listedMax = 15
+	listedMin = 5
 )
 
 // A form says how much of an entry is in sight. The block's fold has every entry that is not whole.
@@ -97,6 +100,7 @@ func (l *layout) chooseForms() {
 // shortenBlock gives the entries of a block's diff their shortest forms, and returns those entries.
 func (l *layout) shortenBlock(b *block) []*entry {
 	entries := l.listDiffs(b)
+	limit := max(listedMin, listedMax/len(l.blocks))
 	listed := 0
 	for _, e := range entries {
 		destructive := group.RankOf(e.Kinds) == group.Destructive
@@ -106,7 +110,7 @@ func (l *layout) shortenBlock(b *block) []*entry {
 		switch {
 		case e.urgent:
 			e.form = whole
-		case b.isApplied(), listed > listedMax && !destructive:
+		case b.isApplied(), listed > limit && !destructive:
 			e.form = hidden
 		case e.isLong() && e.rows.Shown > 0:
 			e.form = short

@@ -137,6 +137,10 @@ func TestLongListOfChangesIsFolded(t *testing.T) {
 	inOrder(t, inSight(comment.PullRequest(r)), "a.old19\n", "a.new14\n# … and 5 more\n")
 	inOrder(t, comment.PullRequest(r), "<details>", "a.new19")
 	inOrder(t, comment.Summary(r), "a.old19\n", "a.new14\n# … and 5 more\n")
+
+	addStack(&r, "db", changes[0])
+	addStack(&r, "dns", changes[2])
+	inOrder(t, inSight(comment.PullRequest(r)), "a.old19\n", "a.new4\n# … and 15 more\n")
 }
 
 func TestDenialNamesTheResourceOnceAndNoDigest(t *testing.T) {

@@ -27,6 +27,8 @@ type cancelledPlans struct {
 type cancellation struct {
 	plans, applies []string // the keys of the stacks whose plans are stopped, and whose applies were queued or running
 
+	withdrawn []string // the keys of the stacks whose applies were held up, as by a pause, and so had not begun
+
 	mayFinish bool // a plan is running, and may end before its interrupt arrives
 	nextPlans bool // a new rollout was due
 	request   bool // an apply had been requested, and had not ended
@@ -122,7 +124,13 @@ func (st *State) cancelBranchApply(request *hosted.PushRequest, users People) {
 }
 
 func (stopped *cancellation) cancelRollout(r *hosted.Rollout, login string) {
-	stopped.applies = r.Keys(api.StackApplying)
+	for _, m := range r.Members {
+		if m.Is(api.StackApplying) && m.IsHeldUp() {
+			stopped.withdrawn = append(stopped.withdrawn, m.Key)
+		} else if m.Is(api.StackApplying) {
+			stopped.applies = append(stopped.applies, m.Key)
+		}
+	}
 	stopped.request = stopped.request || r.Status == v1.RolloutApplying || r.Selected != nil
 	stopped.plans = r.Cancel(login)
 	stopped.mayFinish = len(r.Keys(v1.StackPlanning))+len(r.DestroyPreview.Members.Keys(v1.StackPlanning)) > 0
@@ -134,6 +142,9 @@ func (stopped *cancellation) describe(login string, takesCommands bool) string {
 	var items []string
 	if len(stopped.applies) > 0 {
 		items = append(items, "- The apply of "+report.StackList(stopped.applies)+" is interrupted, or withdrawn if it has not begun. The tool saves its state first, and finished changes stay.")
+	}
+	if len(stopped.withdrawn) > 0 {
+		items = append(items, "- The waiting apply of "+report.StackList(stopped.withdrawn)+" is withdrawn.")
 	}
 	if stopped.request {
 		items = append(items, "- No further stack is applied.")

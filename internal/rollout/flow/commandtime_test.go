@@ -36,6 +36,26 @@ func TestPlannedAfter(t *testing.T) {
 	}
 }
 
+func TestCommandCoversOnlyShownPlans(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		given      setup
+		shownAfter time.Duration // since the command was written
+		want       []string
+	}{
+		{name: "shown before the command", given: setup{shown}, shownAfter: -time.Minute},
+		{name: "shown within the grace", given: setup{shown}, shownAfter: showingGrace},
+		{name: "shown later", given: setup{shown}, shownAfter: 13 * time.Second, want: []string{"db"}},
+		{name: "never shown", want: []string{"db"}},
+		{name: "a new plan within the shown one", given: setup{shown, plannedWithin}},
+		{name: "a new plan beyond the shown one", given: setup{shown, plannedBeyond}, want: []string{"db"}},
+	} {
+		st := c.given.build()
+		written := hosted.CommentTime{Created: st.Now.Add(-c.shownAfter), After: st.Now.Add(-time.Hour)}
+		expectEqual(t, c.name, st.listUnseen(written), c.want)
+	}
+}
+
 func TestOverrideDoesNotCoverLaterPlans(t *testing.T) {
 	st := stateWithPlan(time.Now())
 	st.overrideCommand(Command{unseen: []string{"dns"}})

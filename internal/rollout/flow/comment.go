@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout/approval"
@@ -99,7 +100,7 @@ func (st *State) readComments(in *Inbox, ledger *approval.Ledger, comments []for
 			written := hosted.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
-				written: written, unseen: st.plannedAfter(written), seen: ledger.SeenBy(written.Predates),
+				written: written, unseen: st.listUnseen(written), seen: ledger.SeenBy(written.Predates),
 			})
 			if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
@@ -112,7 +113,29 @@ func (st *State) readComments(in *Inbox, ledger *approval.Ledger, comments []for
 	return commands
 }
 
-// plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
+// showingGrace is how long before Assize's comment shows finished plans a command may refer to them. A script that
+// waits for the plans through the API is that much ahead of the comment.
+const showingGrace = 3 * time.Second
+
+// listUnseen returns the stacks whose plans the author of a new comment cannot have seen, because they were not
+// finished, or because the pull request did not show them yet.
+func (st *State) listUnseen(written hosted.CommentTime) []string {
+	keys := st.plannedAfter(written)
+	if st.Rollout == nil || st.Kind != v1.RolloutPullRequest {
+		return keys
+	}
+	shown := st.Ledger.SeenBy(func(since time.Time) bool { return written.Predates(since.Add(-showingGrace)) })
+	for _, m := range st.Rollout.Members {
+		run := shown.Runs[m.Key]
+		isCovered := run == m.Run || (m.Within[run] && m.Difference == "")
+		if m.HasPlan() && needsCover(m) && !isCovered {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys
+}
+
+// plannedAfter returns the stacks whose plans were not finished when a new comment was written.
 func (st *State) plannedAfter(written hosted.CommentTime) (keys []string) {
 	if st.Rollout == nil {
 		return nil

@@ -168,6 +168,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
 	} else if c.predatesPlans(selected) {
 		refusals = append(refusals, earlyComment())
+		st.Published.showAtOnce()
 	}
 
 	refusals = st.applyRefusals(users, c.login, selected, refusals)

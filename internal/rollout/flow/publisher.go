@@ -21,6 +21,8 @@ type Publisher struct {
 	Known gist `json:"known,omitzero"`  // what a user knows who reads only new comments
 	Asked bool `json:"asked,omitempty"` // a command has asked for new plans, whose result is its answer
 
+	urgent bool // this pass writes the sticky comment even while plans are running; not stored
+
 	Checks  map[string]string `json:"checks,omitempty"` // by check name, the digest of the check as last written
 	Issues  map[string]issue  `json:"issues,omitempty"` // the open drift issues, by stack key
 	Repairs *repairs          `json:"repairs,omitempty"`
@@ -58,6 +60,9 @@ func (pub *Publisher) SetCommentID(id int64) { pub.Comment = id }
 
 // forgetComment makes the pass write the sticky comment again, even if its text is unchanged.
 func (pub *Publisher) forgetComment() { pub.Body = "" }
+
+// showAtOnce makes the pass show the finished plans without waiting for the others, because a user wants to apply them.
+func (pub *Publisher) showAtOnce() { pub.urgent = true }
 
 // forgetChecks forgets which checks were published, so that every check is written to the forge again, even if it is
 // unchanged.

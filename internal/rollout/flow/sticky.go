@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -47,11 +48,15 @@ func (st *State) observeSticky(comments []forge.Comment) {
 		if c.Own && c.ID != st.Published.Comment && strings.HasPrefix(c.Body, marker) {
 			st.Duplicates = append(st.Duplicates, c.ID)
 		}
-		if c.Own && c.ID > st.LastComment && st.predatesResume(c.Created) { // the restored record does not know what this comment said
+	}
+	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
+
+	// The record does not know what a reader has last been told if a restore has lost a comment, or if a stalled replica has posted an old one.
+	for _, c := range comments {
+		if c.Own && c.ID > st.LastComment && (st.predatesResume(c.Created) || slices.Contains(st.Duplicates, c.ID)) {
 			st.Published.forgetKnown()
 		}
 	}
-	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
 }
 
 // forgeDocument returns the rollout as comments and checks show it. If the plans are clean and only await review, the
@@ -91,7 +96,7 @@ func (st *State) RenderComment() string {
 	r := st.Rollout
 	s := &st.Published
 	// The forge mails only the comment's first text, so that text must have the plans, or say why they are held up.
-	hasResult := r.IsSettled() || r.Status == v1.RolloutApplying
+	hasResult := r.IsSettled() || r.Status == v1.RolloutApplying || (s.urgent && r.IsLive())
 	if s.Comment == 0 && (!hasResult || !hasContent(r)) {
 		return ""
 	}
@@ -114,7 +119,7 @@ const startDelay = 3 * time.Second
 // delayEdit returns how much longer an edit of the sticky comment can wait for further changes. shown is the head commit that the comment names.
 func (pub *Publisher) delayEdit(r *hosted.Rollout, shown string, now time.Time) time.Duration {
 	switch {
-	case !r.Busy():
+	case !r.Busy() || pub.urgent:
 		return 0
 	case pub.Headline == r.ID+r.Verdict:
 		return max(5*time.Second, pub.At.Sub(pub.Since)/3) - now.Sub(pub.At)

@@ -66,6 +66,8 @@ func TestNamedApplyPassesUnrelatedStacks(t *testing.T) {
 		stacks := p.latestRollout().Stacks
 		return stacks, slices.ContainsFunc(stacks, func(s v1.RolloutStack) bool { return s.Key == "free" && s.Status == api.StackPlanned })
 	})
+	p.postComment("ann", "assize apply free", "before the plans were ready") // no comment has shown them
+	p.awaitComment("`free`** · [planned]")
 	p.postComment("ann", "assize apply dns", fmt.Sprintf("locked by #%d", holder.number))
 	p.postComment("ann", "assize apply free")
 	applying()

@@ -49,7 +49,7 @@ func TestApplyInAFreezeIsAnswered(t *testing.T) {
 
 	p.postComment("ann", "assize apply")
 	p.awaitNotification("the apply is paused", "stocktaking", "To withdraw it, comment `assize cancel`")
-	p.postComment("ann", "assize cancel", "Cancelled")
+	p.postComment("ann", "assize cancel", "The waiting apply of `dns` is withdrawn", "To go on, comment `assize apply`")
 	p.awaitComment("applies are paused")
 	w.must(w.sendRequest(v1.EndPause{Pause: pause.ID}))
 	p.awaitComment("Ready to apply")

@@ -123,10 +123,11 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 	}
 
 	asked := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.at >= r.lastAt && q.verb != "apply" })
+	wantsApply := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.verb == "apply" })
 	switch {
-	case seen.working && !strings.Contains(body, "Assize: Applying"):
+	case seen.working && !strings.Contains(body, "Assize: Applying") && !wantsApply:
 		w.violate("notice: progress", "#%d gets a mail without a result:\n%s", p.number, body)
-	case asked || seen.isClosing() || r.last.text == "" || !r.knows(seen):
+	case asked || seen.isClosing() || r.last.text == "" || r.last.working || !r.knows(seen):
 	case w.exempt(commentLags, overtaken || w.disturbed), w.exempt(lostInRestore, w.resumed() >= r.lastAt):
 	default:
 		w.violate("notice: needless", "#%d gets\n%s\nwhich adds nothing to\n%s", p.number, body, r.last.text)
@@ -147,7 +148,7 @@ func (r *reader) knows(seen impression) bool {
 	last := r.last
 	if last.isClosing() {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
-		return isDone(last) && isDone(seen)
+		return isDone(last) && isDone(seen) && !strings.Contains(seen.text, "is removed from")
 	}
 	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && strings.Contains(last.next, "other tool") == strings.Contains(seen.next, "other tool")
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
