@@ -29,8 +29,8 @@ type fakeRepository interface {
 	countReplies(number int) int
 }
 
-// stateMarker begins a notification that repeats the sticky comment, which is no reply to an apply. Releases wrote "ready".
-var stateMarker = regexp.MustCompile(`<!-- assize:event (?:state|ready) `)
+// stateMarker begins the sticky comment or a notification that repeats it, which is no reply to an apply. Releases wrote "ready".
+var stateMarker = regexp.MustCompile(`<!-- assize:(?:sticky|event state|event ready) `)
 
 type gitHubRepository struct{ *githubtest.Repository }
 

@@ -45,6 +45,7 @@ func TestCommandCoversOnlyShownPlans(t *testing.T) {
 	}{
 		{name: "shown before the command", given: setup{shown}, shownAfter: -time.Minute},
 		{name: "shown within the grace", given: setup{shown}, shownAfter: showingGrace},
+		{name: "a destroy within the grace", given: setup{withDestroy("a.old"), shown}, shownAfter: time.Second, want: []string{"db"}},
 		{name: "shown later", given: setup{shown}, shownAfter: 13 * time.Second, want: []string{"db"}},
 		{name: "never shown", want: []string{"db"}},
 		{name: "a new plan within the shown one", given: setup{shown, plannedWithin}},

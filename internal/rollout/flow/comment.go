@@ -114,7 +114,7 @@ func (st *State) readComments(in *Inbox, ledger *approval.Ledger, comments []for
 }
 
 // showingGrace is how long before Assize's comment shows finished plans a command may refer to them. A script that
-// waits for the plans through the API is that much ahead of the comment.
+// waits for the plans through the API is that much ahead of the comment. A plan that destroys anything has no such grace.
 const showingGrace = 3 * time.Second
 
 // listUnseen returns the stacks whose plans the author of a new comment cannot have seen, because they were not
@@ -124,8 +124,12 @@ func (st *State) listUnseen(written hosted.CommentTime) []string {
 	if st.Rollout == nil || st.Kind != v1.RolloutPullRequest {
 		return keys
 	}
-	shown := st.Ledger.SeenBy(func(since time.Time) bool { return written.Predates(since.Add(-showingGrace)) })
 	for _, m := range st.Rollout.Members {
+		grace := showingGrace
+		if m.Summary != nil && m.Summary.Destroy > 0 {
+			grace = 0
+		}
+		shown := st.Ledger.SeenBy(func(since time.Time) bool { return written.Predates(since.Add(-grace)) })
 		run := shown.Runs[m.Key]
 		isCovered := run == m.Run || (m.Within[run] && m.Difference == "")
 		if m.HasPlan() && needsCover(m) && !isCovered {

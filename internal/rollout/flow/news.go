@@ -25,6 +25,8 @@ type gist struct {
 	// Needs counts, by kind, what people must do before the next step, such as an approval. The reader sees on the
 	// forge when that is done, so only a new need is news.
 	Needs map[string]int `json:"needs,omitempty"`
+	// Faults counts the needs of the gate's plan layer. The forge does not show when one is met, perhaps by another pull request.
+	Faults int `json:"faults,omitempty"`
 	// Waits are the obstacles that others must remove, such as a pause. Both their start and their end are news.
 	Waits []string `json:"waits,omitempty"`
 
@@ -78,8 +80,12 @@ func findGist(r *hosted.Rollout) gist {
 	g.Errors = digestSet(errors)
 
 	for _, n := range r.Blockers {
-		if n.What != hosted.LayerLock && !slices.Contains(passingBlockers, n.Code) {
-			g.Needs[n.What+" "+string(n.Code)]++
+		if n.What == hosted.LayerLock || slices.Contains(passingBlockers, n.Code) {
+			continue
+		}
+		g.Needs[n.What+" "+string(n.Code)]++
+		if n.What == hosted.LayerPlan {
+			g.Faults++
 		}
 	}
 	for _, consent := range r.ListAwaitedConsents() {
@@ -182,7 +188,8 @@ func (g gist) isNewsAfter(known gist) bool {
 	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && g.Errors == known.Errors
 	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
 	isReleased := (known.Queued && !g.Queued) || (known.Paused && !g.Paused)
-	return !sameResult || !sameWaits || isReleased || g.Trial != known.Trial || g.needsMoreThan(known)
+	isRepaired := g.Faults < known.Faults && !known.Adopted
+	return !sameResult || !sameWaits || isReleased || isRepaired || g.Trial != known.Trial || g.needsMoreThan(known)
 }
 
 func (g gist) needsMoreThan(known gist) bool {

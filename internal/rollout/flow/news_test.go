@@ -62,6 +62,10 @@ func overridden(st *State) {
 func frozen(st *State) { st.Rollout.ObservePauses([]v1.Pause{{ID: "freeze"}}) }
 func thawed(st *State) { st.Rollout.ObservePauses(nil) }
 
+func unconverted(file string) func(*State) {
+	return func(st *State) { st.Rollout.Rules.Unconverted = file }
+}
+
 func withoutComment(st *State) { st.Published.Comment = 0 }
 
 func TestOnlyNewsGetsAComment(t *testing.T) {
@@ -85,6 +89,7 @@ func TestOnlyNewsGetsAComment(t *testing.T) {
 		{name: "the end of an approval", given: setup{unapproved, notified, unblocked, notified, unapproved}, want: "ready for review"},
 		{name: "an override", given: setup{withDenial(api.SoftMandatory), notified, overridden}},
 		{name: "a fix of a soft denial", given: setup{withDenial(api.SoftMandatory), replannedWell}, want: "Ready to apply"},
+		{name: "a blocker that another pull request removes", given: setup{unconverted("atlantis.yaml"), notified, unconverted("")}, want: "Ready to apply"},
 		{name: "running checks", given: setup{notified, withBlocker(hosted.ChecksPending)}},
 		{name: "a failed check", given: setup{withBlocker(hosted.Draft), notified, unblocked, withBlocker(hosted.ChecksFailed)}, want: "not ready to apply"},
 		{name: "running plans", given: setup{notified, withDNS, running}},
@@ -103,7 +108,7 @@ func TestOnlyNewsGetsAComment(t *testing.T) {
 		{name: "a branch's apply in a freeze", given: setup{onBranch, started, paused}, want: "To withdraw it, comment `assize cancel`."},
 		{name: "a freeze without an apply", given: setup{notified, frozen}},
 		{name: "plans in a freeze", given: setup{frozen}, want: "Changes in 1 stack; applies are paused"},
-		{name: "the end of a freeze that was told", given: setup{frozen, notified, thawed}, want: "Ready to apply"},
+		{name: "the end of a freeze that was told", given: setup{frozen, notified, thawed}, want: "Applies are no longer paused."},
 		{name: "the end of a freeze that was not told", given: setup{notified, frozen, notified, thawed}},
 		{name: "a freeze that lasts", given: setup{started, paused, notified}},
 		{name: "the end of a freeze", given: setup{started, paused, notified, waitingFor("")}},

@@ -116,6 +116,9 @@ func (st *State) renderNews(g gist, advice string) string {
 	if known.isLocked() && !g.isLocked() && !r.Busy() && r.Error == "" {
 		text += " The lock is released."
 	}
+	if known.Paused && !g.Paused && g.Status == v1.RolloutPlanned {
+		text += " Applies are no longer paused."
+	}
 	return text + "\n" + report.Guidance(doc) + comment.Summary(doc) + "\n" + report.CommitLine(doc)
 }
 

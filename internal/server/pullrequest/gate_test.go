@@ -146,7 +146,7 @@ func TestSoftFailureNeedsAnOverride(t *testing.T) {
 	p := w.openPull("change", setDNS("bad"))
 	p.awaitComment("Policy denies 1 stack, unless overridden")
 	p.awaitChecks(forge.Failure, forge.Failure)
-	p.awaitNotification("Policy denies 1 stack", "DENY no-bad", "get an override")
+	p.awaitComment("Policy denies 1 stack", "DENY no-bad", "get an override")
 	p.postComment("ann", "assize apply", "needs an override", "on the run's page")
 	x := mustCall[v1.Run](w, v1.ShowRun{Run: p.latestRollout().Stacks[0].Run})
 	mustCall[v1.Run](w, v1.OverrideRun{Run: x.ID, Result: x.Policy.Results[0].Digest, Justification: "agreed with the owners", Expires: time.Now().Add(time.Hour)})

@@ -28,6 +28,7 @@ type impression struct {
 	errors   []string
 	blockers []string
 	holders  []string
+	faults   int // the blockers that concern the plans, whose end the forge does not show
 }
 
 var (
@@ -78,6 +79,7 @@ func readComment(body string) (seen impression) {
 		}
 		if blocker := blockerText.FindStringSubmatch(line); blocker != nil && !containsAny(line, passingTexts...) {
 			seen.blockers = append(seen.blockers, strings.TrimSpace(blocker[1]))
+			seen.faults += strings.Count(line, "- **plan:**")
 		}
 		if holder := holderText.FindStringSubmatch(line); holder != nil && strings.HasPrefix(line, "- **lock:**") && !seen.waits {
 			seen.holders = append(seen.holders, holder[1])
@@ -148,7 +150,7 @@ func (r *reader) knows(seen impression) bool {
 	last := r.last
 	if last.isClosing() {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
-		return isDone(last) && isDone(seen) && !strings.Contains(seen.text, "is removed from")
+		return isDone(last) && isDone(seen) && last.faults == 0 && !strings.Contains(seen.text, "is removed from")
 	}
 	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && strings.Contains(last.next, "other tool") == strings.Contains(seen.next, "other tool")
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
@@ -157,7 +159,7 @@ func (r *reader) knows(seen impression) bool {
 		return false // a person must now start what a rule was going to
 	}
 	sameRemovals := strings.Count(last.text, "is removed from") == strings.Count(seen.text, "is removed from")
-	return sameVerdict && sameResult && sameCause && sameRemovals && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
+	return sameVerdict && sameResult && sameCause && sameRemovals && last.faults == seen.faults && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
 }
 
 // noteResolved follows the steps that people take on the forge, of which the forge itself tells the reader.
@@ -226,6 +228,8 @@ func (r *reader) findUnknown(now impression, onMerge bool) string {
 	case now.waits != last.waits:
 		return "the start or the end of a wait"
 	case last.isClosing():
+	case now.faults < last.faults:
+		return "the end of a blocker"
 	case now.failed != last.failed:
 		return "the verdict"
 	case findMissing(last.destroys, now.destroys) != "":
