@@ -41,7 +41,8 @@ func (n closingComment) render(r *hosted.Rollout) string {
 	problems := v1.Rollout{URL: r.URL}
 	destroys := v1.Rollout{URL: r.URL, Diffs: r.Diffs}
 	for i, m := range r.Members {
-		if hasProblem(m) || m.FailedInApply() || m.Is(v1.StackUncertain) {
+		isDeferred := m.Is(api.StackDeferred) && !m.IsSkipped() // the error of its first plan is the cause of the deferral
+		if hasProblem(m) || m.FailedInApply() || m.Is(v1.StackUncertain) || isDeferred {
 			problems.Stacks = append(problems.Stacks, m.RolloutStack)
 		} else if m.HasPlan() && !m.IsSkipped() && len(listDestroys(m)) > 0 {
 			destroys.Stacks = append(destroys.Stacks, doc.Stacks[i])

@@ -37,7 +37,8 @@ type gist struct {
 	Queued bool `json:"queued,omitempty"` // another apply holds the stacks until it ends
 	Paused bool `json:"paused,omitempty"` // an apply would have to wait for a pause
 
-	Trial bool `json:"trial,omitempty"` // another tool applies the pull request
+	Automatic bool `json:"automatic,omitempty"` // an approval rule applies the plans, unless someone prevents it
+	Trial     bool `json:"trial,omitempty"`     // another tool applies the pull request
 	// Adopted means that an older release wrote the last comment. It told fewer kinds of needs apart, so only their number is known.
 	Adopted bool `json:"adopted,omitempty"`
 }
@@ -54,9 +55,6 @@ func findGist(r *hosted.Rollout) gist {
 		return gist{Status: unsettled}
 	}
 	g := gist{Status: r.Status, Needs: map[string]int{}, Waits: r.ListLastingWaits(), Trial: r.PlanOnly && !r.Busy(), Paused: r.IsPaused()}
-	if r.Rules.Unconverted != "" && len(r.Unapplied()) > 0 { // another pull request ends this wait
-		g.Waits = append(g.Waits, "unconverted")
-	}
 	if r.Status == v1.RolloutApplied {
 		g.Status = v1.RolloutPlanned // with nothing left, the next step is the same
 	}
@@ -94,9 +92,7 @@ func findGist(r *hosted.Rollout) gist {
 	if d := r.ApprovalRule; d != nil && d.Hold != "" && d.Hold != v1.HoldChecksPending {
 		g.Needs["rule "+d.Hold]++
 	}
-	if len(unapplied) > 0 && !r.Busy() && !r.AwaitsRuleApply() {
-		g.Needs["request"]++
-	}
+	g.Automatic = r.Status == v1.RolloutPlanned && r.AwaitsRuleApply()
 	g.noteLocks(r)
 	return g
 }
@@ -189,7 +185,8 @@ func (g gist) isNewsAfter(known gist) bool {
 	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
 	isReleased := (known.Queued && !g.Queued) || (known.Paused && !g.Paused)
 	isRepaired := g.Faults < known.Faults && !known.Adopted
-	return !sameResult || !sameWaits || isReleased || isRepaired || g.Trial != known.Trial || g.needsMoreThan(known)
+	sameApplier := g.Automatic == known.Automatic && g.Trial == known.Trial
+	return !sameResult || !sameWaits || !sameApplier || isReleased || isRepaired || g.needsMoreThan(known)
 }
 
 func (g gist) needsMoreThan(known gist) bool {

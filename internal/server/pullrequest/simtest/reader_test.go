@@ -152,7 +152,8 @@ func (r *reader) knows(seen impression) bool {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
 		return isDone(last) && isDone(seen) && last.faults == 0 && !strings.Contains(seen.text, "is removed from")
 	}
-	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && strings.Contains(last.next, "other tool") == strings.Contains(seen.next, "other tool")
+	sameApplier := containsAny(last.next, "other tool", "applies the plans") == containsAny(seen.next, "other tool", "applies the plans")
+	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && sameApplier
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
 	sameCause := !seen.waits || last.next == seen.next
 	if strings.Contains(last.next, "Assize applies the plans") && strings.Contains(seen.next, "`assize apply`") {
