@@ -118,10 +118,12 @@ func (s *Store) hintEnvBranches(ctx context.Context, repository string) error {
 const sqlHintIssue = `
 	UPDATE rollout_subjects SET due_at = least(due_at, now()),
 		commands = CASE WHEN jsonb_array_length(commands) < 50 THEN commands || @commands::jsonb ELSE commands END
-	WHERE repository = @repository AND name LIKE 'push%' AND record->'branch_issues'->'all' @> jsonb_build_array(jsonb_build_object('number', @number::bigint))`
+	WHERE repository = @repository AND name LIKE 'push%'
+		AND (lease IS NOT NULL OR record->'branch_issues'->'all' @> jsonb_build_array(jsonb_build_object('number', @number::bigint)))`
 
-// hintIssue has the branch that takes an issue's commands read its comments. It ignores any other issue. Anybody may be
-// able to comment, so these hints leave room in the queue for commands.
+// hintIssue has the branch that takes an issue's commands read its comments. It also tells a branch that is being
+// reconciled, which may have an issue that it has not saved yet. Anybody may be able to comment, so these hints
+// leave room in the queue for commands.
 func (s *Store) hintIssue(ctx context.Context, repository string, number int) error {
 	args := hintArgs(repository, "", hosted.Command{Issue: number})
 	args["number"] = number
