@@ -160,7 +160,7 @@ func TestClientFixtures(t *testing.T) {
 
 	first := &forge.Hint{PullRequest: 1}
 	for name, want := range map[string]*forge.Hint{"push": {}, "tag_push": {OtherRef: true}, "merge_request": first, "note_merge_request": first, "pipeline": first,
-		"note_issue": nil, "note_commit": nil, "note_snippet": nil, "issue": nil} {
+		"note_issue": {Issue: 17}, "note_commit": nil, "note_snippet": nil, "issue": nil} {
 		body, err := os.ReadFile(filepath.Join(dir, "webhooks", name+".json"))
 		check(t, err)
 		if e, err := h.Event(nil, body); err != nil || (e.Repository != 0) != (want != nil) || want != nil && e.Hint != *want {
