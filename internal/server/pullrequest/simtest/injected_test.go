@@ -113,7 +113,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	},
 	{name: "approvals survive a different plan", file: "approval/cover.go", old: `e.Shows(p)`, new: `(FAULT || e.Shows(p))`},
 	{name: "an unknown value covers other code", file: "../plan/compare/code.go", old: "if !c.hasSameCode(now, name) {", new: "if !FAULT && !c.hasSameCode(now, name) {"},
-	{name: "a comment applies later plans", file: "flow/comment.go", old: "if m.HasPlan() &&", new: "if !FAULT && m.HasPlan() &&"},
+	{name: "a comment applies later plans", file: "flow/comment.go", old: "keys := st.plannedAfter(written)", new: "if FAULT { return nil }; keys := st.plannedAfter(written)"},
 	{name: "plans survive another holder", file: "flow/staleness.go", old: "case wasHeld &&", new: "case !FAULT && wasHeld &&"},
 	{
 		name: "a push releases the locks of applied stacks",

@@ -147,8 +147,8 @@ func TestDeletingAStackTakesOneReview(t *testing.T) {
 	}
 }
 
-// Narrations name times and the IDs of stacks, which are not part of a history.
-var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|\d{4}-\d\d-\d\dT[\d:]+Z|-[0-9a-f]{8}\b`)
+// Narrations name times, the IDs of stacks and those of events, which derive from times. They are not part of a history.
+var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|\d{4}-\d\d-\d\dT[\d:]+Z|-[0-9a-f]{8}\b| [0-9a-f]+ -->`)
 
 func compareNarrations(t *testing.T, h history, want, got string) {
 	t.Helper()
