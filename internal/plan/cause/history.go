@@ -14,8 +14,9 @@ type History struct {
 	BaseUnapplied bool       `json:"base_unapplied,omitempty"` // the base branch has commits for the stack that are not applied
 	Leftovers     []Leftover `json:"leftovers,omitempty"`
 
-	UpstreamChanged bool `json:"upstream_changed,omitempty"` // the pull request changes outputs that the stack reads
-	UpstreamApplied bool `json:"upstream_applied,omitempty"` // it has applied such a change, so that the base's plan reads the new outputs too
+	UpstreamChanged bool `json:"upstream_changed,omitempty"`  // the pull request changes outputs that the stack reads
+	UpstreamInDoubt bool `json:"upstream_in_doubt,omitempty"` // outputs that the stack reads change, and their cause is unknown
+	UpstreamApplied bool `json:"upstream_applied,omitempty"`  // it has applied such a change, so that the base's plan reads the new outputs too
 	// UpstreamVariables names the variables that get those outputs.
 	UpstreamVariables []string `json:"upstream_variables,omitempty"`
 }

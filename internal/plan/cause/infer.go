@@ -23,6 +23,8 @@ func (f *finder) inferEdit(c change, e edit) verdict {
 		return own
 	case !isExplained && f.History.hasApplied(f.plan, c.Change): // it takes back its own earlier apply
 		return own
+	case link&ReadsState != 0 && f.History.UpstreamInDoubt:
+		return verdict{kind: api.CauseUnknown}
 	case isUntouched && !isSibling && e.Unknown && c.HelperTriggers() != nil: // it is in every plan, whatever the history
 		return verdict{kind: api.CauseInherited}
 	case isUntouched && (isExplained || !isSibling):

@@ -32,13 +32,18 @@ func (st *State) DescribeHistory(m *hosted.Member, base *Record) (h plancause.Hi
 		upstream := r.Member(key)
 		h.UpstreamApplied = h.UpstreamApplied || slices.Contains(r.AppliedBefore, key) || upstream != nil && upstream.AppliedAt > 0
 		h.UpstreamChanged = h.UpstreamChanged || h.UpstreamApplied || upstream != nil && causesOutputChanges(upstream)
+		h.UpstreamInDoubt = h.UpstreamInDoubt || upstream != nil && mayCauseOutputChanges(upstream)
 	}
 	return h
 }
 
-// causesOutputChanges reports whether a stack's outputs change, unless all changes of its resources are inherited.
+// causesOutputChanges reports whether the pull request changes a stack's outputs, by their code or through a resource.
 func causesOutputChanges(m *hosted.Member) bool {
-	return m.OutputChanges > 0 && (m.Causes == nil || m.Causes.Own+m.Causes.Unknown > 0)
+	return m.OutputChanges > 0 && (m.Causes == nil || m.Causes.Own > 0)
+}
+
+func mayCauseOutputChanges(m *hosted.Member) bool {
+	return m.OutputChanges > 0 && m.Causes != nil && m.Causes.Unknown > 0
 }
 
 // SelectBasePlans returns the stacks whose plans of the base branch must start, and the selection that resolves them.

@@ -139,7 +139,8 @@ func (w *world) traceCauses(x *postgres.Run, p *savedPlan) {
 	for i, c := range document.Changes {
 		found := document.CauseOf(&document.Changes[i])
 		t := map[string]truth{"main": main, "extra": extra}[c.Name]
-		if found == nil || t.inDoubt || found.Kind == api.CauseUnknown && !x.Rollout.History.Known {
+		mayBeUnknown := !x.Rollout.History.Known || x.Rollout.History.UpstreamInDoubt
+		if found == nil || t.inDoubt || found.Kind == api.CauseUnknown && mayBeUnknown {
 			continue
 		}
 		if found.Kind == api.CauseUnknown || (found.Kind == api.CauseOwn) != t.causes {
