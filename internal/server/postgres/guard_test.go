@@ -48,6 +48,10 @@ func TestCallerWithoutRole(t *testing.T) {
 		_, err := u.Takeovers(t.Context(), stranger, w.org.Organisation)
 		return err
 	}
+	calls["BackendResources"] = func(u *postgres.Update) error {
+		_, err := u.BackendResources(t.Context(), stranger, w.stack.ID)
+		return err
+	}
 	calls["AllowTakeover"] = func(u *postgres.Update) error { return u.AllowTakeover(t.Context(), stranger, w.stack.ID, "a/b") }
 	calls["DenyTakeover"] = func(u *postgres.Update) error { return u.DenyTakeover(t.Context(), stranger, w.stack.ID, "a/b") }
 	before := auditEntries(t, store, w.owner, w.org.Organisation)
