@@ -48,9 +48,9 @@ func TestActions(t *testing.T) {
 	a.runWorkflow("drift 1", "drifted=true")
 
 	a.repository.Commit("denied", map[string]string{"net/main.tf": strings.Replace(actionsNet, "= 8", "= 2", 1)})
-	a.repository.Open("ann", "denied")
+	number = a.repository.Open("ann", "denied") // issues have taken numbers too
 	a.runWorkflow("plan 1", "Run status: denied", "exit status 5")
-	a.awaitOutput("too short", "rollout", "show", "acme/infra#2", "--json")
+	a.awaitOutput("too short", "rollout", "show", fmt.Sprint("acme/infra#", number), "--json")
 }
 
 const (
