@@ -29,11 +29,12 @@ func TestBrokenBranchOnGitea(t *testing.T) {
 
 	head := g.Commit("repair", map[string]string{"assize.yaml": settings,
 		"policy/size_test.rego": "package main\n\ntest_empty_plan_is_denied if count(deny) > 0 with input as {}\n"})
-	n := g.Open("author", "repair")
+	n := g.Open("author", "repair") // the broken branch's issue may have taken the first number
+	conversation := func() string { return g.conversation(n) }
 	j.expectCheck(head, "assize/plan", "failure")
-	j.expectText(j.conversation, "test_empty_plan_is_denied")
+	j.expectText(conversation, "test_empty_plan_is_denied")
 	head = g.Commit("repair", map[string]string{"policy/size_test.rego": "package main\n\ntest_empty_plan if count(deny) == 0 with input as {}\n"})
-	j.expectText(j.conversation, "Repairs the default branch, not ready", "passed 1 test")
+	j.expectText(conversation, "Repairs the default branch, not ready", "passed 1 test")
 	g.Review(n, "reviewer", "APPROVED")
 	j.expectCheck(head, "assize/apply", "success")
 	j.check(g.Merge(n, "author"))
@@ -42,7 +43,7 @@ func TestBrokenBranchOnGitea(t *testing.T) {
 		"app/main.tf": strings.Replace(stack, "VALUE", `file("missing")`, 1), "app/.assize.yaml": "depends_on: [net]\n"})
 	n = g.Open("author", "change")
 	j.expectCheck(head, "assize/plan", "success")
-	j.expectText(func() string { return g.conversation(n) }, "old has errors", "1 deferred stack")
+	j.expectText(conversation, "old has errors", "1 deferred stack")
 	g.Review(n, "reviewer", "APPROVED")
 	g.Comment(n, "author", "assize apply net")
 	j.expectCheck(head, "assize/plan", "failure") // its dependency was not the cause
