@@ -74,7 +74,7 @@ func (w maskingWorkload) String() string {
 // program returns a command in a checkout of its own, because releases store their plans differently.
 func (w maskingWorkload) program(root, assize, command string, masks bool) program {
 	checkout := filepath.Join(root, fmt.Sprint("checkout-", masks))
-	p := program{name: assize + " " + command, args: []string{assize, command, "-C", checkout, "app"}, want: []string{"right"}}
+	p := program{name: assize + " " + command, args: []string{"/usr/bin/env", "-C", checkout, assize, command, "app"}, want: []string{"right"}}
 	p.env = []string{"ASSIZE_TOFU_BIN=" + filepath.Join(root, "tofu")}
 	p.found = func(stdout []byte) ([]string, error) {
 		isRight := bytes.Contains(stdout, []byte("release-2")) && !(masks && bytes.Contains(stdout, []byte(passwordOf(0))))
