@@ -35,6 +35,10 @@ func (l *lazyFormerCode) get(ctx context.Context, j *Job) codeedit.Former {
 	return former
 }
 
+func (j *Job) readFormerCode() (root string, files codeedit.Former) {
+	return j.Config.Root, j.driver.formerCode.get(context.Background(), j)
+}
+
 // findAppliedCommit returns the commit of the stack's last complete apply in this checkout, or "".
 func (j *Job) findAppliedCommit() string {
 	entries, _ := j.Stack.Entries() // ignore a damaged audit log here; assize audit verify reports it

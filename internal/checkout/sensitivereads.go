@@ -2,7 +2,6 @@ package checkout
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -49,17 +48,10 @@ func (j *Job) declareOutputs() secret.Declarations {
 	if j.outputs == nil {
 		j.outputs = rootmodule.OutputIndex{}
 	}
-	dirs := j.stackDirs(dependencies)
-	all := j.outputs.Declare(dirs, j.stackDirs(graph.Dependencies(dependencies...)))
+	dirs := stack.Dirs(j.Config.Root, dependencies)
+	all := j.outputs.Declare(dirs, stack.Dirs(j.Config.Root, graph.Dependencies(dependencies...)))
 	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dirs, name) })
 	return j.declareRemoved(all, removed)
-}
-
-func (j *Job) stackDirs(keys []stack.Key) (dirs []string) {
-	for _, k := range keys {
-		dirs = append(dirs, filepath.Join(j.Config.Root, k.Path))
-	}
-	return dirs
 }
 
 // declareRemoved adds the outputs that the stack has read, and that no dependency has any longer. It searches every edited
@@ -70,7 +62,8 @@ func (j *Job) declareRemoved(all secret.Declarations, removed []string) secret.D
 		return all
 	}
 	var files []tfconfig.File
-	for name, text := range j.driver.formerCode.get(context.Background(), j) {
+	_, edited := j.readFormerCode()
+	for name, text := range edited {
 		if tfconfig.IsNative(name) {
 			files = append(files, tfconfig.File{Name: name, Text: text})
 		}

@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -14,8 +15,13 @@ const generatedValue = "Qm7xK2pLw9ZrT4vB8n"
 
 func decodeUpdate(t *testing.T, before, after string) *plan.Plan {
 	t.Helper()
+	return decodeChange(t, "update", before, after)
+}
+
+func decodeChange(t *testing.T, action, before, after string) *plan.Plan {
+	t.Helper()
 	p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.12.6","planned_values":{},"variables":{"v":{"value":"` + generatedValue + `"}},
-		"resource_changes":[{"address":"a.b","mode":"managed","type":"a","name":"b","change":{"actions":["update"],"before":` + before + `,"after":` + after + `}}]}`))
+		"resource_changes":[{"address":"a.b","mode":"managed","type":"a","name":"b","change":{"actions":["` + action + `"],"before":` + before + `,"after":` + after + `}}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,6 +116,61 @@ func TestPassedOutputIsMaskedLikeAMember(t *testing.T) {
 		p = p.WithOutside(read, func() secret.Declarations { return secret.Declarations{Passed: []string{tt.name}} })
 		if got := p.Redact(tt.value); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
+	t.Parallel()
+	readings := []secret.Reading{
+		{Name: "login", Value: "the new one", Output: true, Sensitive: true},
+		{Name: "region", Value: "the north", Output: true},
+	}
+	for _, tt := range []struct{ name, output, old, want string }{
+		{"an outdated secret", "login", "deploy as before", "(sensitive)"},
+		{"one of several outputs", secret.AnyOutput, "deploy as before", "(sensitive)"},
+		{"the present secret", "login", "deploy the new one", "deploy (sensitive)"},
+		{"a harmless member", "login", "db.example.com", "db.example.com"},
+		{"an ordinary output", "region", "deploy as before", "deploy as before"},
+	} {
+		outside := plan.Outside{Readings: readings, Derivations: []secret.Derivation{{Block: "a.b", Argument: "run", Output: tt.output}}}
+		before := `{"run":"` + tt.old + `","note":"stays as it is"}`
+		p := decodeChange(t, "delete", before, "null").WithOutside(outside, nil)
+		if got := p.Redact(tt.old); got != tt.want || p.HasSecret("stays as it is") {
+			t.Errorf("%s: got %q, want %q, and the other argument in clear", tt.name, got, tt.want)
+		}
+		if p.WithoutGuesses().HasSecret("deploy as before") {
+			t.Errorf("%s: a policy would see the mask", tt.name)
+		}
+		if decodeUpdate(t, before, before).WithOutside(outside, nil).HasSecret("deploy as before") {
+			t.Errorf("%s: hidden in an object that stays", tt.name)
+		}
+	}
+}
+
+func TestSecretsPastTheLimitStayHidden(t *testing.T) {
+	t.Parallel()
+	const limit = 3
+	for count := range 2 * limit {
+		var names []string
+		var readings []secret.Reading
+		for i := range count {
+			names = append(names, fmt.Sprint("output", i))
+			readings = append(readings, secret.Reading{Name: names[i], Value: fmt.Sprint("a blue moon ", i), Output: true})
+		}
+		readings = append(readings, secret.Reading{Name: "public", Value: "a red dwarf", Output: true})
+		for _, all := range []secret.Declarations{{Sensitive: names}, {Passed: names}} {
+			all.Public = []string{"public"}
+			limited := all.Limit(limit)
+			if len(limited.Sensitive)+len(limited.Passed) > limit {
+				t.Errorf("%v exceeds the limit", limited)
+			}
+			p := decodeUpdate(t, `{}`, `{}`).WithOutside(plan.Outside{Readings: readings}, func() secret.Declarations { return limited })
+			for _, r := range readings {
+				if hidden := p.HasSecret(r.Value); hidden == (r.Name == "public") {
+					t.Errorf("with %v, %s is hidden: %t", limited, r.Name, hidden)
+				}
+			}
 		}
 	}
 }

@@ -26,6 +26,35 @@ type Declarations struct {
 	Passed    []string // undeclared, but computed from a sensitive output of a further state
 }
 
+// AnyOutput stands for outputs whose names are not known. In [Declarations], it covers all but the public ones.
+const AnyOutput = "*"
+
+// Limit returns declarations with at most n names in each list. The names that it drops are not forgotten: [AnyOutput]
+// takes their place.
+func (d Declarations) Limit(n int) Declarations {
+	sensitive, lostSensitive := limitNames(d.Sensitive, n)
+	passed, lostPassed := limitNames(d.Passed, n)
+	// Another dependency may have a secret under the same name.
+	public := slices.DeleteFunc(slices.Clone(d.Public), func(name string) bool { return slices.Contains(d.Sensitive, name) })
+	public, _ = limitNames(public, n)
+	if lostSensitive {
+		sensitive[n-1] = AnyOutput
+	}
+	if lostPassed {
+		passed[n-1] = AnyOutput
+	}
+	return Declarations{Sensitive: sensitive, Public: public, Passed: passed}
+}
+
+func limitNames(names []string, n int) (kept []string, lostAny bool) {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return names[:min(len(names), n)], len(names) > n
+}
+
+func (d Declarations) covers(names []string, name string) bool {
+	return slices.Contains(names, name) || slices.Contains(names, AnyOutput) && !slices.Contains(d.Public, name)
+}
+
 // With returns the declarations of both.
 func (d Declarations) With(other Declarations) Declarations {
 	return Declarations{
@@ -41,8 +70,8 @@ func (d Declarations) HasSecrets() bool { return len(d.Sensitive)+len(d.Passed) 
 // Classify returns the reading with what the declarations say about it.
 func (d Declarations) Classify(r Reading) Reading {
 	if r.Output {
-		r.Sensitive = r.Sensitive || slices.Contains(d.Sensitive, r.Name)
-		r.Passed = r.Passed || slices.Contains(d.Passed, r.Name)
+		r.Sensitive = r.Sensitive || d.covers(d.Sensitive, r.Name)
+		r.Passed = r.Passed || d.covers(d.Passed, r.Name)
 	}
 	return r
 }

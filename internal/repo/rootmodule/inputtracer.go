@@ -15,6 +15,7 @@ type InputTracer struct {
 	modules  *moduleTree
 	inputs   []string // the names of the root variables that are traced
 	computed bool     // while set, every attribute of a resource counts as depending on all its arguments
+	hidden   bool     // while set, so does an attribute that no argument sets, or an output of a module that is not installed
 	visited  map[tracedExpression]bool
 	steps    int // counts the current block's expressions that were split into parts, up to [partStepsMax]
 
@@ -166,6 +167,9 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 		if child == nil {
 			return false
 		}
+		if t.hidden && child.dir == "" {
+			return t.usesInput(m, child.call, allExpressions(child.call))
+		}
 		for name, output := range child.outputs {
 			if (len(names) == 2 || name == names[2]) && t.usesInput(child, nil, expressionOf(output)) {
 				return true
@@ -184,5 +188,9 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 	if names[0] == "terraform_data" && argument == "output" {
 		argument = "input"
 	}
-	return t.usesInput(m, block, argumentExpressions(block.Body)[argument])
+	expressions, isArgument := argumentExpressions(block.Body)[argument]
+	if t.hidden && !isArgument {
+		expressions = allExpressions(block)
+	}
+	return t.usesInput(m, block, expressions)
 }

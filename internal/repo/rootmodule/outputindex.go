@@ -1,6 +1,7 @@
 package rootmodule
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -19,9 +20,6 @@ type moduleOutputs struct {
 	names    func() []string
 	sources  func() map[string][]string // see [stateSources]
 }
-
-// anyOutput stands for a reference to all the outputs of another state.
-const anyOutput = ""
 
 // Declare returns the sensitivity of the outputs of the root modules in dirs. further has the directories of those
 // modules' own dependencies, whose secrets they may pass on.
@@ -75,7 +73,7 @@ func (m moduleOutputs) passedOn(secrets map[string]bool) (names []string) {
 	if len(secrets) == 0 {
 		return nil
 	}
-	isSecret := func(source string) bool { return source == anyOutput || secrets[source] }
+	isSecret := func(source string) bool { return source == secret.AnyOutput || secrets[source] }
 	sources := m.sources()
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		isDeclared := slices.Contains(m.declared.Sensitive, name) || slices.Contains(m.declared.Public, name)
@@ -86,9 +84,9 @@ func (m moduleOutputs) passedOn(secrets map[string]bool) (names []string) {
 	return names
 }
 
-// stateSources returns, for each output of the root module in dir, the outputs of other states that it derives from.
+// stateSources returns, for each output of the root module in dir, the outputs of other states that it may derive from.
 func stateSources(dir string) map[string][]string {
-	tracer := &InputTracer{modules: &moduleTree{tool: "tofu"}}
+	tracer := &InputTracer{modules: &moduleTree{tool: "tofu"}, hidden: true}
 	root := tracer.modules.loadModule(dir)
 	tracer.modules.root = root
 	sources := map[string][]string{}
@@ -97,6 +95,33 @@ func stateSources(dir string) map[string][]string {
 		tracer.trace(root, nil, expressionOf(value))
 	}
 	return sources
+}
+
+// Derivations returns the arguments of the initialised root module in dir that are computed from the outputs of other
+// states, in the code before and after a change. former has the earlier text of each edited file by its absolute path, or
+// nil for a new file.
+func Derivations(dir, dataDir, tool string, former map[string][]byte) (found []secret.Derivation) {
+	trees := []*moduleTree{readTree(dir, dataDir, tool)}
+	if len(former) > 0 {
+		earlier := &moduleTree{tool: tool, installed: trees[0].installed, replaced: former}
+		earlier.root = earlier.loadModule(dir)
+		trees = append(trees, earlier)
+	}
+	for _, tree := range trees {
+		tracer := &InputTracer{modules: tree}
+		tracer.visitResources(func(address string, m *tracedModule, block *hcl.Block) {
+			for name, expressions := range argumentExpressions(block.Body) {
+				tracer.onStateRead = func(output string) {
+					found = append(found, secret.Derivation{Block: address, Argument: name, Output: output})
+				}
+				tracer.trace(m, block, expressions)
+			}
+		})
+	}
+	slices.SortFunc(found, func(a, b secret.Derivation) int {
+		return cmp.Or(cmp.Compare(a.Block, b.Block), cmp.Compare(a.Argument, b.Argument), cmp.Compare(a.Output, b.Output))
+	})
+	return slices.Compact(found)
 }
 
 // stateOutputOf returns the output of a terraform_remote_state that a reference names. It follows the local values and
@@ -127,7 +152,7 @@ func stateOutputOf(m *tracedModule, reference hcl.Traversal) (output string, isR
 	return "", false
 }
 
-// stepAfter returns the name that follows an attribute of a data source in a reference, or [anyOutput].
+// stepAfter returns the name that follows an attribute of a data source in a reference, or [secret.AnyOutput].
 func stepAfter(reference hcl.Traversal, attribute string) string {
 	const addressLength = 3 // data.TYPE.NAME
 	for i := addressLength; i+1 < len(reference); i++ {
@@ -143,5 +168,5 @@ func stepAfter(reference hcl.Traversal, attribute string) string {
 			}
 		}
 	}
-	return anyOutput
+	return secret.AnyOutput
 }

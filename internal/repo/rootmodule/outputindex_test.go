@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 )
 
@@ -39,6 +40,8 @@ output "loop" { value = local.loop }
 		`output "%[1]s" { value = { url = "x://u:${%[2]s}@h" } }`,
 		"locals { %[1]s = upper(%[2]s) }\noutput \"%[1]s\" { value = local.%[1]s }",
 		"resource \"x\" \"%[1]s\" { a = %[2]s }\noutput \"%[1]s\" { value = x.%[1]s.a }",
+		"resource \"x\" \"%[1]s\" { a = %[2]s }\noutput \"%[1]s\" { value = x.%[1]s.computed }",
+		"module \"%[1]s\" {\n source = \"a/b/c\"\n a = %[2]s\n}\noutput \"%[1]s\" { value = module.%[1]s.any }",
 	}
 	for _, read := range reads {
 		for _, pass := range passes {
@@ -84,6 +87,29 @@ output "public" {
 	}
 	if got := index.Declare(dirs("app"), nil).Passed; len(got) > 0 {
 		t.Errorf("without a secret upstream, app passes on %q", got)
+	}
+}
+
+func TestDerivationsOfBothSides(t *testing.T) {
+	t.Parallel()
+	reader := func(name, output string) string {
+		return fmt.Sprintf("resource \"x\" %q {\n a = \"run ${data.terraform_remote_state.up.outputs.%s}\"\n b = 1\n}\n", name, output)
+	}
+	dirs := writeModules(t, map[string]string{
+		"app":   reader("kept", "one") + "module \"m\" { source = \"../child\" }",
+		"child": "",
+	})("app", "child")
+	former := map[string][]byte{
+		filepath.Join(dirs[0], "deleted.tf"): []byte(reader("deleted", "two")),
+		filepath.Join(dirs[1], "main.tf"):    []byte(reader("inner", "three")),
+	}
+	want := []secret.Derivation{
+		{Block: "module.m.x.inner", Argument: "a", Output: "three"},
+		{Block: "x.deleted", Argument: "a", Output: "two"},
+		{Block: "x.kept", Argument: "a", Output: "one"},
+	}
+	if got := rootmodule.Derivations(dirs[0], t.TempDir(), "tofu", former); !slices.Equal(got, want) {
+		t.Errorf("got %v", got)
 	}
 }
 

@@ -143,8 +143,12 @@ func loadFiles(dir, tool string) []tfconfig.File {
 
 // loadBlocks returns the top-level blocks of the module in dir that schema lists. The blocks of override files come last.
 // It leaves out whatever cannot be read or parsed, which the tool reports.
-func loadBlocks(dir, tool string, schema *hcl.BodySchema) (all hcl.Blocks) {
-	for _, file := range loadFiles(dir, tool) {
+func loadBlocks(dir, tool string, schema *hcl.BodySchema) hcl.Blocks {
+	return matchBlocks(loadFiles(dir, tool), schema)
+}
+
+func matchBlocks(files []tfconfig.File, schema *hcl.BodySchema) (all hcl.Blocks) {
+	for _, file := range files {
 		blocks, _ := file.Blocks(schema)
 		all = append(all, blocks...)
 	}

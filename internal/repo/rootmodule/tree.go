@@ -20,6 +20,7 @@ type moduleTree struct {
 	root      *tracedModule
 	tool      string
 	installed map[string]string // the directories in which init has put the modules, by module key
+	replaced  map[string][]byte // texts to read in place of files, by absolute path; nil is an empty file
 }
 
 // A tracedModule is one call of a module. A directory that is called twice has two tracedModules.
@@ -71,7 +72,7 @@ func installedModules(dir, dataDir string) map[string]string {
 func (t *moduleTree) loadModule(dir string) *tracedModule {
 	m := &tracedModule{
 		dir:      dir,
-		blocks:   loadBlocks(dir, t.tool, tracedSchema),
+		blocks:   matchBlocks(t.loadFiles(dir), tracedSchema),
 		locals:   hcl.Attributes{},
 		outputs:  hcl.Attributes{},
 		children: map[string]*tracedModule{},
@@ -85,6 +86,22 @@ func (t *moduleTree) loadModule(dir string) *tracedModule {
 		}
 	}
 	return m
+}
+
+func (t *moduleTree) loadFiles(dir string) (files []tfconfig.File) {
+	byName := map[string]tfconfig.File{}
+	for _, file := range loadFiles(dir, t.tool) {
+		byName[file.Name] = file
+	}
+	for path, text := range t.replaced {
+		if name := filepath.Base(path); filepath.Dir(path) == dir {
+			byName[name] = tfconfig.File{Name: name, Text: text}
+		}
+	}
+	for _, name := range tfconfig.Files(slices.Sorted(maps.Keys(byName)), t.tool) {
+		files = append(files, byName[name])
+	}
+	return files
 }
 
 // childModule returns the module that the block module.NAME of m calls. It returns nil if m

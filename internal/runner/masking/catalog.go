@@ -6,11 +6,13 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -66,7 +68,7 @@ func (s *Secrets) NoteUpstream(planned map[string]map[string]plan.Output) {
 		for name, o := range outputs {
 			r := secret.Reading{Name: name, Value: []any{o.Before, o.After}, Output: true}
 			r.Sensitive = !o.Public && (mark.Any(o.BeforeSensitive) || mark.Any(o.AfterSensitive))
-			r.Passed = slices.Contains(declared.Passed, name)
+			r.Passed = declared.Classify(r).Passed
 			if r.Sensitive || r.Passed {
 				readings = append(readings, r)
 			}
@@ -87,8 +89,14 @@ func (s *Secrets) StoredOutputs() []string {
 }
 
 // Outside returns the facts that a plan of the stack needs to find the secrets that it does not mark.
-func (s *Secrets) Outside() plan.Outside {
+func (s *Secrets) Outside() plan.Outside { return s.findOutside(true) }
+
+// findOutside traces the code only for a plan that may remove an object, because that needs the code before the change.
+func (s *Secrets) findOutside(mayRemove bool) plan.Outside {
 	o := plan.Outside{Readings: s.sources.readings}
+	if mayRemove && s.Declare != nil && secret.HasOutput(o.Readings) && s.Declare().HasSecrets() {
+		o.Derivations = s.findDerivations()
+	}
 	for name, v := range s.work.Module().Variables {
 		if v.Public {
 			o.PublicVariables = append(o.PublicVariables, name)
@@ -98,9 +106,20 @@ func (s *Secrets) Outside() plan.Outside {
 	return o
 }
 
+func (s *Secrets) findDerivations() []secret.Derivation {
+	former := map[string][]byte{}
+	if s.FormerCode != nil {
+		root, files := s.FormerCode()
+		for name, text := range files {
+			former[filepath.Join(root, name)] = text
+		}
+	}
+	return rootmodule.Derivations(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name, former)
+}
+
 // Complete returns a copy of p that also masks the secrets which the run knows from elsewhere.
 func (s *Secrets) Complete(p *plan.Plan) *plan.Plan {
-	return review.WithFormerSecrets(p.WithOutside(s.Outside(), s.Declare))
+	return review.WithFormerSecrets(p.WithOutside(s.findOutside(p.RemovesObjects()), s.Declare))
 }
 
 // Known returns every secret that the run has met so far, apart from those of [Secrets.Given]: the values that the

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
@@ -23,6 +24,8 @@ import (
 type Secrets struct {
 	// Declare says which outputs of other states are sensitive. It may be nil.
 	Declare plan.Declarer
+	// FormerCode returns the repository's directory, and the files that the change edits as they were before. It may be nil.
+	FormerCode func() (root string, files codeedit.Former)
 	// Literals returns the texts that the configuration has in clear, for a run that decodes no plan. It may be nil.
 	Literals func() []string
 	// OnMask, if set, receives the new mask after each [Secrets.Mask].

@@ -3,8 +3,6 @@ package commits
 import (
 	"context"
 	"path"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
@@ -26,26 +24,16 @@ func (r *selector) addSensitiveReads() {
 				upstreams = append(upstreams, k)
 			}
 		}
-		declared := index.Declare(stackDirs(r.HeadDir, upstreams), stackDirs(r.HeadDir, r.head.Graph.Dependencies(upstreams...)))
+		declared := index.Declare(stack.Dirs(r.HeadDir, upstreams), stack.Dirs(r.HeadDir, r.head.Graph.Dependencies(upstreams...)))
 
 		own, _ := stack.ParseKey(m.Key)
-		former := index.Declare(stackDirs(r.former.Config.Root, r.former.Graph.Dependencies(own)), nil)
-		m.SensitiveReads = limitReads(slices.Concat(declared.Sensitive, former.Sensitive))
-		m.PassedReads = limitReads(slices.Concat(declared.Passed, former.Passed))
-		m.PublicReads = limitReads(declared.Public)
+		former := index.Declare(stack.Dirs(r.former.Config.Root, r.former.Graph.Dependencies(own)), nil)
+		former.Public = nil // the change may have made such an output sensitive
+		declared = declared.With(former).Limit(sensitiveReadsMax)
+		m.SensitiveReads = declared.Sensitive
+		m.PassedReads = declared.Passed
+		m.PublicReads = declared.Public
 	}
-}
-
-func stackDirs(root string, keys []stack.Key) (dirs []string) {
-	for _, k := range keys {
-		dirs = append(dirs, filepath.Join(root, k.Path))
-	}
-	return dirs
-}
-
-func limitReads(names []string) []string {
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	return names[:min(len(names), sensitiveReadsMax)]
 }
 
 // addFormerInputs records, for each selected Terragrunt unit, the inputs that got a sensitive output in earlier

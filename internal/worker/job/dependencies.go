@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
@@ -47,7 +48,11 @@ func (ph *planPhase) saveDependencies() error {
 	if err := ph.writeJSON(providersFile, providers); err != nil {
 		return err
 	}
-	if outside := ph.stack.Secrets.Outside(); len(outside.Readings)+len(outside.PublicVariables) > 0 {
+	ph.stack.Secrets.FormerCode = func() (string, codeedit.Former) {
+		former, _ := ph.readFormerCode() // reportEdits warns of the failure
+		return ph.tree.Name(), former
+	}
+	if outside := ph.stack.Secrets.Outside(); !outside.Empty() {
 		if err := ph.writeJSON(outsideFile, outside); err != nil {
 			return err
 		}

@@ -94,8 +94,7 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}
-	hasOutside := len(facts.Outside.Readings)+len(facts.Outside.PublicVariables) > 0
-	if len(facts.Blocks)+len(facts.ReadOnly)+len(facts.Ignored) > 0 || facts.Hidden != nil || hasOutside {
+	if len(facts.Blocks)+len(facts.ReadOnly)+len(facts.Ignored) > 0 || facts.Hidden != nil || !facts.Outside.Empty() {
 		text, _ := json.Marshal(facts) // strings always encode
 		_ = ph.uploadFile(run.FileSupplement, text)
 	}
