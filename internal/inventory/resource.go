@@ -85,9 +85,10 @@ func (r Resource) Values() []string {
 func (r Resource) Text() string { return SearchText(r.Values()...) }
 
 var (
-	// globalID matches IDs that no two accounts, regions or clusters can both have: AWS's
-	// generated IDs, UUIDs, ARNs, the paths of Azure and Google Cloud, and URLs.
-	globalID = lazy.Regexp(`(?i)[a-z]-[0-9a-f]{17}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|^(arn:|projects/|https://)`)
+	// globalPath matches ARNs, the paths of Google Cloud, and URLs.
+	globalPath = lazy.Regexp(`(?i)^(arn:|projects/|https://)`)
+	// generatedID matches AWS's generated IDs and UUIDs.
+	generatedID = lazy.Regexp(`(?i)[a-z]-[0-9a-f]{17}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 	// globalType matches resources whose ID is, or starts with, a bucket or a hosted zone.
 	globalType = lazy.Regexp(`^(aws_s3_bucket(_.*)?|google_storage_bucket|aws_route53_(zone|record))$`)
 	// localType matches resources that exist only in a state or on a runner's disk.
@@ -95,6 +96,14 @@ var (
 	// typeAliases maps the types that manage the same object to one of them.
 	typeAliases = strings.NewReplacer("aws_alb", "aws_lb", "aws_default_", "aws_", "aws_s3_bucket_object", "aws_s3_object")
 )
+
+// generatedIDMin is the length of the shortest match of [generatedID], whose search is slow.
+const generatedIDMin = 19
+
+// isGlobalID reports whether no two accounts, regions or clusters can both have an ID.
+func isGlobalID(id string) bool {
+	return globalPath().MatchString(id) || len(id) >= generatedIDMin && generatedID().MatchString(id)
+}
 
 // Object returns a key that is equal for all resources that manage the same cloud object. It returns "" if r does not
 // identify the object: many accounts can have a role or a namespace with the same name. The key includes the type,
@@ -107,7 +116,7 @@ func (r Resource) Object() string {
 		return r.UniqueKey
 	case strings.HasPrefix(r.ID, "/subscriptions/"): // Azure ignores case
 		key = strings.ToLower(key)
-	case globalType().MatchString(kind) || globalID().MatchString(r.ID) && kind != "aws_s3_object":
+	case globalType().MatchString(kind) || isGlobalID(r.ID) && kind != "aws_s3_object":
 	case r.ARN != "":
 		key += "\n" + r.ARN
 	default:

@@ -99,6 +99,7 @@ func outputReadings(raw []byte) (readings []secret.Reading) {
 // guessSecrets returns the generated values under a credential's name that a view of the plan can show.
 func (p *Plan) guessSecrets() secret.Collector {
 	g := secret.NewGuesser()
+	g.Marked = p.collected
 	for _, changes := range [][]Change{p.Changes, p.Deferred, p.Drifted} {
 		for i := range changes {
 			c := &changes[i]

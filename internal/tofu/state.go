@@ -17,8 +17,8 @@ type Snapshot struct {
 	Digest    string   // identifies the content, because a serial can repeat after a rollback
 	Providers []string // source addresses, without the built-in provider
 
-	types    []string // the types of the state's resources
-	metadata string   // a digest of the managed objects without their attributes; see [metadataDigest]
+	types []string // the types of the state's resources
+	text  []byte   // the state itself, which only a plan without changes needs; see [UpdatesState]
 }
 
 // State returns the lineage and serial of the current state.
@@ -66,7 +66,7 @@ func (s Session) describeState(out []byte) (Snapshot, error) {
 		return Snapshot{}, problem.New(api.Unavailable, "the state has no valid lineage and serial").
 			WithHint("check the output of `%s state pull`", s.UserCommand())
 	}
-	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}, metadata: metadataDigest(state.Resources)}
+	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}, text: out}
 	for _, r := range state.Resources {
 		if name, _ := r["type"].(string); !slices.Contains(snapshot.types, name) {
 			snapshot.types = append(snapshot.types, name)

@@ -3,7 +3,6 @@ package tofu
 import (
 	"archive/zip"
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -33,7 +32,11 @@ func UpdatesState(saved []byte, readStored func() (Snapshot, error)) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	return planned != cmp.Or(stored.metadata, metadataDigest(nil)), nil
+	if stored.text == nil {
+		return planned != metadataDigest(nil), nil
+	}
+	current, err := readMetadata(bytes.NewReader(stored.text))
+	return planned != current, err
 }
 
 func plannedMetadata(saved []byte) (string, error) {
@@ -46,8 +49,12 @@ func plannedMetadata(saved []byte) (string, error) {
 		return "", err
 	}
 	defer entry.Close()
+	return readMetadata(io.LimitReader(entry, plannedStateMax))
+}
+
+func readMetadata(text io.Reader) (string, error) {
 	var state struct{ Resources []map[string]any }
-	decoder := json.NewDecoder(io.LimitReader(entry, plannedStateMax))
+	decoder := json.NewDecoder(text)
 	decoder.UseNumber()
 	if err := decoder.Decode(&state); err != nil {
 		return "", err

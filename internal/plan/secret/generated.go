@@ -98,9 +98,10 @@ const (
 // A Guesser finds the unmarked values that look generated and have a credential's name. Only display may hide them,
 // because the guess can be wrong.
 type Guesser struct {
-	Found Collector
-	names map[string]nameKind // a large plan has few names, and classifying one is slow
-	texts map[string]bool     // the texts that were searched for members
+	Found  Collector
+	Marked Collector           // the secrets that need no guess; may be nil
+	names  map[string]nameKind // a large plan has few names, and classifying one is slow
+	texts  map[string]bool     // the texts that were searched for members
 }
 
 // NewGuesser returns a Guesser that has found nothing.
@@ -145,7 +146,7 @@ func (g *Guesser) search(name string, v any, depth int) {
 }
 
 func (g *Guesser) searchText(name, text string, depth int) {
-	if g.Found[text].class == 0 && g.isCredential(name, text) { // both sides of a change usually have the text
+	if g.classifyName(name) != ordinaryName && g.isNew(text) && g.isCredential(name, text) {
 		g.add(text)
 	}
 	if !mayHoldCredential(text) || g.texts[text] || depth >= nestingMax {
@@ -160,6 +161,11 @@ func (g *Guesser) searchText(name, text string, depth int) {
 			g.add(password)
 		}
 	}
+}
+
+// isNew spares the slow tests of a text's form: both sides of a change usually have the text, and most passwords are marked.
+func (g *Guesser) isNew(text string) bool {
+	return g.Found[text].class == 0 && g.Marked[text].resolve() != credential
 }
 
 // credentialStems are words of which every credential's name has at least one.

@@ -102,7 +102,7 @@ func (w *heldStream) Write(p []byte) (int, error) {
 	}
 	end := bytes.LastIndexByte(w.partial, '\n') + 1
 	w.hold.addLines(w.to, string(w.partial[:end]))
-	w.partial = w.partial[end:]
+	w.partial = append(w.partial[:0], w.partial[end:]...)
 	return len(p), nil
 }
 
@@ -139,7 +139,9 @@ func (h *planHold) appendText(to io.Writer, text string) {
 	if len(h.held) == 0 || !tofu.SameStream(h.held[len(h.held)-1].to, to) {
 		h.held = append(h.held, heldText{to: to, text: &strings.Builder{}})
 	}
-	h.held[len(h.held)-1].text.WriteString(text)
+	last := h.held[len(h.held)-1].text
+	last.Grow(len(text)) // this doubles the buffer, where appending would copy a large plan many times
+	last.WriteString(text)
 }
 
 func (h *planHold) passHeld() {
