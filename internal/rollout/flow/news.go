@@ -260,5 +260,8 @@ func (pub *Publisher) observeForetold(g gist) {
 // forgetKnown makes the next result news, whatever it is.
 func (pub *Publisher) forgetKnown() { pub.Known = gist{Status: unsettled} }
 
+// forgetNeeds makes every need news. After a restore, the reader may have seen one met whose record is lost.
+func (pub *Publisher) forgetNeeds() { pub.Known.Needs = nil }
+
 // setAsked records whether a user's command awaits the next result as its answer.
 func (pub *Publisher) setAsked(asked bool) { pub.Asked = asked }

@@ -136,6 +136,8 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
 	case c.Push.PullRequest != 0 && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
 		refusals = append(refusals, earlyComment())
+	case c.Push.PullRequest != 0 && s.predatesDestroys(r, c.Push, selected):
+		refusals = append(refusals, earlyComment())
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
 		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "there is nothing to apply"}}
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -27,6 +28,10 @@ type notice struct {
 	Keys    []string `json:"keys"`
 	Comment int64    `json:"comment,omitempty"`
 	Body    string   `json:"body,omitempty"` // the digest of the comment's text
+
+	// Destroys has, by digest, the time since which the comment shows each destroy. It is nil in older releases.
+	Destroys map[string]time.Time `json:"destroys,omitzero"`
+	urgent   bool                 // this pass edits the comment even if it is beyond noticesMax; not stored
 }
 
 type pushReply struct {
@@ -102,6 +107,7 @@ type NoticeUpdate struct {
 	Body        string
 
 	last bool
+	destroys []string // the digests of those that Body shows
 }
 
 // RenderNotices returns the comments to create or edit on pull requests that were merged without a complete
@@ -128,6 +134,7 @@ func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 	// Remove the marker, because it identifies the pull request's sticky comment, which this notice must not be taken for.
 	plans := strings.TrimPrefix(comment.PullRequest(doc), report.StickyMarker)
 	unfinished := r.Unfinished()
+	destroys := digestDestroys(r.Members)
 	for i, number := range slices.SortedFunc(maps.Keys(b.Notices), func(x, y int) int { return y - x }) {
 		n := b.Notices[number]
 		left := slices.DeleteFunc(slices.Clone(n.Keys), func(key string) bool { return r.Error == "" && !slices.Contains(unfinished, key) })
@@ -136,9 +143,9 @@ func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 			continue
 		}
 		body := renderNotice(r, left, plans, doc)
-		needsEdit := i < noticesMax && rollout.ShortDigest(body) != n.Body
+		needsEdit := n.urgent || (i < noticesMax && rollout.ShortDigest(body) != n.Body)
 		if len(left) == 0 || n.Comment == 0 || needsEdit {
-			updates = append(updates, NoticeUpdate{number, n.Comment, body, len(left) == 0})
+			updates = append(updates, NoticeUpdate{number, n.Comment, body, len(left) == 0, destroys})
 		}
 	}
 	return updates
@@ -161,12 +168,13 @@ func renderNotice(r *hosted.Rollout, left []string, plans string, doc v1.Rollout
 
 // ObserveNotice notes that a comment on a merged pull request has been written, or that the caller has given up writing
 // it.
-func (b *Branch) ObserveNotice(u NoticeUpdate, written bool) {
+func (b *Branch) ObserveNotice(u NoticeUpdate, written bool, now time.Time) {
 	if n := b.Notices[u.PullRequest]; u.last {
 		delete(b.Notices, u.PullRequest)
 	} else if written {
 		n.Comment = u.Comment
 		n.Body = rollout.ShortDigest(u.Body)
+		n.observeDestroys(u.destroys, now)
 	}
 }
 

@@ -20,6 +20,7 @@ const VerbRewrite = "rewrite"
 func (st *State) Recover(resumed *time.Time, abandoned bool) {
 	st.adoptApply()
 	st.adoptGist()
+	st.Push.adoptNotices(st.Rollout)
 	st.dropRestoredRequests(resumed)
 	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c hosted.Command) bool { return c.Verb == VerbRewrite }) {
 		st.forgetPublished()
@@ -51,6 +52,7 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	st.Resumed = *resumed
 	st.Reviews.voidAll()
 	st.Issues.voidAll()
+	st.Published.forgetNeeds()
 	st.Push.observeRestore(st.Kind == v1.RolloutPush)
 
 	if st.Rollout != nil {

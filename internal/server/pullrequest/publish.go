@@ -142,7 +142,8 @@ func (p *publisher) publishPush(ctx context.Context) (err error) {
 			err = errors.Join(err, failed)
 			break
 		}
-		p.state.Push.ObserveNotice(n, failed == nil)
+		p.readClock()
+		p.state.Push.ObserveNotice(n, failed == nil, p.state.Now)
 	}
 
 	for ; len(s.Replies) > 0; s.ObserveReplySent() {
