@@ -28,6 +28,20 @@ type Inbox struct {
 	Recent          []time.Time `json:"recent,omitempty"`           // the times of recent commands, for the rate limit
 	Denied          []string    `json:"denied,omitempty"`           // one login for each reply that has told a commenter that they lack write access
 	AtlantisReplies int         `json:"atlantis_replies,omitempty"` // the number of replies to commands for Atlantis
+
+	// Undecided means that the pass has read an apply command which it has not answered yet. A pass may save its record in between.
+	Undecided bool `json:"undecided,omitempty"`
+}
+
+// ObserveDecided notes that the pass has answered or forwarded its apply commands.
+func (in *Inbox) ObserveDecided() { in.Undecided = false }
+
+// noteUndecided records whether there is an apply among the commands. It first answers one that an interrupted pass has left.
+func (in *Inbox) noteUndecided(out outbox, commands []Command) {
+	if in.Undecided {
+		out.queueReply("**Apply refused:** the server was interrupted, so the gate was not evaluated. Comment again.")
+	}
+	in.Undecided = slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == hosted.VerbApply })
 }
 
 // markRead notes that a comment has been read, and reports whether the comment is new.
@@ -61,7 +75,9 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 	}
 	st.Consumed = len(st.Commands)
 	st.observeSticky(comments)
-	return append(commands, st.readComments(&st.Inbox, st.Ledger, comments, users, lastRead)...)
+	commands = append(commands, st.readComments(&st.Inbox, st.Ledger, comments, users, lastRead)...)
+	st.Inbox.noteUndecided(st, commands)
+	return commands
 }
 
 // authorise reports whether a comment's author may give a command, and audits the command.

@@ -125,8 +125,19 @@ func (st *State) planDrift(x *branchIssue) {
 // awaitPlans makes the issue report its next plans, even if they equal the last ones.
 func (x *branchIssue) awaitPlans() {
 	x.Results = nil
+	x.Asked = true
 	if x.Drift != "" {
 		x.Keys = rollout.Union(x.Keys, []string{x.Drift})
+	}
+}
+
+// explainWait answers the commands whose plans cannot start, because the apply of a merged pull request is held up.
+func (is *Issues) explainWait(pullRequest int) {
+	for _, x := range is.All {
+		if x.Asked {
+			x.queueReplies("**Planning waits** for the apply of " + hosted.HolderName(pullRequest) + ", whose comment gives the cause. The plans follow here.")
+			x.Asked = false
+		}
 	}
 }
 

@@ -78,6 +78,7 @@ func (st *State) settleDriftIssue(x *branchIssue, users People) (unfinished bool
 func (x *branchIssue) finishRepair() {
 	x.Keys = nil
 	x.Results = nil
+	x.Asked = false
 	x.Post = nil
 	x.Ledger = approval.Ledger{}
 }
@@ -275,6 +276,7 @@ func (x *branchIssue) observeResults(r *hosted.Rollout) (isNews bool) {
 		isNews = isNews || (results[m.Key] != x.Results[m.Key] && !m.FailedInApply() && !m.Is(v1.StackUncertain))
 	}
 	x.Results = results
+	x.Asked = false
 	return isNews
 }
 

@@ -43,6 +43,7 @@ func (st *State) ForwardCommands(commands []Command, users People) (forwarded []
 			forwarded = append(forwarded, c.Command)
 		}
 	}
+	st.Inbox.ObserveDecided()
 	return forwarded, nil
 }
 

@@ -86,7 +86,11 @@ func (st *State) notifyPullRequest(g gist) {
 // notifyOfBranchWait tells those who await the result of a branch's apply that it cannot go on.
 func (st *State) notifyOfBranchWait(g gist) {
 	a := st.Rollout.OpenApply
-	if a == nil || g.Status != v1.RolloutApplying || !g.isNewsAfter(st.Published.Known) {
+	if a == nil {
+		return
+	}
+	st.ScheduleAfter(st.Poll) // no event tells a branch that a pause now holds up its queued run
+	if g.Status != v1.RolloutApplying || !g.isNewsAfter(st.Published.Known) {
 		return
 	}
 	for _, number := range a.PullRequests {

@@ -120,6 +120,9 @@ func (st *State) AwaitsMerges(contributors []Contributor) bool {
 	if awaits {
 		st.ScheduleAfter(st.Poll) // poll, in case the merged pull request's pass fails before it wakes the branch
 	}
+	if st.Push.WaitsFor != 0 {
+		st.Issues.explainWait(st.Push.WaitsFor)
+	}
 	return awaits
 }
 

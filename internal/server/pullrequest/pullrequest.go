@@ -49,7 +49,9 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	if err != nil {
 		return err
 	}
-	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.state.RefuseUnevaluated(commands) {
+	err = p.syncRollout(ctx, commands)
+	p.state.Inbox.ObserveDecided()
+	if err != nil && ctx.Err() == nil && p.state.RefuseUnevaluated(commands) {
 		if errSave := p.saveSubject(ctx); errSave != nil { // send no replies, which would confirm commands that are not stored
 			return errors.Join(err, errSave)
 		}
