@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"regexp"
 	"slices"
 	"syscall"
 )
@@ -43,6 +44,7 @@ func newGateScope() scope {
 			"internal/rollout/approval/*.go",
 			"internal/rollout/approvalrule/*.go",
 			"internal/rollout/flow/alias.go",
+			"internal/rollout/flow/approvalrule.go",
 			"internal/rollout/flow/approvals.go",
 			"internal/rollout/flow/cause.go",
 			"internal/rollout/flow/comparison.go",
@@ -52,6 +54,7 @@ func newGateScope() scope {
 			"internal/rollout/flow/gate.go",
 			"internal/rollout/flow/lock.go",
 			"internal/rollout/flow/mergeresult.go",
+			"internal/rollout/flow/noticedestroys.go",
 			"internal/rollout/flow/offsets.go",
 			"internal/rollout/flow/pushgate.go",
 			"internal/rollout/flow/review.go",
@@ -95,12 +98,17 @@ type selection struct {
 	seed  uint64
 	count uint
 	names []string
+	files *regexp.Regexp // if set, the sample has only mutants of the matching files
 }
 
 func main() {
 	var chosen selection
 	flag.Uint64Var(&chosen.seed, "seed", 1, "seed of the sample")
 	flag.UintVar(&chosen.count, "count", 150, "size of the sample")
+	flag.Func("files", "draw the sample from the files whose paths match this `regexp`", func(pattern string) (err error) {
+		chosen.files, err = regexp.Compile(pattern)
+		return err
+	})
 	flag.Parse()
 	chosen.names = flag.Args()
 
@@ -152,6 +160,10 @@ func measureTests(ctx context.Context, out io.Writer, s scope, chosen selection)
 }
 
 func (s selection) selectFrom(all []mutant) ([]mutant, error) {
+	if s.files != nil {
+		all = slices.DeleteFunc(slices.Clone(all), func(m mutant) bool { return !s.files.MatchString(m.file) })
+	}
+
 	var indexes []int
 	for _, name := range s.names {
 		i := slices.IndexFunc(all, func(m mutant) bool { return m.name == name })

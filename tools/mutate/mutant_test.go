@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,7 +63,12 @@ func TestSelection(t *testing.T) {
 	if got := draw(selection{count: 20, names: []string{first[0].name}}); !slices.Equal(got, first[:1]) {
 		t.Errorf("%s selects %v", first[0].name, got)
 	}
-	for _, invalid := range []selection{{count: 0}, {names: []string{"unknown"}}} {
+	for _, m := range draw(selection{count: 20, files: regexp.MustCompile(`/ruleapply\.go$`)}) {
+		if !strings.HasSuffix(m.file, "/ruleapply.go") {
+			t.Errorf("%s is not in the chosen file", m.name)
+		}
+	}
+	for _, invalid := range []selection{{count: 0}, {count: 1, files: regexp.MustCompile("unknown")}, {names: []string{"unknown"}}} {
 		if _, err := invalid.selectFrom(all); err == nil {
 			t.Errorf("%+v was accepted", invalid)
 		}
