@@ -28,10 +28,12 @@ type action struct {
 // A request is a command, or a merge that applies.
 type request struct {
 	verb, user string
-	pull       *pull // nil on the server
+	pull       *pull // nil on the server, and on an issue
+	issue      int
 	slot       int
 	at         moment
 	written    time.Time // of a comment
+	shown      []string  // the texts that Assize had written in the same place
 	used       [slots]bool
 }
 
@@ -46,7 +48,7 @@ var comments = map[string]string{
 
 // comment writes a command. key may be "".
 func (w *world) comment(p *pull, user, verb, key string) {
-	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment(), written: w.clock}
+	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment(), written: w.clock, shown: p.shown}
 	if key != "" && strings.Contains(comments[verb], "STACK") {
 		r.slot = slotOf(key)
 	}
@@ -252,6 +254,10 @@ func (w *world) perform(a action) bool {
 		return w.commandBranch(branch, user, strings.TrimSuffix(a.Do, "-branch"))
 	case "hand-edit":
 		return w.editByHand(a.Stack, a.Variant%2 == 1)
+	case "early":
+		return w.expectEarlyUser(a)
+	case "pause", "resume":
+		return w.setPause(a.Do == "pause")
 	case "follow-branch":
 		return w.followBranch(branch)
 	case "lock", "release", "drift", "tamper", "wait", "backup", "restore":
@@ -401,6 +407,7 @@ func (w *world) setLock(key string, locked bool) bool {
 		w.manualLocks++
 	} else {
 		w.manualLocks--
+		w.obstructed = w.moment
 	}
 	return true
 }
@@ -423,11 +430,13 @@ func (w *world) operate(a action) bool {
 	case a.Do == "backup":
 		w.logf("the server is backed up")
 		w.backedUp, w.linkedState = w.moment, w.resources[ext]
+		w.wasPaused = w.paused
 		w.db.backUp()
 	case a.Do == "restore" && w.backedUp != 0:
 		w.logf("the server is restored")
 		w.passTime(leaseTime)
 		w.db.restore()
+		w.paused = w.wasPaused
 		w.resources[ext] = w.linkedState
 		w.restores, w.disturbed = append(w.restores, restoration{w.backedUp, w.nextMoment()}), true
 		clear(w.running)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/assize-iac/assize/api"
@@ -79,10 +80,19 @@ func (w *world) findBase(x *postgres.Run, p *savedPlan) *commit {
 	return w.mergeBase(p.commit, w.tip(p.pull.state().base))
 }
 
+var reaches sync.Map // by the two versions of the code, because parsing them takes long
+
 // traceEdits plays the runner's part in finding causes.
 func traceEdits(base, planned stackFiles) *cause.Reach {
-	s := codeedit.Stack{Sources: tfconfig.Sources{"": {"main.tf": renderStack(planned)}}, Dirs: map[string]string{"": "."}}
-	return cause.Trace(cause.Edits{Versions: codeedit.Compare(s, codeedit.Former{"main.tf": renderStack(base)})})
+	before, after := renderStack(base), renderStack(planned)
+	key := [2]string{string(before), string(after)}
+	if known, ok := reaches.Load(key); ok {
+		return known.(*cause.Reach)
+	}
+	s := codeedit.Stack{Sources: tfconfig.Sources{"": {"main.tf": after}}, Dirs: map[string]string{"": "."}}
+	reach := cause.Trace(cause.Edits{Versions: codeedit.Compare(s, codeedit.Former{"main.tf": before})})
+	reaches.Store(key, reach)
+	return reach
 }
 
 // hasApplied reports whether a pull request has applied a stack, or may believe so because an apply was granted.
@@ -103,7 +113,8 @@ func (w *world) findTruths(p *savedPlan, base *commit) (main, extra truth) {
 		t.inherits = t.inherits || changes && !edited
 	}
 	note(&main, p.before.main != p.after.main, was.main != files.main)
-	note(&main, p.before.limit != p.after.limit, false)
+	// A pull request that brings a deleted stack back also brings the code of the limit.
+	note(&main, p.before.limit != p.after.limit, !base.has(p.slot) && p.storedLimit == p.before.limit)
 	note(&extra, p.changesExtra(), was.extra != files.extra)
 
 	up := w.upstreamOf(p.slot)

@@ -40,8 +40,8 @@ func (r *request) asks(verb string, slot int) bool {
 	return r.verb == verb && r.user != stranger && includesStack
 }
 
-// findRequest returns the oldest unused request for an apply.
-func (w *world) findRequest(a apply) *request {
+// findRequest returns the oldest unused request for an apply. Otherwise it returns the destroy that a request lacks, if any.
+func (w *world) findRequest(a apply) (_ *request, unseen string) {
 	for _, r := range w.requests {
 		void := r.used[a.slot] || r.at < w.resumed()
 		if !r.asks("apply", a.slot) || r.user != a.requester || void {
@@ -51,11 +51,14 @@ func (w *world) findRequest(a apply) *request {
 		if r.pull != a.pull && !forwarded {
 			continue
 		}
-		if w.wasShown(a, a.pull, r.at) || w.wasShown(a, r.pull, r.at) {
-			return r
+		if !w.wasShown(a, a.pull, r.at) && !w.wasShown(a, r.pull, r.at) {
+			continue
+		}
+		if unseen = r.findUnseenDestroy(a.savedPlan); unseen == "" {
+			return r, ""
 		}
 	}
-	return nil
+	return nil, unseen
 }
 
 func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool {
@@ -406,7 +409,11 @@ func (w *world) checkConsent(a apply) {
 		w.checkRuleApply(a)
 		return
 	}
-	r := w.findRequest(a)
+	r, unseen := w.findRequest(a)
+	if unseen != "" {
+		w.violate("consent: unseen destroy", "%s asked for the apply before a comment showed: %s", a.requester, unseen)
+		return
+	}
 	if r == nil {
 		w.violate("consent: request", "%s did not ask for this plan of %s", a.requester, a.key)
 		return

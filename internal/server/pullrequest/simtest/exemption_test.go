@@ -21,6 +21,7 @@ const (
 	baseHasApply
 	addedByBase
 	moveOfBranch
+	pauseAwaitsPoll
 
 	// These excuse a refusal.
 	underFault
@@ -46,8 +47,9 @@ var exemptions = []string{
 	baseHasApply:              "the base has what a pull request applied",
 	addedByBase:               "the base has added a stack that a pull request applied and gave up",
 	moveOfBranch:              "a move is the branch's to finish",
+	pauseAwaitsPoll:           "a pause has come to hold up a queued apply since the last poll",
 
-	underFault:    "may refuse: a fault or a manual lock may interfere",
+	underFault:    "may refuse: a fault, a pause or a manual lock may interfere",
 	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
 	branchPending: "may refuse: the branch has pending changes",
 	otherKey:      "may refuse: the stack has had other keys or settings",

@@ -95,6 +95,7 @@ type pull struct {
 	comments []forge.Comment
 	reviews  []review
 	reader   reader
+	shown    []string // every text that a comment of Assize has had
 
 	plansShownOf map[*commit]bool // by head
 	plansStopped moment           // of the last comment that has cancelled plans
@@ -221,7 +222,7 @@ func (w *world) mergePull(p *pull, user string, squash bool) bool {
 	p.merge, p.mergedBy, p.merged, p.mergedAt = w.addCommit(t, parents...), user, w.moment, w.clock
 	w.pushBranch(s.base, p.merge)
 	if w.OnMerge {
-		w.requests = append(w.requests, &request{verb: "apply", user: user, pull: p, slot: noSlot, at: w.moment})
+		w.requests = append(w.requests, &request{verb: "apply", user: user, pull: p, slot: noSlot, at: w.moment, shown: p.shown})
 	}
 	return true
 }
@@ -382,6 +383,7 @@ func (c client) Merge(_ context.Context, number int, head, _ string) error {
 
 func (c client) CreateComment(_ context.Context, number int, body string) (id int64, err error) {
 	err = c.writeForge(func() {
+		c.showOnPull(c.pulls[number-1], body)
 		id = c.addComment(c.pulls[number-1], forge.Comment{Author: "assize", Own: true, Body: body})
 		c.noteClosing(c.pulls[number-1], body, c.overtaken)
 		c.deliverMail(c.pulls[number-1], body, c.overtaken)
@@ -398,6 +400,7 @@ func (c client) EditComment(_ context.Context, _ int, id int64, body string) err
 	c.count("forge", "edit")
 	return c.writeForge(func() {
 		p := c.commentPulls[id-1]
+		c.showOnPull(p, body)
 		i := slices.IndexFunc(p.comments, func(other forge.Comment) bool { return other.ID == id })
 		p.comments[i].Body = body
 		c.logComment(p, p.comments[i])
@@ -422,6 +425,7 @@ func (c client) SaveIssue(_ context.Context, issue forge.Issue) (int, error) {
 			issue.Number = len(c.issues)
 			c.count("outcome", "drift issue")
 		}
+		c.showOnIssue(issue.Number, issue.Body)
 		c.logf("    issue %d, closed %t: %s", issue.Number, issue.Closed, issue.Title)
 		c.issues[issue.Number-1] = issue
 	})

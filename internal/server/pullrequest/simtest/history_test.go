@@ -75,7 +75,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	} else {
 		w = newWorld(s, open, o)
 	}
-	choices := slices.Concat(ruleChoices, causeChoices, issueChoices)
+	choices := slices.Concat(ruleChoices, causeChoices, issueChoices, addTiming(seed))
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
@@ -229,5 +229,5 @@ func parseAction(words []string) (a action, valid bool) {
 			return a, false
 		}
 	}
-	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do] > 0
+	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do]+timingWeights[a.Do] > 0
 }

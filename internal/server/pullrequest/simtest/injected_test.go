@@ -114,6 +114,17 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "approvals survive a different plan", file: "approval/cover.go", old: `e.Shows(p)`, new: `(FAULT || e.Shows(p))`},
 	{name: "an unknown value covers other code", file: "../plan/compare/code.go", old: "if !c.hasSameCode(now, name) {", new: "if !FAULT && !c.hasSameCode(now, name) {"},
 	{name: "a comment applies later plans", file: "flow/comment.go", old: "keys := st.plannedAfter(written)", new: "if FAULT { return nil }; keys := st.plannedAfter(written)"},
+	{
+		name: "a comment applies plans that are not shown yet",
+		file: "flow/comment.go",
+		old:  "if m.HasPlan() && needsCover(m) && !isCovered {",
+		new:  "if !FAULT && m.HasPlan() && needsCover(m) && !isCovered {",
+	},
+	{name: "a destroy may be shown just after the comment", file: "flow/comment.go", old: "grace = 0", new: "if !FAULT { grace = 0 }"},
+	{name: "a merged pull request applies a destroy that is not shown yet", file: "flow/pushgate.go", old: "&& s.predatesDestroys(", new: "&& !FAULT && s.predatesDestroys("},
+	{name: "an issue applies plans that are not shown yet", file: "flow/issuecommand.go", old: "case !st.showsPlans(x, c.seen):", new: "case !FAULT && !st.showsPlans(x, c.seen):"},
+	{name: "a wait for a pause is not named", file: "hosted/wait.go", old: "notice.Code = RunsPaused", new: "if FAULT { return }; notice.Code = RunsPaused"},
+	{name: "a branch's wait is not told", file: "flow/notification.go", old: "st.notifyOfBranchWait(g)", new: "if !FAULT { st.notifyOfBranchWait(g) }"},
 	{name: "plans survive another holder", file: "flow/staleness.go", old: "case wasHeld &&", new: "case !FAULT && wasHeld &&"},
 	{
 		name: "a push releases the locks of applied stacks",

@@ -71,6 +71,7 @@ func (c client) IssueComments(_ context.Context, number int) ([]forge.Comment, e
 
 func (c client) CommentOnIssue(_ context.Context, number int, body string) error {
 	return c.writeForge(func() {
+		c.showOnIssue(number, body)
 		c.checkNewPlans(number, body)
 		c.addIssueComment(number, forge.Comment{Author: "assize", Own: true, Body: body})
 	})
@@ -163,10 +164,10 @@ func (w *world) commentOnIssue(number int, user, verb string) {
 	at := w.nextMoment()
 	w.issueRequests = append(w.issueRequests, issueRequest{verb: verb, user: user, issue: number, at: at, shown: w.readIssue(number), runs: w.listLinkedRuns(number)})
 	if verb == "apply" {
-		w.requests = append(w.requests, &request{verb: verb, user: user, slot: noSlot, at: at})
+		w.requests = append(w.requests, &request{verb: verb, user: user, issue: number, slot: noSlot, at: at, written: w.clock, shown: []string{w.readIssue(number)}})
 	}
 	answers := len(w.issueComments[number]) + 1
-	if w.idle && !w.onTrial && user != stranger && w.fault == "" && w.manualLocks == 0 && !w.issues[number-1].Closed {
+	if w.idle && !w.onTrial && user != stranger && w.fault == "" && !w.issues[number-1].Closed {
 		w.expected = append(w.expected, func() { w.checkAnswered(number, answers) })
 	}
 	w.idle = false
@@ -175,7 +176,7 @@ func (w *world) commentOnIssue(number int, user, verb string) {
 }
 
 // checkAnswered checks that an issue has got a comment since it had a number of them. A fault can leave an issue that
-// the server does not know, and a plan waits for the applies of merges and for interrupted runs.
+// the server does not know, and a plan waits for interrupted runs.
 func (w *world) checkAnswered(number, before int) {
 	known := slices.ContainsFunc(w.issues, func(other forge.Issue) bool { return other.Number > number && other.Title == w.issues[number-1].Title })
 	interrupted := slices.ContainsFunc(w.applies, func(a apply) bool { return !a.complete })

@@ -47,6 +47,7 @@ type tables struct {
 	runs        []*postgres.Run
 	locks       map[string]string // run IDs or manualLock, by stack
 	links       []postgres.VCSLink
+	pauses      []v1.Pause
 	graph       api.Graph
 	graphCommit string
 }

@@ -323,13 +323,13 @@ func (m *memory) LiveRun(_ context.Context, stack, _ string) (string, error) {
 	return "", nil
 }
 
-// ApplyPauses finds none, because the model has no pauses.
-func (*memory) ApplyPauses(context.Context, []string) ([]v1.Pause, error) { return nil, nil }
-
 func (m *memory) RunWaits(context.Context, string) (map[string]wait.Wait, error) {
 	waits := map[string]wait.Wait{}
 	for _, x := range m.runs {
 		if !awaitsLock(x) {
+			if x.Stage == run.StageApplyQueued && len(m.pauses) > 0 {
+				waits[x.ID] = wait.Explain(wait.Facts{Pauses: m.pauses})
+			}
 			continue
 		}
 		lock := &wait.Lock{Holder: m.locks[x.Stack.ID]}

@@ -194,7 +194,7 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 		return r.pull == p && slices.Contains([]string{"destroy", "target", "replace", "import", "state-rm", "skip"}, r.verb)
 	}
 	switch {
-	case w.fault != "" || w.nextApply != "" || len(w.restores)+w.manualLocks > 0, slices.ContainsFunc(w.applies, hasFailed):
+	case w.fault != "" || w.nextApply != "" || w.paused || len(w.restores)+w.manualLocks > 0, slices.ContainsFunc(w.applies, hasFailed):
 		return underFault, true
 	case slices.ContainsFunc(w.requests, operates), w.Moves && w.holds[partnerOf(planned.stacks[net].owner)]:
 		return hasOperation, true

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
@@ -130,7 +131,7 @@ func (d *realDatabase) restore() {
 	d.url = postgrestest.Copy(d.t, d.backup)
 	must(postgres.PauseRestored(ctx, d.url, ""))
 	d.connect()
-	must(d.Update(ctx, func(u *postgres.Update) error { return u.SetLaunchControls(ctx, d.operator, postgres.LaunchControls{}) }))
+	must(d.Update(ctx, func(u *postgres.Update) error { return u.EndPause(ctx, d.operator, v1.RestorePause) }))
 	d.passTime(leaseTime)
 }
 
@@ -216,6 +217,17 @@ func (d *realDatabase) grantApply(id string) bool {
 
 func (d *realDatabase) endApply(id string, outcome run.Outcome) {
 	must(d.EndAttempt(d.t.Context(), d.takeAttempt(id), outcome, problem.Notice{Message: "the provider failed"}, diagnostic.Report{}))
+}
+
+func (d *realDatabase) setPause(paused bool) {
+	ctx := d.t.Context()
+	must(d.Update(ctx, func(u *postgres.Update) error {
+		if !paused {
+			return u.SetLaunchControls(ctx, d.operator, postgres.LaunchControls{})
+		}
+		_, err := u.CreatePause(ctx, d.operator, v1.CreatePause{LaunchControls: v1.LaunchControls{PauseApplies: true, Reason: pauseReason}})
+		return err
+	}))
 }
 
 func (d *realDatabase) setManualLock(stack string, locked bool) bool {

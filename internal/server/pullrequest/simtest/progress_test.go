@@ -308,6 +308,10 @@ func (w *world) finish() {
 	w.logf("the faults stop")
 	w.fault = ""
 	w.nextApply = ""
+	if w.paused {
+		w.awaitPolls()
+		w.setPause(false)
+	}
 	if w.endTrial(); w.onTrial {
 		w.awaitPolls()
 		return

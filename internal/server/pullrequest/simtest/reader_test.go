@@ -22,6 +22,7 @@ type impression struct {
 	failed   bool
 	waits    bool // the runs wait for someone
 	working  bool
+	paused   bool // an apply waits, or would wait, for a pause
 	next     string
 	stacks   []string // that are not finished
 	destroys []string
@@ -37,6 +38,7 @@ var (
 	statusText   = regexp.MustCompile("^(?:- )?\\*\\*`([^`]+)`\\*\\*(?: in `[^`]+`)? · \\[?([a-z]+)")
 	destroyText  = regexp.MustCompile(`^- (?:destroy|replace)(?:, \w+)* thing\.\w+`)
 	errorText    = regexp.MustCompile(`^- (?:Error: .*|DENY .*|the \w+ (?:failed|was interrupted).*)`)
+	removalText  = regexp.MustCompile(`\S+ is removed from`)
 	holderText   = regexp.MustCompile("locked by `?(#\\d+|the )")
 	// blockerText captures what a blocker asks for, without its counts and the stacks and names that follow.
 	blockerText = regexp.MustCompile(`^(?:- \*\*(?:review|plan|check):\*\*|\*\*Approved\*\* by the rule \S+, (?:which waits:|but)) ([^:;→\d]*)`)
@@ -54,13 +56,19 @@ func readComment(body string) (seen impression) {
 	seen.failed = headline[1] == "❌"
 	seen.waits = strings.HasPrefix(headline[2], "Waiting") && !strings.HasPrefix(headline[2], "Waiting to plan again")
 	seen.working = headline[1] == "⚪" || (headline[1] == "⏳" && !seen.waits)
+	seen.paused = strings.Contains(seen.text, pauseReason)
 	if next := nextText.FindStringSubmatch(seen.text); next != nil {
 		seen.next = next[1]
 	}
+	seen.readStacks(seen.text)
+	return seen
+}
 
+// readStacks adds the stacks and blockers of a text.
+func (seen *impression) readStacks(text string) {
 	var current []string // the unfinished stacks that the following lines are about
 	afterStatus := false
-	for line := range strings.SplitSeq(seen.text, "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		status := statusText.FindStringSubmatch(line)
 		if status != nil && !afterStatus {
 			current = nil
@@ -85,7 +93,6 @@ func readComment(body string) (seen impression) {
 			seen.holders = append(seen.holders, holder[1])
 		}
 	}
-	return seen
 }
 
 // isClosing reports whether the comment tells how an apply has ended. It names the stacks, but repeats no plan.
@@ -148,6 +155,9 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 // knows reports whether a comment has the same result as the last mail, and asks for nothing new.
 func (r *reader) knows(seen impression) bool {
 	last := r.last
+	if last.paused && !seen.paused {
+		return false
+	}
 	if last.isClosing() {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
 		return isDone(last) && isDone(seen) && last.faults == 0 && !strings.Contains(seen.text, "is removed from")
@@ -159,7 +169,7 @@ func (r *reader) knows(seen impression) bool {
 	if strings.Contains(last.next, "Assize applies the plans") && strings.Contains(seen.next, "`assize apply`") {
 		return false // a person must now start what a rule was going to
 	}
-	sameRemovals := strings.Count(last.text, "is removed from") == strings.Count(seen.text, "is removed from")
+	sameRemovals := isSameSet(removalText.FindAllString(last.text, -1), removalText.FindAllString(seen.text, -1))
 	return sameVerdict && sameResult && sameCause && sameRemovals && last.faults == seen.faults && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
 }
 
@@ -226,6 +236,8 @@ func (r *reader) findUnknown(now impression, onMerge bool) string {
 		return "a lock"
 	case len(last.holders) > 0 && len(now.holders) == 0 && !now.waits:
 		return "the release of a lock"
+	case last.paused && !now.paused && len(now.stacks) > 0:
+		return "the end of the pause"
 	case now.waits != last.waits:
 		return "the start or the end of a wait"
 	case last.isClosing():

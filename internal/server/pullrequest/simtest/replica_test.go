@@ -41,6 +41,7 @@ type database interface {
 	grantApply(id string) bool
 	endApply(id string, outcome run.Outcome)
 	setManualLock(stack string, locked bool) (changed bool)
+	setPause(paused bool) // of all applies
 
 	backUp()
 	restore() // the last backup, and resumes the server

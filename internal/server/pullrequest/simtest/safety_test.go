@@ -233,6 +233,7 @@ func (w *world) checkTruth() {
 		return
 	}
 	w.checkIssues()
+	w.checkPause()
 	for _, p := range w.pulls {
 		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
 			w.checkPassedPull(p)

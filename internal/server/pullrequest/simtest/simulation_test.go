@@ -56,6 +56,7 @@ func TestSimulation(t *testing.T) {
 				w := runSeed(seed, newMemory, o)
 				if done.Add(1)%2000 == 0 { // or a long run would keep growing
 					documents.Clear()
+					reaches.Clear()
 				}
 				if w.failed() {
 					note(w.violation.rule)

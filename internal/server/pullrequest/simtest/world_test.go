@@ -97,7 +97,11 @@ type world struct {
 	passes      int  // in progress
 	idle        bool // the server has done all that the actions so far call for
 	manualLocks int
+	paused      bool   // an operator has paused applies
+	obstructed  moment // the last change of the pause, or end of a manual lock
+	early       earlyUser
 	backedUp    moment
+	wasPaused   bool    // in the backup
 	linkedState objects // in the backup: the server holds that state
 	restores    []restoration
 
@@ -227,7 +231,7 @@ func (w *world) work(limit, order int) {
 
 	random := rand.NewPCG(uint64(order), 0)
 	for step := 1; step != limit && !w.failed(); step++ {
-		subjects, runs := w.db.dueSubjects(0), w.db.listRuns(run.StagePlanQueued, run.StageApplyQueued, run.StageApplying)
+		subjects, runs := w.db.dueSubjects(0), w.db.listRuns(w.listAdvancingStages()...)
 		if w.hasSlowRunners() && len(w.webhooks)+len(subjects) > 0 {
 			runs = nil
 		}
@@ -263,6 +267,13 @@ func (w *world) work(limit, order int) {
 			return
 		}
 	}
+}
+
+func (w *world) listAdvancingStages() []run.Stage {
+	if w.paused {
+		return []run.Stage{run.StagePlanQueued, run.StageApplying}
+	}
+	return []run.Stage{run.StagePlanQueued, run.StageApplyQueued, run.StageApplying}
 }
 
 // awaitPolls lets the server make up for all faults.
