@@ -78,7 +78,7 @@ func (st *State) notifyPullRequest(g gist) {
 		pub.observeNotified(g)
 	case pub.Comment == 0:
 		pub.observeNotified(g)
-	case isDue:
+	case isDue && !st.Rollout.PlanOnly: // what a trial has left untold is news when it ends
 		pub.observeForetold(g)
 	}
 }
