@@ -113,14 +113,14 @@ func (w *world) findTruths(p *savedPlan, base *commit) (main, extra truth) {
 		t.inherits = t.inherits || changes && !edited
 	}
 	note(&main, p.before.main != p.after.main, was.main != files.main)
-	// A pull request that brings a deleted stack back also brings the code of the limit.
-	note(&main, p.before.limit != p.after.limit, !base.has(p.slot) && p.storedLimit == p.before.limit)
+	restores := !base.has(p.slot) // it brings back a deleted stack, and so the code of every attribute
+	note(&main, p.before.limit != p.after.limit, restores && p.storedLimit == p.before.limit)
 	note(&extra, p.changesExtra(), was.extra != files.extra)
 
 	up := w.upstreamOf(p.slot)
 	if p.before.main != 0 && p.before.upstream != p.after.upstream && up != noSlot {
 		editsOutput := base.stacks[up].main != p.commit.stacks[up].main
-		note(&main, true, editsOutput && p.after.upstream == p.commit.stacks[up].main)
+		note(&main, true, restores || (editsOutput && p.after.upstream == p.commit.stacks[up].main))
 		// The upstream's plan may mix causes, and the server does not follow single outputs.
 		main.inDoubt = w.hasApplied(p.pull, up) || base.stacks[up] != p.commit.stacks[up] || w.upstreamOf(up) != noSlot
 	}

@@ -405,7 +405,9 @@ func (c client) EditComment(_ context.Context, _ int, id int64, body string) err
 		p.comments[i].Body = body
 		c.logComment(p, p.comments[i])
 		p.noteShownPlans()
-		p.reader.noteResolved(p.sticky())
+		if !c.hasLostLease() { // otherwise the text is outdated, and no step that a person took
+			p.reader.noteResolved(p.sticky())
+		}
 	})
 }
 

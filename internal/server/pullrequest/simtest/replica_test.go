@@ -67,10 +67,14 @@ var errForge = problem.New(api.Unavailable, "the forge is unavailable")
 // A replica makes one pass, and suffers the faults.
 type replica struct {
 	*world
+	subject   string
 	began     moment
 	crashed   bool
 	overtaken bool // by a second replica; it then does not crash too
 }
+
+// hasLostLease reports whether another replica has taken over the subject. That does not stop writes to the forge.
+func (r *replica) hasLostLease() bool { return r.leaseholders[r.subject] != r }
 
 // strikes counts down to a fault, if it is the current one.
 func (r *replica) strikes(fault string) bool {

@@ -105,6 +105,8 @@ type world struct {
 	linkedState objects // in the backup: the server holds that state
 	restores    []restoration
 
+	leaseholders map[string]*replica // by subject
+
 	onTrial  bool
 	rollouts int
 	runIDs   map[string]string
@@ -131,6 +133,7 @@ func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world
 	}
 	first.stacks[dns].approvals = s.DNSApprovals
 	w.holds[net] = true
+	w.leaseholders = map[string]*replica{}
 	w.merges = map[[2]*commit]*commit{}
 	root := w.addCommit(first)
 	w.branches = map[string]*timeline[*commit]{mainBranch: {{0, root}}, envBranch: {{0, root}}}
@@ -289,7 +292,8 @@ func (w *world) awaitPolls() {
 var metrics = pullrequest.RegisterMetrics(prometheus.NewRegistry(), &memory{})
 
 func (w *world) reconcile(name string) {
-	claimed, r := w.db.claimSubject(name), &replica{world: w, began: w.moment}
+	claimed, r := w.db.claimSubject(name), &replica{world: w, subject: name, began: w.moment}
+	w.leaseholders[name] = r
 	if len(w.restores) > 0 {
 		claimed.Resumed = new(w.times[w.resumed()])
 	}
