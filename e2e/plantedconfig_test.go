@@ -105,6 +105,7 @@ type plantedRepository struct {
 	file       bool // a file has the copies too, so that deleting it is drift
 	fails      bool // a provisioner quotes the secrets, and fails
 	blocked    bool // the apply fails before it changes a resource that has a secret
+	keeps      bool // a further resource ignores the rotations of each upstream secret
 	detached   bool // the resources no longer use the sources
 	removed    bool // the resources and their sources are gone
 }
@@ -162,6 +163,9 @@ func (r plantedRepository) files() map[string]string {
 		if reads {
 			app += source + r.resources(c, document, c.extract())
 			secrets = append(secrets, c.extract())
+			if r.keeps && strings.Contains(document, "terraform_remote_state") {
+				app += fmt.Sprintf("resource \"terraform_data\" \"%s_kept\" {\n  input = %s\n  lifecycle { ignore_changes = [input] }\n}\n", c.name(), document)
+			}
 		} else if r.detached {
 			app += r.resources(c, `"none"`, `"none"`)
 		}
@@ -229,8 +233,8 @@ var plantedActions = []plantedAction{
 	{name: "drift", repository: plantedRepository{release: 2, generation: 1, epoch: 1, file: true}, drifts: true},
 	{name: "failed-apply", repository: plantedRepository{release: 2, generation: 2, epoch: 1, fails: true}},
 	{name: "stop-reading", repository: plantedRepository{release: 3, generation: 2, epoch: 1, detached: true}, harmless: func(c cell) string { return c.tag(3) }},
-	{name: "create", repository: plantedRepository{release: 3, generation: 3, epoch: 2}},
-	{name: "failed-apply", repository: plantedRepository{release: 3, generation: 4, epoch: 2, blocked: true}},
-	{name: "resume", repository: plantedRepository{release: 3, generation: 4, epoch: 2}},
+	{name: "create", repository: plantedRepository{release: 3, generation: 3, epoch: 2, keeps: true}},
+	{name: "failed-apply", repository: plantedRepository{release: 3, generation: 4, epoch: 2, keeps: true, blocked: true}},
+	{name: "resume", repository: plantedRepository{release: 3, generation: 4, epoch: 2, keeps: true}},
 	{name: "remove", repository: plantedRepository{generation: 4, removed: true}, harmless: cell.host},
 }

@@ -25,6 +25,7 @@ func recordPlantedPlans(t *testing.T, file string) {
 	secrets := map[string][]string{}
 	state := ""
 	for _, a := range plantedActions {
+		a.repository.keeps = false // a replay does not have the code before the change
 		c.commit(a.repository)
 		for _, stack := range []string{"db", "relay"} {
 			tool(stack, "init")

@@ -125,16 +125,19 @@ func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 	readings := []secret.Reading{
 		{Name: "login", Value: "the new one", Output: true, Sensitive: true},
 		{Name: "region", Value: "the north", Output: true},
+		{Name: "file", Value: "# settings\nAPP_KEY=the-new-key-of-the-app\n", Output: true, Sensitive: true},
 	}
 	for _, tt := range []struct{ name, output, old, want string }{
 		{"an outdated secret", "login", "deploy as before", "(sensitive)"},
 		{"one of several outputs", secret.AnyOutput, "deploy as before", "(sensitive)"},
 		{"the present secret", "login", "deploy the new one", "deploy (sensitive)"},
+		{"an earlier document with the same line", "file", "# settings\nas before", "(sensitive)"},
+		{"a member of the present document", "file", "deploy the-new-key-of-the-app", "deploy (sensitive)"},
 		{"a harmless member", "login", "db.example.com", "db.example.com"},
 		{"an ordinary output", "region", "deploy as before", "deploy as before"},
 	} {
 		outside := plan.Outside{Readings: readings, Derivations: []secret.Derivation{{Block: "a.b", Argument: "run", Output: tt.output}}}
-		before := `{"run":"` + tt.old + `","note":"stays as it is"}`
+		before := fmt.Sprintf(`{"run":%q,"note":"stays as it is"}`, tt.old)
 		p := decodeChange(t, "delete", before, "null").WithOutside(outside, nil)
 		if got := p.Redact(tt.old); got != tt.want || p.HasSecret("stays as it is") {
 			t.Errorf("%s: got %q, want %q, and the other argument in clear", tt.name, got, tt.want)

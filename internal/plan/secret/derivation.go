@@ -1,7 +1,9 @@
 package secret
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
@@ -36,14 +38,32 @@ func (s *OutdatedSearch) Search(d Derivation, old any) {
 	}
 }
 
+// secretsOf returns the whole secret texts of an output, and their credentials. It leaves out their lines, because an
+// earlier value has many of the same.
 func (s *OutdatedSearch) secretsOf(output string) *Set {
-	if s.known[output] == nil {
-		readings := slices.DeleteFunc(slices.Clone(s.readings), func(r Reading) bool {
-			r = s.declared.Classify(r)
-			isSource := r.Output && (r.Name == output || output == AnyOutput)
-			return !isSource || !r.Sensitive && !r.Passed
-		})
-		s.known[output] = new(CollectReadings(readings, s.declared, nil).Index())
+	if known := s.known[output]; known != nil {
+		return known
 	}
+	readings := slices.DeleteFunc(slices.Clone(s.readings), func(r Reading) bool {
+		r = s.declared.Classify(r)
+		isSource := r.Output && (r.Name == output || output == AnyOutput)
+		return !isSource || !r.Sensitive && !r.Passed
+	})
+	collected := CollectReadings(readings, s.declared, nil)
+	var whole []string
+	for _, r := range readings {
+		planjson.AnyText(r.Value, func(text string) bool {
+			if collected[text].resolve() != 0 {
+				whole = append(whole, text)
+			}
+			return false
+		})
+	}
+
+	texts := map[string]class{}
+	for _, text := range slices.Concat(whole, Given(whole...).givenCredentials()) {
+		texts[strings.TrimSpace(text)] = credential
+	}
+	s.known[output] = new(indexClasses(maps.All(texts)))
 	return s.known[output]
 }
