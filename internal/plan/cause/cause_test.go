@@ -232,6 +232,7 @@ func TestInferredCauses(t *testing.T) {
 		{name: "a default", old: "default = 1", new: "default = 4", history: behind, changes: []object{worker("size", "4")}, want: "own"},
 		{name: "a referenced argument", old: `name  = "api"`, new: `name = "b"`, history: behind, changes: []object{worker("peer", "b")}, want: "own"},
 		{name: "another argument of a referenced resource", old: "limit = 10", new: "limit = 20", history: behind, changes: []object{worker("peer", "api")}, want: "inherited:base"},
+		{name: "a known value of a referenced resource", old: "limit = 10", new: "limit = 20", changes: []object{worker("peerID", "b")}, want: "inherited"},
 		{name: "the ID of a replaced resource", old: "limit = 10", new: "limit = 20", history: behind, changes: []object{worker("peerID", "?")}, want: "own"},
 		{name: "a derived attribute", old: "limit  = 50", new: "limit = 5", history: behind, changes: []object{worker("derived", "b")}, want: "unknown:base"},
 		{name: "a module's version", old: "1.0.0", new: "1.1.0", history: behind, changes: []object{destroy("module.lib.x_gone.this", `{}`), otherLimit}, want: "own, inherited:base"},
@@ -251,6 +252,8 @@ func TestInferredCauses(t *testing.T) {
 		{name: "a tainted object", old: "limit = 10", new: "limit = 20", history: applied, changes: []object{replace("x_role.api", `{}`, `{}`, "replace_because_tainted")}, want: "inherited"},
 		{name: "a requested replacement", history: behind, changes: []object{replace("x_role.api", `{}`, `{}`, "replace_by_request")}, want: "own"},
 		{name: "a moved block", old: `resource "x_queue" "old"`, new: "moved {\nfrom = x_queue.old\nto = x_queue.new\n}\nresource \"x_queue\" \"new\"", changes: []object{moved}, want: "own"},
+		{name: "a moved block beside a setting", old: "provider \"x\" {\n  region = \"north\"", changes: []object{moved}, want: "own",
+			new: "moved {\nfrom = x_queue.old\nto = x_queue.new\n}\nprovider \"x\" {\n  region = \"south\""},
 		{name: "a move of the base", history: behind, changes: []object{moved}, want: "unknown:base"},
 		{name: "an import block", old: `variable "vpc" {}`, new: "import {\nto = x_queue.old\nid = 1\n}", history: behind, changes: []object{imported}, want: "own"},
 		{name: "another stack's variable file", files: []string{"db/a.tfvars.json"}, history: behind, changes: []object{otherLimit}, want: "inherited:base"},
@@ -274,6 +277,9 @@ func TestOnlyDriftIsKnownWithoutEvidence(t *testing.T) {
 	p := newPlan(t, rootCode, []object{apiLimit, otherLimit}, object{"resource_drift": []object{update("x_role.worker", `{"limit": 50}`, `{"limit": 0}`)}})
 	if got, want := describe(p, cause.Decode(nil)), "unknown, inherited:outside"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+	if cause.Find(p, cause.Evidence{}).Compared {
+		t.Error("a plan without a base counts as compared")
 	}
 	p.Flags.Destroy = true
 	if got, want := describe(p, cause.Evidence{}), "unknown, unknown"; got != want {
@@ -316,6 +322,16 @@ func TestComparedCauses(t *testing.T) {
 		if got := describe(head, cause.Evidence{History: tc.history, Base: newPlan(t, rootCode, tc.base, nil)}); got != tc.want {
 			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
 		}
+	}
+}
+
+func TestEditDoesNotExplainWhatTheBaseChanges(t *testing.T) {
+	t.Parallel()
+	code, reach := traceEdit("limit = 10", "limit = 5 + 5")
+	changes := []object{update("x_role.api", `{"limit": 0}`, `{"limit": 10}`)}
+	e := cause.Evidence{Reach: reach, History: behind, Base: newPlan(t, rootCode, changes, nil)}
+	if got, want := describe(supplemented(newPlan(t, code, changes, nil), code), e), "inherited:base"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -149,3 +149,11 @@ func TestDescribeCausesSparesRecurringHelpers(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestDescribeCausesKeepsDeferredAttributes(t *testing.T) {
+	p := &plan.Plan{Changes: []plan.Change{{Address: "policy.a", Action: plan.Update}, {Address: "policy.b", Action: plan.Update}}}
+	got := describeCauses(p.WithCauses(&plan.Causes{Deferred: map[string][]string{"policy.a": {"text"}}})).Deferred
+	if len(got) != 1 || !slices.Equal(got["policy.a"], []string{"text"}) {
+		t.Errorf("got %v, want only the text of policy.a", got)
+	}
+}

@@ -37,7 +37,7 @@ type branchIssue struct {
 	Keys    []string          `json:"keys,omitempty"`    // the stacks that the issue's commands act on; none for a drift issue until a comment asks for a plan
 	Results map[string]string `json:"results,omitempty"` // by stack key, a digest of the result that the issue has last reported
 	Body    string            `json:"body,omitempty"`    // the digest of the description as last queued
-	Asked bool `json:"asked,omitempty"` // a command has asked for plans, and has had no answer
+	Asked   bool              `json:"asked,omitempty"`   // a command has asked for plans, and has had no answer
 
 	// These fields hold what the forge has yet to get, in this order.
 	Replies     []string    `json:"replies,omitempty"`

@@ -106,7 +106,7 @@ type NoticeUpdate struct {
 	Comment     int64 // the ID of the comment, or 0 if it must be created
 	Body        string
 
-	last bool
+	last     bool
 	destroys []string // the digests of those that Body shows
 }
 
