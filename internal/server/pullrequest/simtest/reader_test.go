@@ -38,7 +38,7 @@ var (
 	statusText   = regexp.MustCompile("^(?:- )?\\*\\*`([^`]+)`\\*\\*(?: in `[^`]+`)? · \\[?([a-z]+)")
 	destroyText  = regexp.MustCompile(`^- (?:destroy|replace)(?:, \w+)* thing\.\w+`)
 	errorText    = regexp.MustCompile(`^- (?:Error: .*|DENY .*|the \w+ (?:failed|was interrupted).*)`)
-	removalText  = regexp.MustCompile(`\S+ is removed from`)
+	choreText    = regexp.MustCompile(`\S+ is removed from|assize run recover \w+`)
 	holderText   = regexp.MustCompile("locked by `?(#\\d+|the )")
 	// blockerText captures what a blocker asks for, without its counts and the stacks and names that follow.
 	blockerText = regexp.MustCompile(`^(?:- \*\*(?:review|plan|check):\*\*|\*\*Approved\*\* by the rule \S+, (?:which waits:|but)) ([^:;→\d]*)`)
@@ -169,8 +169,8 @@ func (r *reader) knows(seen impression) bool {
 	if strings.Contains(last.next, "Assize applies the plans") && strings.Contains(seen.next, "`assize apply`") {
 		return false // a person must now start what a rule was going to
 	}
-	sameRemovals := isSameSet(removalText.FindAllString(last.text, -1), removalText.FindAllString(seen.text, -1))
-	return sameVerdict && sameResult && sameCause && sameRemovals && last.faults == seen.faults && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
+	sameChores := isSameSet(choreText.FindAllString(last.text, -1), choreText.FindAllString(seen.text, -1))
+	return sameVerdict && sameResult && sameCause && sameChores && last.faults == seen.faults && isSameSet(last.holders, seen.holders) && findMissing(seen.blockers, r.pending) == ""
 }
 
 // noteResolved follows the steps that people take on the forge, of which the forge itself tells the reader.
