@@ -149,6 +149,7 @@ func writeRules(loaded []rules.Rule) ([]byte, error) {
 		}
 		if r.UsesMode() {
 			setOptional(fields, "mode", r.Modes)
+			setOptional(fields, "cause", r.Causes)
 		}
 		if r.Op != "" {
 			fields["op"], fields["path"] = r.Op, r.Path.String()

@@ -137,7 +137,7 @@ func (j *evaluation) run(r *Rule) int {
 func (j *evaluation) eachChange(r *Rule, look func(*plan.Change)) int {
 	n := 0
 	for i := range j.plan.Changes {
-		if c := &j.plan.Changes[i]; r.selectsChange(c) {
+		if c := &j.plan.Changes[i]; r.selectsChange(j.plan, c) {
 			n++
 			j.seen[i] = true
 			look(c)

@@ -53,7 +53,7 @@ func pathError(path string) string {
 	return fmt.Sprint(err)
 }
 
-const allowedFields = `allowed: actions, address, check, except_type, id, level, message, mode, op, path, required, stack, type, unknown, value, when`
+const allowedFields = `allowed: actions, address, cause, check, except_type, id, level, message, mode, op, path, required, stack, type, unknown, value, when`
 
 type refusal struct{ name, text, want string }
 
@@ -87,8 +87,8 @@ func invalidFiles() []refusal {
 		{"empty path", ruleWith("path", `""`), `r.json:1:48: rule "x": path is empty`},
 		{"no value", ruleWith("value", "-"), `r.json:1:2: rule "x": value is missing; op eq needs one`},
 		{"null value", ruleWith("value", "null"), `r.json:1:72: rule "x": value is null, which is never compared; use op absent, or op exists`},
-		{"exists with a value", ruleWith("op", `"exists"`), `r.json:1:76: rule "x": op exists does not accept "value"; allowed: actions, address, except_type, id, level, message, mode, op, path, stack, type, unknown, when`},
-		{"absent with a value", ruleWith("op", `"absent"`), `r.json:1:76: rule "x": op absent does not accept "value"; allowed: actions, address, except_type, id, level, message, mode, op, path, stack, type, unknown, when`},
+		{"exists with a value", ruleWith("op", `"exists"`), `r.json:1:76: rule "x": op exists does not accept "value"; allowed: actions, address, cause, except_type, id, level, message, mode, op, path, stack, type, unknown, when`},
+		{"absent with a value", ruleWith("op", `"absent"`), `r.json:1:76: rule "x": op absent does not accept "value"; allowed: actions, address, cause, except_type, id, level, message, mode, op, path, stack, type, unknown, when`},
 		{"lte without a number", ruleWith("op", `"lte"`, "value", `"500"`), `r.json:1:73: rule "x": value is a string; op lte needs a number`},
 		{"gt with a boolean", ruleWith("op", `"gt"`, "value", `true`), `r.json:1:72: rule "x": value is a boolean; op gt needs a number`},
 		{"lt without a value", ruleWith("op", `"lt"`, "value", `-`), `r.json:1:2: rule "x": value is missing; op lt needs a number`},
@@ -115,10 +115,10 @@ func invalidFiles() []refusal {
 		{"type of a wrong type", ruleWith("type", `{}`), `r.json:1:81: rule "x": type is an object, want a string or a list of strings`},
 		{"type in a list of a wrong type", ruleWith("type", `[1]`), `r.json:1:82: rule "x": type contains a number, want a string`},
 		{"a stack that is no object", checkRule("no_delete", "stack", `"prod"`), `r.json:1:69: rule "x": stack must be an object such as {environment: production}; its keys are key, instance, environment or a tag`},
-		{"no_delete with a path", checkRule("no_delete", "path", `"a"`), `r.json:1:68: rule "x": check no_delete does not accept "path"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
-		{"no_replace with unknown", checkRule("no_replace", "unknown", `"allow"`), `r.json:1:72: rule "x": check no_replace does not accept "unknown"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
-		{"no_forget with actions", checkRule("no_forget", "actions", `["forget"]`), `r.json:1:71: rule "x": check no_forget does not accept "actions"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
-		{"no_import with a value", checkRule("no_import", "value", `1`), `r.json:1:69: rule "x": check no_import does not accept "value"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
+		{"no_delete with a path", checkRule("no_delete", "path", `"a"`), `r.json:1:68: rule "x": check no_delete does not accept "path"; allowed: address, cause, check, except_type, id, level, message, mode, stack, type`},
+		{"no_replace with unknown", checkRule("no_replace", "unknown", `"allow"`), `r.json:1:72: rule "x": check no_replace does not accept "unknown"; allowed: address, cause, check, except_type, id, level, message, mode, stack, type`},
+		{"no_forget with actions", checkRule("no_forget", "actions", `["forget"]`), `r.json:1:71: rule "x": check no_forget does not accept "actions"; allowed: address, cause, check, except_type, id, level, message, mode, stack, type`},
+		{"no_import with a value", checkRule("no_import", "value", `1`), `r.json:1:69: rule "x": check no_import does not accept "value"; allowed: address, cause, check, except_type, id, level, message, mode, stack, type`},
 		{"max_deletes without a value", checkRule("max_deletes"), `r.json:1:2: rule "x": value is missing; check max_deletes needs an integer of 0 or greater`},
 		{"max_deletes below zero", checkRule("max_deletes", "value", `-1`), `r.json:1:71: rule "x": value is -1; check max_deletes needs an integer of 0 or greater`},
 		{"max_deletes and a half", checkRule("max_deletes", "value", `1.5`), `r.json:1:71: rule "x": value is 1.5; check max_deletes needs an integer of 0 or greater`},

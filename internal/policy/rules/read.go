@@ -122,6 +122,7 @@ func (r *ruleReader) readSelection(rule *Rule) {
 	if len(rule.Modes) == 0 {
 		rule.Modes = []string{managed}
 	}
+	rule.Causes = wordsOf[string](r, "cause", allCauses())
 	rule.Actions = wordsOf[plan.Action](r, "actions", toStrings(allActions()))
 	if v, ok := r.Got["unknown"]; ok {
 		rule.AllowUnknown = r.Word(v, "unknown", []string{"allow", "deny"}) == "allow"

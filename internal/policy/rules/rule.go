@@ -22,6 +22,7 @@ type Rule struct {
 	ExceptTypes []plan.Glob // resource types to leave out, even if Types selects them
 	Addresses   []plan.Glob
 	Modes       []string
+	Causes      []string      // the causes to select, or none for any
 	Actions     []plan.Action // the planned actions to select; only attribute rules use them
 
 	// What the rule tests on the selected items.
@@ -125,11 +126,31 @@ func widenActions(named []plan.Action, modes []string) []plan.Action {
 // selectsChange reports whether a rule applies to a change (docs/reference/rules.md#select-resources).
 // Checks apply to every action: a no-op also destroys nothing, and counting it shows that the rule
 // has something to protect.
-func (r *Rule) selectsChange(c *plan.Change) bool {
+func (r *Rule) selectsChange(p *plan.Plan, c *plan.Change) bool {
 	if r.Op != "" && !slices.Contains(r.Actions, c.Action) {
 		return false
 	}
-	return slices.Contains(r.Modes, c.Mode) && r.selectsType(c.Type) && r.selectsAddress(c)
+	return slices.Contains(r.Modes, c.Mode) && r.selectsType(c.Type) && r.selectsAddress(c) && r.selectsCause(p, c)
+}
+
+func allCauses() []string {
+	return []string{string(api.CauseOwn), string(api.CauseInherited), string(api.SourceOutside), string(api.CauseUnknown)}
+}
+
+// selectsCause looks at each edit, so a change that is partly inherited is both own and inherited.
+func (r *Rule) selectsCause(p *plan.Plan, c *plan.Change) bool {
+	if len(r.Causes) == 0 {
+		return true
+	}
+	cause := p.CauseOf(c)
+	if cause == nil {
+		return false
+	}
+	words := []string{string(cause.Kind)}
+	for _, edit := range cause.Edits {
+		words = append(words, string(api.CauseInherited), string(edit.Source))
+	}
+	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(r.Causes, word) })
 }
 
 func (r *Rule) selectsType(name string) bool {
@@ -185,10 +206,13 @@ func usableFields(r *Rule) []string {
 	if slices.Contains(unused, "type") {
 		unused = append(unused, "except_type")
 	}
+	if slices.Contains(unused, "mode") {
+		unused = append(unused, "cause")
+	}
 	return slices.DeleteFunc(allFields(), func(f string) bool { return slices.Contains(unused, f) })
 }
 
 // allFields lists every field of a rule, sorted.
 func allFields() []string {
-	return []string{"actions", "address", "check", "except_type", "id", "level", "message", "mode", "op", "path", "required", "stack", "type", "unknown", "value", "when"}
+	return []string{"actions", "address", "cause", "check", "except_type", "id", "level", "message", "mode", "op", "path", "required", "stack", "type", "unknown", "value", "when"}
 }

@@ -60,7 +60,7 @@ func TestSchemaAccepts(t *testing.T) {
 		ruleWith("actions", `"create,forget"`, "mode", `["managed","data"]`, "unknown", `"deny"`, "type", `["a","b*"]`, "address", `"*"`),
 		ruleWith("op", `"exists"`, "value", "-"), ruleWith("op", `"in"`, "value", `[[],{},"",0,false]`), ruleWith("op", `"ne"`, "value", `{"a":null}`),
 		ruleWith("op", `"gte"`, "value", "-1e5"), ruleWith("op", `"not_matches"`, "value", `"."`),
-		checkRule("no_delete", "type", `"a"`, "address", `"a"`, "mode", `"data"`), checkRule("no_replace"), checkRule("no_forget"), checkRule("no_import"),
+		checkRule("no_delete", "type", `"a"`, "address", `"a"`, "mode", `"data"`), checkRule("no_replace", "cause", `["inherited","unknown"]`), checkRule("no_forget", "cause", `"outside"`), checkRule("no_import"),
 		checkRule("max_deletes", "value", "0", "type", `"a"`), checkRule("max_deletes", "value", "2.0", "except_type", `["a","b*"]`), checkRule("module_source", "value", `"a"`, "address", `"b"`),
 		checkRule("module_source", "value", `["a"]`), checkRule("checks_pass", "unknown", `"allow"`, "address", `"b"`), checkRule("complete_plan"),
 		checkRule("no_invoke", "type", `"a"`), ruleWith("required", "true", "when", `[{"path":"a","op":"declared"},{"any":[{"path":"b","op":"lt","value":1}]}]`),
@@ -106,7 +106,7 @@ func TestSchemaWords(t *testing.T) {
 	if got := properties["check"].Enum; !slices.Equal(got, checks) {
 		t.Errorf("checks are %q, in the schema %q", checks, got)
 	}
-	if len(properties) != 16 {
+	if len(properties) != 17 {
 		t.Errorf("the schema has %d fields", len(properties))
 	}
 }

@@ -70,7 +70,7 @@ func (r *Rule) missedInstances(p *plan.Plan) (notes []string) {
 // only values to which the rule applies count.
 func (r *Rule) unmatchedStep(p *plan.Plan, path plan.Path, conditional bool) (deepest int, keys map[string]bool) {
 	for i := 0; i < len(p.Changes) && deepest < len(path); i++ {
-		if !r.selectsChange(&p.Changes[i]) {
+		if !r.selectsChange(p, &p.Changes[i]) {
 			continue
 		}
 		evaluatedAttributes(p, &p.Changes[i]).Walk(path, func(depth int, at plan.Cursor) bool {

@@ -76,6 +76,8 @@ func beyondCUE(r *rules.Rule) string {
 		return needsCost
 	case len(r.Stack) > 0:
 		return needsStack
+	case len(r.Causes) > 0:
+		return needsCause
 	case r.Level == api.Warn:
 		return "it warns, and CUE policies can only deny"
 	case slices.Contains(r.Actions, plan.NoOp):

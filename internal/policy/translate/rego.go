@@ -50,6 +50,9 @@ func Rego(loaded []rules.Rule, pkg string) (string, error) {
 		if len(loaded[i].Stack) > 0 {
 			diagnostics = append(diagnostics, formatDiagnostic(&loaded[i], needsStack))
 		}
+		if len(loaded[i].Causes) > 0 {
+			diagnostics = append(diagnostics, formatDiagnostic(&loaded[i], needsCause))
+		}
 		blocks = append(blocks, regoRule(&loaded[i]))
 	}
 	if len(diagnostics) > 0 {

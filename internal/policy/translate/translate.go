@@ -65,3 +65,5 @@ func commentHeading(id string) string {
 }
 
 func sortedKeys(v map[string]any) []string { return slices.Sorted(maps.Keys(v)) }
+
+const needsCause = "it selects by cause, and the plan does not say why a change is there"
