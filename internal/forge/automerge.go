@@ -36,8 +36,9 @@ const (
 
 // The entries of [MergeOutlook.Unmet] that all forges have.
 const (
-	MayNotMerge = "an account that may merge, which Assize's is not"
-	OtherMethod = "another merge method than that of apply.auto_merge"
+	MayNotMerge   = "an account that may merge, which Assize's is not"
+	SignedCommits = "signed commits"
+	OtherMethod   = "another merge method than that of apply.auto_merge"
 )
 
 // ForeseeMerge is [AutoMerger.ForeseeMerge] for any client. Without that method, every unmet rule counts.

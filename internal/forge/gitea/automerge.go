@@ -45,6 +45,13 @@ func (c client) ForeseeMerge(ctx context.Context, pr forge.PullRequest, method s
 	} else if edits {
 		outlook.Unmet = append(outlook.Unmet, "no change of a protected file")
 	}
+	if rule.RequireSigned {
+		if isSigned, err := c.hasSignedMergeFor(ctx, pr); err != nil {
+			return outlook, err
+		} else if !isSigned {
+			outlook.Unmet = append(outlook.Unmet, unknownSignature)
+		}
+	}
 	for given := range rule.Approvals {
 		if entry := describeMissingApprovals(given, rule.Approvals); slices.Contains(status.Unmet, entry) {
 			outlook.Approval = entry

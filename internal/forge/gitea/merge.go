@@ -39,6 +39,7 @@ type protection struct {
 	ListsApprovers bool     `json:"enable_approvals_whitelist"`
 	Approvers      []string `json:"approvals_whitelist_username"`
 	ApproverTeams  []string `json:"approvals_whitelist_teams"`
+	RequireSigned  bool     `json:"require_signed_commits"`
 	ProtectedFiles string   `json:"protected_file_patterns"` // globs, separated by semicolons
 
 	unknown []string // the enabled block_on_* settings that Assize does not know

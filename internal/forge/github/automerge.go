@@ -39,7 +39,22 @@ func (c *Client) ForeseeMerge(ctx context.Context, pr forge.PullRequest, method 
 	if err != nil {
 		return outlook, describeError(err)
 	}
+	state, err := c.readReviewState(ctx, client, pr.Number)
+	if err != nil {
+		return outlook, err
+	}
+	classic := state.BaseRef.RefUpdateRule
+	if classic.RequiresLinearHistory {
+		rules.rules = append(rules.rules, branchRule{Type: "required_linear_history"})
+	}
 	outlook.Unmet = listMethodRules(repository, rules, method)
+	if classic.RequiresSignatures || rules.has("required_signatures") {
+		unmet, err := c.listSignatureRules(ctx, pr.Number, method)
+		if err != nil {
+			return outlook, err
+		}
+		outlook.Unmet = append(outlook.Unmet, unmet...)
+	}
 	if len(status.Unmet) == 0 {
 		return outlook, nil
 	}
@@ -58,7 +73,39 @@ func (c *Client) ForeseeMerge(ctx context.Context, pr forge.PullRequest, method 
 	if err != nil || !slices.Contains(unmet, moreApprovals) {
 		return outlook, err
 	}
-	return c.foreseeApprovals(ctx, client, current, rules, outlook)
+	return c.foreseeApprovals(ctx, client, current, rules, state, outlook)
+}
+
+func (c *Client) readReviewState(ctx context.Context, client *gh.Client, number int) (reviewState, error) {
+	var data struct {
+		Repository struct{ PullRequest reviewState }
+	}
+	variables := map[string]any{"owner": c.owner, "name": c.name, "number": number}
+	err := c.queryGraphQL(ctx, client, "the pull request's reviews", reviewQuery, variables, &data)
+	return data.Repository.PullRequest, err
+}
+
+// pullCommitsMax is the most commits that GitHub lists for a pull request.
+const pullCommitsMax = 250
+
+// listSignatureRules returns what a branch that requires signed commits has against a merge. GitHub signs the commit
+// that a merge or a squash adds, but no rebased commit.
+func (c *Client) listSignatureRules(ctx context.Context, number int, method string) ([]string, error) {
+	if method == "rebase" {
+		return []string{forge.SignedCommits + ", which a rebase does not give"}, nil
+	}
+	commits, err := listAll(func(o gh.ListOptions) ([]*gh.RepositoryCommit, *gh.Response, error) {
+		return c.rest.PullRequests.ListCommits(ctx, c.owner, c.name, number, &o)
+	})
+	isUnsigned := func(commit *gh.RepositoryCommit) bool { return !commit.GetCommit().GetVerification().GetVerified() }
+	if len(commits) >= pullCommitsMax || slices.ContainsFunc(commits, isUnsigned) {
+		return []string{forge.SignedCommits}, err
+	}
+	return nil, err
+}
+
+func (p protection) has(kind string) bool {
+	return slices.ContainsFunc(p.rules, func(rule branchRule) bool { return rule.Type == kind })
 }
 
 // readEnforcedRules is [Client.readProtection] for the rules about reviews and merges that the App cannot bypass.
@@ -69,7 +116,7 @@ func (c *Client) readEnforcedRules(ctx context.Context, client *gh.Client, branc
 	}
 	mayBypass := map[int64]bool{}
 	for _, rule := range all.rules {
-		if !slices.Contains([]string{"pull_request", "merge_queue", "update", "required_linear_history"}, rule.Type) {
+		if !slices.Contains([]string{"pull_request", "merge_queue", "update", "required_linear_history", "required_signatures"}, rule.Type) {
 			continue
 		}
 		if _, known := mayBypass[rule.Ruleset]; !known {
@@ -90,21 +137,18 @@ func (c *Client) readEnforcedRules(ctx context.Context, client *gh.Client, branc
 
 // listMethodRules returns the rules that forbid a direct merge with a method.
 func listMethodRules(repository *gh.Repository, rules protection, method string) (unmet []string) {
-	has := func(kind string) bool {
-		return slices.ContainsFunc(rules.rules, func(rule branchRule) bool { return rule.Type == kind })
-	}
 	allowed := map[string]*bool{"merge": repository.AllowMergeCommit, "squash": repository.AllowSquashMerge, "rebase": repository.AllowRebaseMerge}[method]
 	isDisabled := allowed != nil && !*allowed
 	isUnlisted := slices.ContainsFunc(rules.reviews, func(rule reviewRule) bool {
 		return len(rule.AllowedMergeMethods) > 0 && !slices.Contains(rule.AllowedMergeMethods, gh.PullRequestMergeMethod(method))
 	})
-	if isDisabled || isUnlisted || (method == "merge" && has("required_linear_history")) {
+	if isDisabled || isUnlisted || (method == "merge" && rules.has("required_linear_history")) {
 		unmet = append(unmet, forge.OtherMethod)
 	}
-	if has("merge_queue") {
+	if rules.has("merge_queue") {
 		unmet = append(unmet, "the merge queue")
 	}
-	if has("update") {
+	if rules.has("update") {
 		unmet = append(unmet, forge.MayNotMerge)
 	}
 	return unmet
@@ -112,15 +156,7 @@ func listMethodRules(repository *gh.Repository, rules protection, method string)
 
 // foreseeApprovals completes the outlook of a pull request for which GitHub's review decision asks for more approvals.
 // That decision is the same for everyone, whereas refUpdateRule has only the classic protection that binds the App.
-func (c *Client) foreseeApprovals(ctx context.Context, client *gh.Client, pr *gh.PullRequest, rules protection, outlook forge.MergeOutlook) (forge.MergeOutlook, error) {
-	var data struct {
-		Repository struct{ PullRequest reviewState }
-	}
-	variables := map[string]any{"owner": c.owner, "name": c.name, "number": pr.GetNumber()}
-	if err := c.queryGraphQL(ctx, client, "the pull request's reviews", reviewQuery, variables, &data); err != nil {
-		return outlook, err
-	}
-	state := data.Repository.PullRequest
+func (c *Client) foreseeApprovals(ctx context.Context, client *gh.Client, pr *gh.PullRequest, rules protection, state reviewState, outlook forge.MergeOutlook) (forge.MergeOutlook, error) {
 	classic := state.BaseRef.RefUpdateRule
 	approvals := state.selectReviews("APPROVED")
 

@@ -196,7 +196,7 @@ func (p *protection) addRule(rule branchRule) error {
 const reviewQuery = `query($owner: String!, $name: String!, $number: Int!, $after: String) {
 	repository(owner: $owner, name: $name) { pullRequest(number: $number) {
 		reviewDecision
-		baseRef { refUpdateRule { requiredApprovingReviewCount requiresCodeOwnerReviews requiresConversationResolution } }
+		baseRef { refUpdateRule { requiredApprovingReviewCount requiresCodeOwnerReviews requiresConversationResolution requiresLinearHistory requiresSignatures } }
 		latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state author { login } commit { oid } } }
 		reviewThreads(first: 100, after: $after) { nodes { isResolved } pageInfo { hasNextPage endCursor } }
 	} }
@@ -207,6 +207,7 @@ type reviewState struct {
 	BaseRef        struct {
 		RefUpdateRule struct {
 			RequiresCodeOwnerReviews, RequiresConversationResolution bool
+			RequiresLinearHistory, RequiresSignatures                bool
 			RequiredApprovingReviewCount                             int
 		}
 	}

@@ -11,12 +11,21 @@ func (r *Repository) ExemptApp() {
 	r.exemptsApp = true
 }
 
+// RequireSignatures makes the protection rule require signed commits, and says which commits are signed.
+func (r *Repository) RequireSignatures(signed ...string) {
+	defer r.server.lock()()
+	r.signed = map[string]bool{}
+	for _, commit := range signed {
+		r.signed[commit] = true
+	}
+}
+
 // updateRule returns the part of the protection rule that binds the App.
 func (r *Repository) updateRule() any {
 	if r.required == nil || r.exemptsApp {
 		return nil
 	}
-	return object{"requiredApprovingReviewCount": 1}
+	return object{"requiredApprovingReviewCount": 1, "requiresSignatures": r.signed != nil}
 }
 
 func (s *Server) autoMergeRoutes() {
@@ -27,6 +36,10 @@ func (s *Server) autoMergeRoutes() {
 		}
 		return http.StatusOK, object{"current_user_can_bypass": "never"}
 	})
+	s.Handle("GET"+repo+"/pulls/{pull_number}/commits", "pull_requests:read", withIssue(func(c *Call, p *Issue) (int, any) {
+		head := object{"sha": p.head, "commit": object{"verification": object{"verified": c.Repository.signed[p.head]}}}
+		return http.StatusOK, c.requestedPage([]object{head})
+	}))
 	s.Handle("POST"+repo+"/pulls/{pull_number}/reviews", "pull_requests:write", withIssue(func(c *Call, p *Issue) (int, any) {
 		if stringField(c.Body, "event") != "APPROVE" || p.author == Bot {
 			return errorResponse(http.StatusUnprocessableEntity, "Unprocessable Entity")

@@ -26,6 +26,7 @@ type Repository struct {
 
 	reviewRules []object
 	exemptsApp  bool
+	signed      map[string]bool // the signed commits; nil unless the protection rule requires signatures
 }
 
 // Repository creates an empty repository and installs the App on its owner.

@@ -62,3 +62,15 @@ func TestExemptionFromReviewsKeepsTheChecks(t *testing.T) {
 	manual.awaitComment("Ready to apply")
 	manual.postComment("ann", "assize apply", "Applied, but not merged", "required checks failed: test")
 }
+
+func TestRuleWaitsForSignedCommits(t *testing.T) {
+	w := newProtectedWorld(t, ", forge_review: true")
+	w.AddReviewRule(map[string]any{"dismiss_stale_reviews_on_push": true})
+	w.RequireSignatures()
+	p := w.openPull("bump", setDNS("traced"))
+	w.ReportCheck(p.head, "test", "success")
+	p.awaitComment("the merge could not follow", "requires signed commits")
+	w.expectApplied()
+	w.RequireSignatures(p.head)
+	p.awaitMerge()
+}

@@ -1,0 +1,50 @@
+package gitea
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+func TestSignedMergeNeedsAPrecedent(t *testing.T) {
+	merged := func(author, by, commit string) string {
+		return fmt.Sprintf(`{"user": {"login": %q}, "merged_by": {"login": %q}, "merge_commit_sha": %q}`, author, by, commit)
+	}
+	for name, tc := range map[string]struct {
+		required bool
+		closed   string
+		holds    bool
+	}{
+		"not required":       {},
+		"no merge yet":       {required: true, closed: `{"user": {"login": "bot"}, "merged_by": null}`, holds: true},
+		"signed":             {required: true, closed: merged("bot", "assize", "signed")},
+		"no longer signed":   {required: true, closed: merged("bot", "assize", "plain") + "," + merged("bot", "assize", "signed"), holds: true},
+		"merged by a person": {required: true, closed: merged("bot", "ann", "signed"), holds: true},
+		"of another author":  {required: true, closed: merged("ann", "assize", "signed"), holds: true},
+		"its commit is gone": {required: true, closed: merged("bot", "assize", "gone"), holds: true},
+	} {
+		answers := map[string]string{
+			"":                    `{}`,
+			"/branches/main":      `{"protected": true, "user_can_merge": true, "effective_branch_protection_name": "main"}`,
+			"/branch_protections": fmt.Sprintf(`[{"rule_name": "main", "require_signed_commits": %t}]`, tc.required),
+			"/pulls":              "[" + tc.closed + "]",
+			"/git/commits/signed": `{"commit": {"verification": {"verified": true}}}`,
+			"/git/commits/plain":  `{"commit": {"verification": {"verified": false}}}`,
+		}
+		mux := http.NewServeMux()
+		for path, body := range answers {
+			mux.HandleFunc("/api/v1/repos/acme/infra"+path, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, body) })
+		}
+		server := httptest.NewServer(mux)
+		h := newHost(forge.Connection{URL: server.URL, Account: "assize"}, forge.Credentials{Token: "token"}, server.Client().Transport)
+		outlook, err := forge.ForeseeMerge(t.Context(), h.Client(forge.Repository{Name: "acme/infra"}), forge.PullRequest{Base: "main", Author: "bot"}, "squash", forge.MergeStatus{})
+		server.Close()
+		if err != nil || slices.Contains(outlook.Unmet, unknownSignature) != tc.holds {
+			t.Errorf("%s: got %v, %v", name, outlook.Unmet, err)
+		}
+	}
+}
