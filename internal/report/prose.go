@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/report/page"
@@ -11,11 +12,27 @@ var (
 	// plainWord matches a word that no forge reads as markup, a link, a mention or a reference.
 	plainWord  = lazy.Regexp(`^["(]*(?:\pL+(?:['-]\pL+)*|\d{1,6}|…)[")]*[,;:.?!]?\)?$`)
 	listMarker = lazy.Regexp(`^\d+[.)]$`)
+	// quotedCommand matches a command that a message for terminals has put in backticks, with any punctuation after it.
+	quotedCommand = lazy.Regexp("(?:^| )`(assize [^`]+)`([,;:.]?)(?: |$)")
+	// listOpener matches the number of a pull request before a list of names.
+	listOpener = lazy.Regexp(`^#\d+:$`)
 )
 
 // Prose returns a sentence that may contain users' text as Markdown. Ordinary words stay as they
 // are. Commands and all other words become code spans, in which they are inert.
 func Prose(text string) string {
+	text = shortenText(page.Visible(text), spanMax+100)
+	var parts []string
+	start := 0
+	for _, m := range quotedCommand().FindAllStringSubmatchIndex(text, -1) {
+		parts = append(parts, quoteWords(text[start:m[0]]), Code(text[m[2]:m[3]])+text[m[4]:m[5]])
+		start = m[1]
+	}
+	parts = append(parts, quoteWords(text[start:]))
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
+}
+
+func quoteWords(text string) string {
 	var parts, code []string
 	endSpan := func() {
 		parts = append(parts, codeSpans(code)...)
@@ -23,12 +40,13 @@ func Prose(text string) string {
 	}
 
 	inCommand, inList := false, false
-	for i, word := range strings.Split(strings.TrimSpace(shortenText(page.Visible(text), spanMax+100)), " ") {
+	for i, word := range strings.Split(strings.TrimSpace(text), " ") {
 		inCommand = inCommand || word == "assize"
 		inList = inList || strings.HasPrefix(word, "[{") // keep a list such as [{...}] in one span, so that it can be copied into the settings
 		if inCommand || inList || !isPlainWord(word) || i == 0 && listMarker().MatchString(word) {
 			code = append(code, word)
-			if !inCommand && !inList && strings.HasSuffix(word, ",") { // in a list of names, each name gets its own span
+			endsName := strings.HasSuffix(word, ",") || listOpener().MatchString(word)
+			if !inCommand && !inList && endsName { // in a list of names, each name gets its own span
 				endSpan()
 			}
 		} else {

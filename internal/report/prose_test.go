@@ -12,6 +12,10 @@ func TestProse(t *testing.T) {
 		"a.b (c.d, or others) wait":                       "`a.b` (`c.d`, or others) wait",
 		"x [a](b c) f(x.y)":                               "x `[a](b` c) `f(x.y)`",
 		"in dev/b, input.cpu changes":                     "in `dev/b`, `input.cpu` changes",
+		"run `assize init` to convert it":                 "run `assize init` to convert it",
+		"`assize plan @team`, then `assize apply`":        "`assize plan @team`, then `assize apply`",
+		"x `assize plan`@team":                            "x `` `assize plan`@team ``",
+		"locked by #7: dev/e":                             "locked by `#7`: `dev/e`",
 		"a ` b":                                           "a `` ` `` b",
 	} {
 		if got := Prose(text); got != want {
