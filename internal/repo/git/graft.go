@@ -13,6 +13,14 @@ func (m *Mirror) CommitsSince(ctx context.Context, from, to string, limit int) (
 	return strings.Fields(out), err
 }
 
+// Summarise returns a commit's subject and the name of its author, which nothing has verified.
+func (m *Mirror) Summarise(ctx context.Context, commit string) (subject, author string, _ error) {
+	out, err := m.bare.runGit(ctx, "rev-list", "--max-count=1", "--format=%an%n%s", "--end-of-options", commit)
+	_, text, _ := strings.Cut(out, "\n") // the first line repeats the commit's ID
+	author, subject, _ = strings.Cut(text, "\n")
+	return strings.TrimSpace(subject), author, err
+}
+
 // SameFiles reports whether two commits have the same tree.
 func (m *Mirror) SameFiles(ctx context.Context, a, b string) (bool, error) {
 	var trees []string

@@ -25,6 +25,17 @@ func withoutRepeats(blockers []problem.Notice) (distinct []problem.Notice) {
 	return distinct
 }
 
+// labelPauses names a pause as such in a comment. In JSON, it stays in the gate's lock layer.
+func labelPauses(blockers []problem.Notice) []problem.Notice {
+	labelled := slices.Clone(blockers)
+	for i, n := range labelled {
+		if n.Code == hosted.RunsPaused {
+			labelled[i].What = "pause"
+		}
+	}
+	return labelled
+}
+
 // withoutFailedRuns drops the blockers that only say that runs have failed, for a comment that quotes their errors.
 func withoutFailedRuns(blockers []problem.Notice) []problem.Notice {
 	return slices.DeleteFunc(slices.Clone(blockers), func(n problem.Notice) bool { return n.Code == hosted.RunFailed })

@@ -54,7 +54,7 @@ func (n closingComment) render(r *hosted.Rollout) string {
 		beginNotification(n.event, n.symbol, n.headline),
 		strings.Join(n.items, "\n"),
 		"**Next:** " + n.next,
-		report.GateRefusals(problem.Refusals(refusals)),
+		report.GateRefusals(problem.Refusals(labelPauses(refusals))),
 		strings.TrimSpace(comment.Problems(problems)),
 		strings.TrimSpace(comment.Summary(destroys)),
 		fmt.Sprintf("Commit `%.8s`%s · [Plans and logs](%s)", r.Commit, n.origin, r.URL),
@@ -63,8 +63,11 @@ func (n closingComment) render(r *hosted.Rollout) string {
 }
 
 // hasProblem reports whether a stack's own run has failed or was denied.
-func hasProblem(m *hosted.Member) bool {
-	return m.NeedsOverride() || (m.Is(api.StackFailed, api.StackRefused, v1.StackUncertain) && !m.IsSkipped())
+func hasProblem(m *hosted.Member) bool { return m.NeedsOverride() || hasFailed(m) }
+
+// hasFailed is [hasProblem] without the denials that an override can lift.
+func hasFailed(m *hosted.Member) bool {
+	return m.Is(api.StackFailed, api.StackRefused, v1.StackUncertain) && !m.IsSkipped()
 }
 
 // describeApply returns what the closing comment needs to know about the rollout's apply in progress.

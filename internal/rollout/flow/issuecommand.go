@@ -18,7 +18,7 @@ import (
 
 // This file carries out the commands on a branch's issues.
 
-const issueUsage = "An issue takes these commands: `assize plan`, `assize approve`, `assize apply [STACK...]` and `assize cancel`. For any other, open a pull request."
+const issueUsage = "An issue takes these commands: `assize plan`, `assize approve`, `assize override [STACK...] --reason TEXT`, `assize apply [STACK...]` and `assize cancel`. For any other, open a pull request."
 
 // An IssueCommand is a command from a comment on an issue, whose author has write access.
 type IssueCommand struct {
@@ -54,14 +54,20 @@ func (x *branchIssue) observeRead(at time.Time) {
 	}
 }
 
-// RunIssueCommand carries out a command as far as it can without the gate. It returns an apply or a cancel as a
-// request for [State.DecidePushRequest]. pushes are the branch's latest pushes, if [State.NeedsPushes].
-func (st *State) RunIssueCommand(c IssueCommand, pushes []forge.Push) (request *hosted.Command) {
+// An IssueEffect is the part of a command that [State.RunIssueCommand] leaves to its caller.
+type IssueEffect struct {
+	Request  *hosted.Command  // an apply or a cancel, for [State.DecidePushRequest]
+	Override []*hosted.Member // the stacks whose runs to override; call [State.AnswerOverride] afterwards
+}
+
+// RunIssueCommand carries out a command as far as it can without the gate and the runs. pushes are the branch's latest
+// pushes, if [State.NeedsPushes].
+func (st *State) RunIssueCommand(c IssueCommand, pushes []forge.Push) IssueEffect {
 	x := c.issue
 	defer func() { x.queueReplies(st.Published.takeReplies()...) }()
 
 	r := st.Rollout
-	isKnown := slices.Contains([]string{hosted.VerbPlan, hosted.VerbApprove, hosted.VerbApply, hosted.VerbCancel}, c.Verb)
+	isKnown := slices.Contains([]string{hosted.VerbPlan, hosted.VerbApprove, hosted.VerbOverride, hosted.VerbApply, hosted.VerbCancel}, c.Verb)
 	hasFlags := c.Operation.HasOptions() || c.Project != (hosted.Project{}) || len(c.Except)+len(c.Environments) > 0
 	from := &hosted.PushRequest{Issue: x.Number, Login: c.login, Written: c.written}
 	switch {
@@ -76,7 +82,7 @@ func (st *State) RunIssueCommand(c IssueCommand, pushes []forge.Push) (request *
 	case c.Verb == hosted.VerbCancel && r == nil:
 		st.queueReply(nothingToCancelOnIssue)
 	case c.Verb == hosted.VerbCancel:
-		return &hosted.Command{Verb: c.Verb, Push: from}
+		return IssueEffect{Request: &hosted.Command{Verb: c.Verb, Push: from}}
 	case r != nil && r.Status == v1.RolloutApplying:
 		st.refuseCommand(c.Command, "an apply of this branch is in progress. Comment again when it has ended.")
 	case c.Verb == hosted.VerbPlan:
@@ -88,10 +94,33 @@ func (st *State) RunIssueCommand(c IssueCommand, pushes []forge.Push) (request *
 		st.refuseCommand(c.Command, "the comment was written before the current plans were shown here. Review them when they are, then comment again.")
 	case c.Verb == hosted.VerbApprove:
 		st.approveOnIssue(c, pushes)
+	case c.Verb == hosted.VerbOverride:
+		return IssueEffect{Override: st.selectBlockedOnIssue(c)}
 	default:
-		return &hosted.Command{Verb: c.Verb, Stacks: c.Stacks, Push: from}
+		return IssueEffect{Request: &hosted.Command{Verb: c.Verb, Stacks: c.Stacks, Push: from}}
 	}
-	return nil
+	return IssueEffect{}
+}
+
+// selectBlockedOnIssue returns the issue's blocked stacks that an override names. If there are none, it refuses the command.
+func (st *State) selectBlockedOnIssue(c IssueCommand) []*hosted.Member {
+	keys, unknown := chooseKeys(c.issue.Keys, c.Stacks)
+	if len(unknown) > 0 {
+		st.refuseCommand(c.Command, "no stack of this issue matches "+report.StackList(unknown)+".")
+		return nil
+	}
+	return st.selectBlocked(c.Command, keys)
+}
+
+// AnswerOverride moves the replies to an override to its issue. The gate adds the next step.
+func (st *State) AnswerOverride(c IssueCommand) {
+	for _, reply := range st.Published.takeReplies() {
+		if st.auditOf(c.Command).Accepted {
+			c.issue.review.announce(reply)
+		} else {
+			c.issue.queueReplies(reply)
+		}
+	}
 }
 
 const nothingToCancelOnIssue = "There is nothing to cancel: no apply that was requested here is running or waiting."
@@ -221,7 +250,7 @@ func (x *branchIssue) recordApproval(login string, v approval.View) bool {
 // An issueReview is what one pass has found out for the gate of an issue.
 type issueReview struct {
 	hosted.IssueReview
-	approvals []string // the replies to this pass's approvals, which lack their next step until the gate has run
+	approvals []string // the replies to this pass's approvals and overrides, which lack their next step until the gate has run
 }
 
 func (rv *issueReview) announce(reply string) { rv.approvals = append(rv.approvals, reply) }

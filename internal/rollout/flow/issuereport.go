@@ -23,7 +23,7 @@ func (st *State) digestSettled() string {
 	if !r.IsLive() || r.Busy() || st.Push.Due {
 		return ""
 	}
-	return rollout.ShortDigest(r.ID, r.Status, r.Applies, r.Unfinished())
+	return rollout.ShortDigest(r.ID, r.Status, r.Applies, r.Unfinished(), r.Paused)
 }
 
 // hasUnsettledIssues reports whether the rollout has a result that the issues have not been compared with.
@@ -111,7 +111,12 @@ func (st *State) isLeftToMerge(m *hosted.Member) bool {
 	}
 	n := st.Push.Notices[source.PullRequest]
 	hasNotice := n != nil && slices.Contains(n.Keys, m.Key)
-	return source.TakesCommands || (hasNotice && len(st.Rollout.Reviews) == 0)
+	return source.TakesCommands || (hasNotice && !needsIssue(st.Rollout))
+}
+
+// needsIssue reports whether a branch's plans lack an approval or an override, which a merged pull request cannot give.
+func needsIssue(r *hosted.Rollout) bool {
+	return len(r.Reviews) > 0 || slices.ContainsFunc(r.Members, (*hosted.Member).NeedsOverride)
 }
 
 func (st *State) settleOwnIssue(users People) {
@@ -202,7 +207,7 @@ func (st *State) describeStacks(keys []string) v1.Rollout {
 
 // renderPlans leaves room for the issue's own text. It drops the marker of a pull request's sticky comment.
 func renderPlans(doc v1.Rollout) string {
-	return strings.TrimPrefix(comment.PullRequestWithin(doc, comment.PullRequestMax-4000), report.StickyMarker)
+	return strings.TrimPrefix(comment.PullRequestWithin(doc, comment.PullRequestMax-8000), report.StickyMarker)
 }
 
 // reportPlans gives an issue its stacks, and returns the text of their plans. It also posts that text, if the issue
@@ -216,7 +221,7 @@ func (st *State) reportPlans(x *branchIssue, keys []string, users People) string
 	st.addIssueVerdict(&doc, x, reviews)
 	x.answerApprovals(doc.NextStep + "\n\n" + report.GateRefusals(doc.Blockers))
 
-	text := renderPlans(doc)
+	text := strings.TrimRight(renderPlans(doc), "\n") + st.Push.describeOrigins(keys)
 	if isNews := x.observeResults(r); isNews || !st.showsPlans(x, x.Ledger.Shown) {
 		x.queuePost(r, text)
 	}
@@ -228,9 +233,12 @@ func (x *branchIssue) assignKeys(keys []string) { x.Keys = keys }
 func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []problem.Notice) {
 	r := st.Rollout
 	members := x.listMembers(r)
-	others := r.StackRefusalsFor(append([]string{}, x.Keys...))
+	others := r.IssueStackRefusals(append([]string{}, x.Keys...))
 	apply := "comment `assize apply`." + members.ApplyWarnings()
-	if r.Error != "" || slices.ContainsFunc(members, hasProblem) {
+	if r.Paused != "" {
+		apply += " Note that " + report.Prose(r.Paused) + ". The apply of a paused stack waits, and starts by itself when the pause ends."
+	}
+	if r.Error != "" || slices.ContainsFunc(members, hasFailed) {
 		doc.NextStep = "Push a fix, or comment `assize plan` to try again."
 		if advice := r.AdviseOnMissingInputs(members); advice != "" {
 			doc.NextStep = advice + " Then comment `assize plan`."
@@ -246,9 +254,17 @@ func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []prob
 		return n.Code != hosted.ApprovalsMissing && n.Code != hosted.OwnerApprovalMissing
 	}
 	switch {
+	case slices.ContainsFunc(members, (*hosted.Member).NeedsOverride):
+		doc.Verdict += ", denied unless overridden"
+		doc.NextStep = "Push a fix, or get an override. Once the blockers below are resolved, " + apply
 	case len(others) > 0 || slices.ContainsFunc(reviews, lacksMore):
 		doc.NextStep = "Resolve the blockers below, then " + apply
 	case len(reviews) > 0:
+		for i, n := range reviews {
+			if n.Code == hosted.ApprovalsMissing { // its hint would repeat the next step
+				doc.Blockers[i].Hint = ""
+			}
+		}
 		doc.NextStep = "Have a reviewer comment `assize approve`. Another user can then " + apply + "\n\n" + report.ReviewNeeds(doc.Blockers)
 		doc.Blockers = nil
 	case len(x.Ledger.Entries) > 0:

@@ -103,7 +103,7 @@ func TestOnlyNewsGetsAComment(t *testing.T) {
 
 		{name: "a running apply", given: setup{notified, started}},
 		{name: "a stopped apply that is still running", given: setup{started, func(st *State) { st.haltApply([]problem.Notice{justLocked()}) }}},
-		{name: "an apply in a freeze", given: setup{notified, started, paused}, want: "To withdraw it, comment `assize cancel`.\n\n- **lock:** stocktaking"},
+		{name: "an apply in a freeze", given: setup{notified, started, paused}, want: "To withdraw it, comment `assize cancel`.\n\n- **pause:** stocktaking"},
 		{name: "its stack", given: setup{notified, started, paused}, want: "**`db`** · [waiting]"},
 		{name: "a branch's apply in a freeze", given: setup{onBranch, started, paused}, want: "To withdraw it, comment `assize cancel`."},
 		{name: "a freeze without an apply", given: setup{notified, frozen}},

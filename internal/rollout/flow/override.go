@@ -37,7 +37,10 @@ func (st *State) overrideCommand(c Command) []*hosted.Member {
 		st.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
 		return nil
 	}
+	return st.selectBlocked(c, keys)
+}
 
+func (st *State) selectBlocked(c Command, keys []string) []*hosted.Member {
 	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *hosted.Member) bool { return !slices.Contains(keys, m.Key) })
 	if len(blocked) == 0 {
 		st.refuseCommand(c, nothingToOverride)
@@ -54,7 +57,7 @@ func (st *State) BlockedStacks() []*hosted.Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m *hosted.Member) bool { return !m.Is(api.StackPlanned) || len(m.RunBlockers) == 0 })
 }
 
-// OverrideFacts say who may override the soft failures of a pull request's plans.
+// OverrideFacts say who may override the soft failures of a rollout's plans.
 type OverrideFacts struct {
 	Owners hosted.PolicyOwners // the policy owners at the default branch's tip
 

@@ -45,6 +45,8 @@ type Branch struct {
 	Commits []string `json:"commits,omitempty"`
 	Merges  []int    `json:"merges,omitempty"` // the numbers of the merged pull requests whose stacks have been made pending
 
+	Summaries map[string]hosted.CommitSummary `json:"summaries,omitempty"` // of the newest unapplied commits, for the issues
+
 	Within    map[string]bool     `json:"within,omitempty"`    // by stack key, whether the branch's plan stays within the plan of the merged pull request
 	Requester *hosted.PushRequest `json:"requester,omitempty"` // the request that started the branch's last apply
 

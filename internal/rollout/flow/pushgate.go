@@ -123,7 +123,11 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 		keys = x.listMembers(r).Keys()
 	}
 	selected, unknown := chooseKeys(keys, c.Stacks)
-	refusals := slices.Concat(st.pushRefusals(users, c.Push, selected), r.StartRefusals(selected), r.StackRefusalsFor(selected), r.ReaderRefusals(selected, c.Stacks))
+	ofStacks := r.StackRefusalsFor(selected)
+	if c.Push.Issue != 0 {
+		ofStacks = r.IssueStackRefusals(selected)
+	}
+	refusals := slices.Concat(st.pushRefusals(users, c.Push, selected), r.StartRefusals(selected), ofStacks, r.ReaderRefusals(selected, c.Stacks))
 	if users.Err() != nil {
 		return nil
 	}

@@ -128,7 +128,7 @@ func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 	// gives its own instruction.
 	if len(r.Blockers) == 0 {
 		doc.NextStep = ""
-	} else if len(r.Reviews) > 0 {
+	} else if needsIssue(r) {
 		doc.NextStep = "Approve and apply these plans on the branch's issue about unapplied changes. The blockers below are for an apply from here or on the server."
 	}
 	// Remove the marker, because it identifies the pull request's sticky comment, which this notice must not be taken for.

@@ -63,7 +63,7 @@ func (st *State) observeSticky(comments []forge.Comment) {
 // missing approvals and checks are shown in the next step instead of as blockers.
 func forgeDocument(r *hosted.Rollout) v1.Rollout {
 	doc := r.Document()
-	doc.Blockers = problem.Refusals(withoutFailedRuns(withoutRepeats(r.Blockers)))
+	doc.Blockers = problem.Refusals(labelPauses(withoutFailedRuns(withoutRepeats(r.Blockers))))
 	if doc.ApprovalRule != nil && doc.ApprovalRule.Unrelated {
 		doc.ApprovalRule = nil
 	}

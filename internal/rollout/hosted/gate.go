@@ -50,12 +50,11 @@ func listStacks(n problem.Notice, keys []string) problem.Notice {
 }
 
 // runRefusal turns a notice that blocks a stack's run into a refusal of the whole rollout.
-func (r *Rollout) runRefusal(m *Member, b problem.Notice) problem.Notice {
+func (r *Rollout) runRefusal(m *Member, b problem.Notice, takesComments bool) problem.Notice {
 	summary := m.Key + ": " + b.Message
 	n := problem.Notice{What: LayerCheck, Stacks: []string{m.Key}, Summary: summary, Message: summary + "; run: " + b.Hint, Action: b.Action}
-	// A comment can resolve only a missing policy override, and only on a pull request, so offer no comment for other
-	// blockers.
-	if b.What != "override" || r.Kind != v1.RolloutPullRequest {
+	// A comment can resolve only a missing policy override, so offer no comment for other blockers.
+	if b.What != "override" || !takesComments {
 		return n
 	}
 
@@ -81,8 +80,17 @@ func (r *Rollout) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r
 // StackRefusalsFor is [Rollout.StackRefusals] for an apply of the selected stacks. Only the selected stacks
 // and their dependencies can block such an apply.
 func (r *Rollout) StackRefusalsFor(selected []string) []problem.Notice {
+	return r.listStackRefusals(selected, r.Kind == v1.RolloutPullRequest)
+}
+
+// IssueStackRefusals is [Rollout.StackRefusalsFor] with the hints for the readers of a branch's issue.
+func (r *Rollout) IssueStackRefusals(selected []string) []problem.Notice {
+	return r.listStackRefusals(selected, true)
+}
+
+func (r *Rollout) listStackRefusals(selected []string, takesComments bool) []problem.Notice {
 	needed := r.Members.Needed(selected)
-	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed), r.lockRefusals(needed))
+	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed, takesComments), r.lockRefusals(needed))
 }
 
 func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
@@ -91,7 +99,7 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	}
 	if name := r.Rules.Unconverted; name != "" && len(r.Unapplied()) > 0 {
 		hint := "run `assize init`, and merge the `assize.yaml` that it writes"
-		if r.proposesPolicies() {
+		if r.Converts && r.Kind == v1.RolloutPullRequest {
 			hint = "this pull request adds it, so comment `assize skip ** --reason setup` and merge; Assize then offers these plans under the new settings"
 		}
 		out.add(LayerPlan, hint, "%s has requirements that Assize would ignore, because the default branch has no assize.yaml", name)
@@ -127,7 +135,7 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	return out
 }
 
-func (r *Rollout) checkRefusals(needed []*Member) (out refusals) {
+func (r *Rollout) checkRefusals(needed []*Member, takesComments bool) (out refusals) {
 	if r.breaksPolicies() {
 		out.add(LayerCheck, "push a fix; reproduce it with `assize policy test`", "the policies of this commit do not compile or fail their tests")
 	}
@@ -139,7 +147,7 @@ func (r *Rollout) checkRefusals(needed []*Member) (out refusals) {
 		"a policy or check has an error", "resolve the error and plan again; no exception or override lifts it")
 	for _, m := range needed {
 		for _, b := range m.RunBlockers {
-			out = append(out, r.runRefusal(m, b))
+			out = append(out, r.runRefusal(m, b, takesComments))
 		}
 	}
 	for _, c := range r.Checks {

@@ -101,3 +101,9 @@ func (r *Rollout) WithoutDrift(keys []string) *Rollout {
 	}
 	return &repaired
 }
+
+// A CommitSummary is what an issue says about an unapplied commit. The pusher chooses both texts.
+type CommitSummary struct {
+	Subject string `json:"subject"`
+	Author  string `json:"author"`
+}

@@ -8,9 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// ListAwaitingRequest returns the IDs of a pull request's stacks that have plans which nobody has asked to apply yet.
+// ListAwaitingRequest returns the IDs of the stacks that have plans which nobody has asked to apply yet.
 func (r *Rollout) ListAwaitingRequest() (stacks []string) {
-	if r.Kind != v1.RolloutPullRequest || r.PlanOnly || r.Selected != nil || r.Stale {
+	if !r.Appliable() || r.Selected != nil || r.Stale {
 		return nil
 	}
 	unapplied := r.Unapplied()

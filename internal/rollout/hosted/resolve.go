@@ -34,6 +34,9 @@ func (r *Rollout) ObserveRules(rules Rules) { r.Rules = rules }
 // AllowUnconverted lets the rollout be applied although another tool's requirements are ignored.
 func (r *Rollout) AllowUnconverted() { r.Rules.Unconverted = "" }
 
+// ObserveConversion notes that the commit has an assize.yaml, which the default branch lacks.
+func (r *Rollout) ObserveConversion() { r.Converts = true }
+
 // InheritDriftIssues takes the setting drift.open_issue from the previous rollout, if this one has failed before it
 // could read its settings.
 func (r *Rollout) InheritDriftIssues(previous *Rollout) {

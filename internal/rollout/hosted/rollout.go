@@ -39,6 +39,8 @@ type Rollout struct {
 	YieldsTo []int `json:"yields_to,omitempty"`
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
+	// Converts means that the change adds the assize.yaml whose absence [Rules.Unconverted] reports.
+	Converts bool `json:"converts,omitempty"`
 
 	// Replaced lists the removed stacks whose directory now holds several stack instances instead of the single stack.
 	Replaced []string `json:"replaced,omitempty"`
@@ -55,7 +57,7 @@ type Rollout struct {
 	// Recorded means that an apply has got its closing comment. It keeps a replica of an older release from reporting the apply again.
 	Recorded bool `json:"recorded,omitempty"`
 
-	// Paused describes the pauses that an apply of a pull request's plans would wait for, as last read.
+	// Paused describes the pauses that an apply of the plans would wait for, as last read.
 	Paused string `json:"paused,omitempty"`
 
 	// Pushers are the users who have pushed to the pull request. They count as its authors under apply.four_eyes.

@@ -320,6 +320,9 @@ func (r *Rollout) mergeAdvice() string {
 		if len(r.ChangesRequestedBy) > 0 {
 			return "Read the request for changes before you merge."
 		}
+		if r.Status != v1.RolloutApplied { // no apply has asked for an approval, but branch protection may
+			return "Merge this pull request once it has any reviews that the forge requires."
+		}
 		return "Merge this pull request."
 	case r.KeepOpen:
 		return "Merge this pull request yourself: Assize leaves it open."

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func (rd *reader) Fetch(ctx context.Context, refs ...string) (defaultBranch string, commits []string, err error) {
@@ -98,6 +99,13 @@ func (rd *reader) ReadEdits(ctx context.Context, from, to string, wanted func(na
 
 func (rd *reader) CommitsSince(ctx context.Context, from, to string, limit int) ([]string, error) {
 	return fromMirror(ctx, rd, func(m *mirror) ([]string, error) { return m.CommitsSince(ctx, from, to, limit) })
+}
+
+func (rd *reader) Summarise(ctx context.Context, commit string) (hosted.CommitSummary, error) {
+	return fromMirror(ctx, rd, func(m *mirror) (hosted.CommitSummary, error) {
+		subject, author, err := m.Summarise(ctx, commit)
+		return hosted.CommitSummary{Subject: subject, Author: author}, err
+	})
 }
 
 func (rd *reader) Archive(ctx context.Context, commit string, skipSubmodules bool) ([]byte, error) {

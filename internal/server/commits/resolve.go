@@ -3,6 +3,7 @@ package commits
 import (
 	"cmp"
 	"context"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -63,6 +64,9 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	head, err := m.Checkout(ctx, "head", snapshot)
 	if err != nil {
 		return err
+	}
+	if _, absent := os.Lstat(filepath.Join(head.Dir(), repo.ConfigName)); absent == nil && rules.Unconverted != "" {
+		r.ObserveConversion()
 	}
 	hooks, brokenHooks := m.trustedHooks()
 	files := new(r.PlanFiles)

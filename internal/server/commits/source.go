@@ -40,6 +40,7 @@ type Source interface {
 	ChangedPaths(ctx context.Context, from, to string) ([]string, error)
 	ReadEdits(ctx context.Context, from, to string, wanted func(name string) bool, limit int) ([]git.ChangedFile, error)
 	CommitsSince(ctx context.Context, from, to string, limit int) ([]string, error)
+	Summarise(ctx context.Context, commit string) (hosted.CommitSummary, error)
 	Archive(ctx context.Context, commit string, skipSubmodules bool) ([]byte, error)
 
 	// Rules returns the rules of a commit's assize.yaml. If that file is broken, its last readable version is used.

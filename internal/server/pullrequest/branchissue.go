@@ -79,12 +79,32 @@ func (p *pass) runIssueCommands(ctx context.Context, news []conversation) (reque
 					return nil, err
 				}
 			}
-			if request := p.state.RunIssueCommand(command, pushes); request != nil {
-				requests = append(requests, *request)
+			switch e := p.state.RunIssueCommand(command, pushes); {
+			case e.Request != nil:
+				requests = append(requests, *e.Request)
+			case len(e.Override) > 0:
+				if err := p.overrideRuns(ctx, command.Command, e.Override); err != nil {
+					return nil, err
+				}
+				p.state.AnswerOverride(command)
 			}
 		}
 	}
 	return requests, nil
+}
+
+// summariseCommits reads the subjects and authors of the commits that the issues name.
+func (p *pass) summariseCommits(ctx context.Context) error {
+	for _, commit := range p.state.Push.SelectCommitsToSummarise(p.state.Rollout) {
+		summary, err := p.source.Summarise(ctx, commit)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		} else if err != nil { // a force push may have dropped the commit, which is then named by its ID alone
+			summary = hosted.CommitSummary{}
+		}
+		p.state.Push.ObserveSummary(commit, summary)
+	}
+	return nil
 }
 
 // readBranchChecks adds the checks of the rollout's commit to the facts, if the gate of an issue may need them.

@@ -67,3 +67,31 @@ func TestRepairByComments(t *testing.T) {
 		t.Errorf("got the issues %+v", all)
 	}
 }
+
+func TestOverrideOnIssue(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "    enforcement: soft_mandatory\npolicy_owners: {users: [bob]}\n"})
+	hotfix := w.Commit("main", setDNS("bad"))
+	pending := w.awaitIssue("Unapplied changes on `main`", false)
+	if !containsAll(pending.Body, []string{"denied unless overridden", "ask `bob` to comment `assize override dns", "- " + hotfix[:10] + " `"}) {
+		t.Errorf("the issue lacks the denial, the way on or the commit:\n%s", pending.Body)
+	}
+	w.askOnIssue(pending, "ann", "assize apply", "ask `bob` to comment")
+	w.askOnIssue(pending, "ann", "assize override --reason mine", "`ann` is not a policy owner")
+	w.askOnIssue(pending, "bob", "assize override net --reason agreed", "no stack of this issue matches")
+	w.expectApplied()
+	w.askOnIssue(pending, "bob", "assize override --reason agreed", "then comment `assize apply`")
+	w.askOnIssue(pending, "ann", "assize apply", "Apply succeeded")
+	w.expectApplied("dns=bad")
+}
+
+func TestDeniedMergeGetsAnIssue(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "    enforcement: soft_mandatory\npolicy_owners: {users: [bob]}\n"})
+	p := w.openPull("change", setDNS("bad"))
+	p.awaitComment("--reason TEXT")
+	w.Merge(p.number, "ann")
+	pending := w.awaitIssue("Unapplied changes on `main`", false)
+	if !strings.Contains(pending.Body, "**Not applied yet:**\n- #1, by") {
+		t.Errorf("the issue does not name the pull request:\n%s", pending.Body)
+	}
+	w.askOnIssue(pending, "bob", "assize override --reason agreed", "**Overridden** by `bob`")
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout/flow"
@@ -122,7 +123,7 @@ func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*host
 // readPolicyOwners returns the policy owners at the default branch's tip, whatever the pull request's base is.
 func (p *pass) readPolicyOwners(ctx context.Context) (hosted.PolicyOwners, error) {
 	rules, err := p.readRules(ctx)
-	if err == nil && !p.state.PullRequest.Merged {
+	if err == nil && p.state.Kind == v1.RolloutPullRequest && !p.state.PullRequest.Merged {
 		err = p.confirmUnmerged(ctx)
 	}
 	return rules.PolicyOwners, err

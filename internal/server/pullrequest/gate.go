@@ -112,9 +112,15 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command, 
 	if err != nil {
 		return err
 	}
+	if err := p.summariseCommits(ctx); err != nil {
+		return err
+	}
 
 	fromIssues, err := p.runIssueCommands(ctx, news)
 	if err != nil {
+		return err
+	}
+	if err := p.observePauses(ctx); err != nil { // a new issue must name them in its first text
 		return err
 	}
 	users := p.newPeople(ctx)

@@ -99,7 +99,7 @@ func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err e
 	return err
 }
 
-// observePauses finds the pauses that an apply of a pull request's plans would have to wait for.
+// observePauses finds the pauses that an apply of the rollout's plans would have to wait for.
 func (p *pass) observePauses(ctx context.Context) (err error) {
 	r := p.state.Rollout
 	var pauses []v1.Pause

@@ -30,8 +30,7 @@ func TestUnconvertedRequirementsStopApplies(t *testing.T) {
 
 func TestConvertingPullRequestCanBeMerged(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "", "atlantis.yaml": "projects: [{dir: dns, apply_requirements: [approved]}]\n"})
-	w.setCloud("dns", "edited")
-	p := w.openPull("convert", files{"assize.yaml": oneApproval})
+	p := w.openPull("convert", files{"assize.yaml": "apply: {require_approvals: 1}\n", "dns/main.tf": stackFile("d2", "")})
 	p.awaitComment("this pull request adds it", "assize skip ** --reason setup")
 	p.postComment("ann", "assize skip ** --reason setup", "Skipped")
 	p.awaitChecks(forge.Success, forge.Success)
