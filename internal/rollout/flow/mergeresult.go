@@ -77,6 +77,13 @@ func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contribu
 // it have finished. It must poll, because a refused apply sends no event.
 const turnPoll = 10 * time.Second
 
+// turnInterval returns the time until a merged pull request checks its turn again. It grows with the wait, because each
+// check reads the forge, and a pause can hold up an earlier merge for days.
+func (st *State) turnInterval() time.Duration {
+	waited := st.Now.Sub(st.PullRequest.MergedAt)
+	return max(turnPoll, min(waited/10, st.Poll))
+}
+
 // ObserveOtherMerges makes a merged pull request wait for the earlier merges that share a stack with it. It also notes
 // whether a later merge may already have applied one of its stacks. later are the commits after this pull request's merge.
 func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
@@ -94,7 +101,7 @@ func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 				st.overtaken = st.overtaken || !c.MergeApply || key != other.Key
 			} else {
 				st.EarlierMerges[key] = max(st.EarlierMerges[key], c.PullRequest.Number)
-				st.ScheduleAfter(turnPoll)
+				st.ScheduleAfter(st.turnInterval())
 			}
 		}
 	}
