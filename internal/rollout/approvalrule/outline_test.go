@@ -138,6 +138,7 @@ func TestDescribeFindsHiddenEffects(t *testing.T) {
 		"harmless version":     {edited: call, module: `resource "t" "b" {}`},
 		"version with a shell": {edited: call, module: fmt.Sprintf(runs, `"id"`), edit: "provisioner"},
 		"version, provider":    {edited: call, module: `resource "other_thing" "b" {}`, edit: "may add the provider"},
+		"argument, provider":   {edited: input, module: variables + `resource "other_thing" "b" {}`},
 		"harmless argument":    {edited: input, module: variables + fmt.Sprintf(runs, "var.y")},
 		"argument to a shell":  {edited: input, module: variables + fmt.Sprintf(runs, "var.x"), edit: "provisioner"},
 		"state to a shell":     {edited: local, root: "data \"terraform_remote_state\" \"s\" {}\n" + fmt.Sprintf(runs, "data.terraform_remote_state.s.outputs.a"), read: "provisioner"},

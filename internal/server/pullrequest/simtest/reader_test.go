@@ -119,6 +119,7 @@ type reader struct {
 	last     impression // of the latest mail about the rollout
 	lastAt   moment
 	destroys []string // from the latest mail with plans, and from the closing comments since
+	removes  bool     // that mail has warned of a removed stack
 	pending  []string // the blockers of that mail that have not been resolved since
 }
 
@@ -145,6 +146,7 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 	w.count("outcome", "notified")
 	if !seen.isClosing() {
 		r.destroys = nil
+		r.removes = strings.Contains(seen.text, "is removed from")
 	}
 	r.destroys = append(r.destroys, seen.destroys...)
 	r.last = seen
@@ -160,7 +162,7 @@ func (r *reader) knows(seen impression) bool {
 	}
 	if last.isClosing() {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
-		return isDone(last) && isDone(seen) && last.faults == 0 && !strings.Contains(seen.text, "is removed from")
+		return isDone(last) && isDone(seen) && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
 	}
 	sameApplier := containsAny(last.next, "other tool", "applies the plans") == containsAny(seen.next, "other tool", "applies the plans")
 	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && sameApplier
