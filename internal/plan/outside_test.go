@@ -125,6 +125,7 @@ func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 	readings := []secret.Reading{
 		{Name: "login", Value: "the new one", Output: true, Sensitive: true},
 		{Name: "region", Value: "the north", Output: true},
+		{Name: "key", Value: "-----BEGIN KEY-----\nthenewkeyoftheapp\n-----END KEY-----\n", Output: true, Sensitive: true},
 		{Name: "file", Value: "# settings\nAPP_KEY=the-new-key-of-the-app\n", Output: true, Sensitive: true},
 	}
 	for _, tt := range []struct{ name, output, old, want string }{
@@ -133,6 +134,7 @@ func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 		{"the present secret", "login", "deploy the new one", "deploy (sensitive)"},
 		{"an earlier document with the same line", "file", "# settings\nas before", "(sensitive)"},
 		{"a member of the present document", "file", "deploy the-new-key-of-the-app", "deploy (sensitive)"},
+		{"a line of the present key", "key", "deploy thenewkeyoftheapp", "deploy (sensitive)"},
 		{"a harmless member", "login", "db.example.com", "db.example.com"},
 		{"an ordinary output", "region", "deploy as before", "deploy as before"},
 	} {

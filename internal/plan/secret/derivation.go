@@ -38,8 +38,8 @@ func (s *OutdatedSearch) Search(d Derivation, old any) {
 	}
 }
 
-// secretsOf returns the whole secret texts of an output, and their credentials. It leaves out their lines, because an
-// earlier value has many of the same.
+// secretsOf returns the whole secret texts of an output, and their credentials. It leaves out every line but those of
+// a key, because an earlier value has many of the same.
 func (s *OutdatedSearch) secretsOf(output string) *Set {
 	if known := s.known[output]; known != nil {
 		return known
@@ -63,6 +63,11 @@ func (s *OutdatedSearch) secretsOf(output string) *Set {
 	texts := map[string]class{}
 	for _, text := range slices.Concat(whole, Given(whole...).givenCredentials()) {
 		texts[strings.TrimSpace(text)] = credential
+		for line := range strings.Lines(text) {
+			if line = strings.TrimSpace(line); opaqueKey().MatchString(line) {
+				texts[line] = credential
+			}
+		}
 	}
 	s.known[output] = new(indexClasses(maps.All(texts)))
 	return s.known[output]
