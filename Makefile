@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-layouts e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-layouts e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-vault e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -171,7 +171,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|PlantedSecrets|Layouts)' ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|PlantedSecrets|Layouts|Vault)' ./e2e
 	GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -p 3 -run 'TestUnit|Pooler|PgBouncer|AgainstTerragrunt|PublishedClients' \
 		$(addprefix ./internal/,compat worker/job server/postgres repo/terragrunt worker/executor/daytona)
 	.bin/e2e/actionlint -shellcheck .bin/e2e/shellcheck .github/workflows/*.yml
@@ -212,6 +212,12 @@ e2e-secrets: build ## plant secrets of every source and format, and search every
 	@tools/build $(RUN_TOOLS) postgres
 	@tools/mirror
 	go test -tags integration,e2e -count=1 -vet=off -v -parallel 3 -timeout 30m -run '^TestPlantedSecrets$$' ./e2e $(ARGS)
+
+e2e-vault: build ## follow the guide to Vault with the real Vault and its provider, with only loopback; needs root, ip and micromamba
+	@tools/install vault vault-provider
+	@tools/build $(RUN_TOOLS) postgres
+	@tools/mirror
+	go test -tags integration,e2e -count=1 -vet=off -timeout 20m -run '^TestVault$$' -exec "$$PWD/tools/loopback-only" ./e2e $(ARGS)
 
 e2e-fargate: build ## apply deploy/terraform on moto and start a server from its task definition (about 4 minutes); needs micromamba
 	@tools/install providers moto nginx

@@ -34,14 +34,17 @@ func newPlantedServer(t *testing.T) plantedPath {
 	s.repository.SetRole("author", "write")
 	s.repository.Commit("main", plantedRepository{removed: true}.files())
 	s.id = fake.Connect(s.api, s.client, "https://"+s.host, "default", repositoryName, "").ID
+	s.signInToPages()
+	return s
+}
 
+func (s *plantedServer) signInToPages() {
 	var err error
 	s.client.Jar, err = cookiejar.New(nil)
 	s.check(err)
 	response, err := s.client.PostForm("https://"+s.host+"/login", url.Values{"token": {s.token}})
 	s.check(err)
 	s.check(response.Body.Close())
-	return s
 }
 
 func (s *plantedServer) perform(a plantedAction) []plantedOutput {

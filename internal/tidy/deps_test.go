@@ -84,6 +84,7 @@ var impurePackages = []string{
 	"internal/server/dispatch",
 	"internal/worker/actions",
 	"internal/worker/job",
+	"internal/worker/job/vault",
 	"internal/worker/attempt/archive",
 	"internal/support/egress",
 	"internal/worker/executor/kubernetes",

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/convert/origin"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // copyVariables copies the variables of a workspace or variable set, and returns false after a failure. owner names
@@ -72,6 +73,9 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	if isIgnored(v) {
 		p.addWarning("Variable " + name + " is copied, but remote runs ignore it because its name is reserved.")
 	}
+	if warning := explainCredentialVariable(v); warning != "" {
+		p.addWarning("Variable " + name + " is copied, but " + warning)
+	}
 	missing = stored.Flag(attributeMissing)
 	switch {
 	case !v.Flag("sensitive"):
@@ -124,6 +128,19 @@ func (p *pass) recreateVariable(ctx context.Context, o object, stored origin.Res
 // isIgnored reports whether remote runs leave a variable out of their environment.
 func isIgnored(v origin.Resource) bool {
 	return v.Text("category") == "env" && (attempt.IsReservedEnv(v.Text("key")) || attempt.SelectsWorkspace(v.Text("key")))
+}
+
+// explainCredentialVariable says what a variable for dynamic credentials still needs at the destination, or returns "".
+func explainCredentialVariable(v origin.Resource) string {
+	switch key := v.Text("key"); {
+	case v.Text("category") != "env":
+		return ""
+	case workload.IsUnsupported(key):
+		return "it fails every run that gets it, because Assize lacks these dynamic credentials. Delete it."
+	case workload.EnablesVault(key, v.Text("value")):
+		return "Vault must trust this server, and pull requests need a role of their own; see docs/guides/vault.md#move-from-hcp-terraform"
+	}
+	return ""
 }
 
 // checkValue validates a variable's value as `assize variable set` does, because /api/v2 does not validate it. The

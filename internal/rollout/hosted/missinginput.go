@@ -24,6 +24,9 @@ func (r *Rollout) AdviseOnMissingInputs(members Members) string {
 	case hasFailure(diagnostic.LacksValue):
 		return "A variable has no value, and runs inherit none from the server. Push the value in a `.auto.tfvars` file, or have an owner store a secret with " +
 			set + " NAME --sensitive`."
+	case hasFailure(diagnostic.LacksVaultRole):
+		return "The plan got no Vault token. If it needs one, have an owner give pull requests a read-only role with " +
+			set + " --env TFC_VAULT_SPECULATIVE_ROLE=ROLE`; otherwise push a fix."
 	}
 	return ""
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // A NewRun asks for a remote run.
@@ -46,7 +47,7 @@ func (c *Control) snapshotInputs(ctx context.Context, who identity.Principal, st
 	if err != nil {
 		return inputs, err
 	}
-	if n.WithholdSecrets && inputs.PlanHasSecrets() {
+	if n.WithholdSecrets && (inputs.PlanHasSecrets() || workload.VariablesOf(inputs).GiveSpeculativeVaultRole()) {
 		return inputs, ErrSecretsWithheld
 	}
 	inputs.Upstream, inputs.Changed, inputs.Ignores = n.Upstream, n.Changed, n.Ignores

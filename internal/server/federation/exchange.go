@@ -24,7 +24,7 @@ type Endpoints struct{ AWS, Azure, GoogleSTS, GoogleIAM string }
 
 // Credential returns a source's credential for a phase, without a token.
 func (e Endpoints) Credential(s workload.Source, phase workload.Phase) attempt.Credential {
-	c := attempt.Credential{Cloud: s.Cloud, Alias: s.Alias, Identity: s.Identities[phase], Tenant: s.Tenant}
+	c := attempt.Credential{Cloud: s.Cloud, Alias: s.Alias, Identity: s.Identities[phase], Tenant: s.Tenant, Vault: s.Vault}
 	if s.Cloud == workload.GCP {
 		c.Provider, c.TokenURL = s.ProviderAudience(), e.GoogleSTS+"/v1/token"
 		if c.Identity != "" {

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 	"github.com/assize-iac/assize/internal/worker/workload"
 )
@@ -30,9 +32,7 @@ func (s *server) issuerKeys() []endpoint {
 
 // serveIssuer adds the routes that clouds and runners call.
 func (s *server) serveIssuer(mux *http.ServeMux, failed func(*http.Request, error)) {
-	mux.Handle(attempt.CredentialsRoute, s.runnerHandler(func(ctx context.Context, r runnerCall) (any, error) {
-		return s.control.IssueCredentials(ctx, r.attempt)
-	}, failed))
+	mux.Handle(attempt.CredentialsRoute, s.runnerHandler(withBody(s.issueCredentials), failed))
 	publish := func(path string, document func(context.Context) (any, error)) {
 		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) {
 			doc, err := document(r.Context())
@@ -55,4 +55,13 @@ func (s *server) serveIssuer(mux *http.ServeMux, failed func(*http.Request, erro
 			"claims_supported": append(claims, "iss", "jti", "iat", "nbf", "exp"),
 		}, nil
 	})
+}
+
+// issueCredentials keeps Vault's credentials from a runner of an earlier release, which would give their token to the stack's code.
+func (s *server) issueCredentials(ctx context.Context, r runnerCall, in attempt.CredentialsRequest) (any, error) {
+	credentials, err := s.control.IssueCredentials(ctx, r.attempt)
+	if !in.Vault && slices.ContainsFunc(credentials, func(c attempt.Credential) bool { return c.Vault != nil }) {
+		return nil, problem.New(api.Refused, "this runner is too old to log in to Vault").WithHint("upgrade the agent or the workflow to the server's version")
+	}
+	return credentials, err
 }

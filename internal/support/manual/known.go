@@ -12,7 +12,7 @@ var knownPages = map[string]string{
 	"get-started": `comparison first-pull-request install tutorial`,
 	"guides": `adopt-a-monorepo adopt-terragrunt azure azure-pipelines bitbucket-pipelines checks ci cloud-credentials drift environments forges google-cloud inputs kubernetes
 		move-from-atlantis move-from-conftest move-from-terraform-cloud move-resources policy-sets pull-requests rename-or-remove repair
-		rollouts runs secrets spec state troubleshoot web write-policies`,
+		rollouts runs secrets spec state troubleshoot vault web write-policies`,
 	"operations": `agents alerts artifacts audit aws backup canary database daytona docker evidence github-actions identity kubernetes leave
 		operate-a-server sandbox server sizing upgrade`,
 	"reference": `api bundle checkout checks ci cli cloud-credentials comment-commands comparison compile configuration conformance cost

@@ -26,6 +26,7 @@ const (
 	UnitSkipped = "unit_skipped" // a Terragrunt unit's exclude block applies
 	UnitFailed  = "unit_failed"  // Terragrunt itself has failed, and the summary quotes it
 	InputFailed = "input_failed"
+	NoVaultRole = "no_vault_role"
 
 	// A server's runner adds a warning with the code OutputsUnchanged or OutputsNew if a plan against the planned
 	// outputs of upstream stacks fails, although the stack uses no existing output that changes.

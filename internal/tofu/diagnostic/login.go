@@ -35,6 +35,9 @@ func LacksCredentials(d api.Diagnostic) bool {
 	return missingLogin().MatchString(Message(d)) || LacksCluster(d)
 }
 
+// LacksVaultRole reports whether d warns that a speculative plan gets no token for Vault.
+func LacksVaultRole(d api.Diagnostic) bool { return d.Code == NoVaultRole }
+
 // LacksValue reports whether an input variable of the root module has no value.
 func LacksValue(d api.Diagnostic) bool { return d.Summary == "No value for required variable" }
 

@@ -32,7 +32,7 @@ type applyPhase struct {
 
 // restoreWorkspace recreates the directory in which the plan was made.
 func (ph *applyPhase) restoreWorkspace(ctx context.Context) error {
-	if err := ph.installConfiguration(); err != nil {
+	if err := ph.installConfiguration(ctx); err != nil {
 		return err
 	}
 	if err := ph.resumeUnit(ctx); err != nil {

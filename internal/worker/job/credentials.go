@@ -2,6 +2,7 @@ package job
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -15,7 +16,7 @@ import (
 
 // installCredentials gives the tool the cloud identities that the attempt is entitled to now. The tokens last until the
 // attempt's deadline, because the Azure providers read their token only once.
-func (w *stackWorkspace) installCredentials() error {
+func (w *stackWorkspace) installCredentials(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(w.settings.Env)) {
 		if workload.IsVariable(name) {
 			return fmt.Errorf("assize.yaml cannot set %s; use a credential profile or a variable of the stack", name)
@@ -25,18 +26,31 @@ func (w *stackWorkspace) installCredentials() error {
 		return nil
 	}
 	var credentials []attempt.Credential
-	if err := w.server.callAPI(attempt.CredentialsRoute, struct{}{}, &credentials); err != nil {
+	if err := w.server.callAPI(attempt.CredentialsRoute, attempt.CredentialsRequest{Vault: true}, &credentials); err != nil {
 		return err
 	}
 	var secrets []string
 	for _, c := range credentials {
-		if c.Token == "" {
+		if c.Token == "" && c.Vault == nil {
 			w.printWarnings("this speculative plan gets no " + cmp.Or(c.Cloud, "workload identity") + " token; only a credential profile with a speculative identity provides one")
 		}
 		// Mask both the whole JWT and its signature, which could be printed alone.
 		secrets = append(secrets, c.Token, c.Token[strings.LastIndex(c.Token, ".")+1:])
 	}
 	w.addSecrets(secrets)
+
+	w.logOutOfVault() // once the apply is granted, its role replaces the plan's
+	for i, c := range credentials {
+		if c.Vault == nil {
+			continue
+		}
+		token, err := w.logInToVault(ctx, c)
+		if err != nil {
+			return err
+		}
+		credentials[i].Token = token
+	}
+
 	// Write the token files outside the configuration's directory, because new files in that directory are uploaded
 	// with the plan.
 	dir := filepath.Join(w.work, "home", "credentials")

@@ -22,6 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/tofu/toolchain"
 	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/job/vault"
 )
 
 // The reasons for interrupting a phase of a run.
@@ -52,6 +53,8 @@ type job struct {
 	// [job.addSecrets] builds the log's mask from the secrets in the next three fields and from the run's inputs.
 	redacted        []string       // the secrets that the attempt has created or received
 	declaredSecrets secret.Catalog // the values of the configuration's sensitive variables
+
+	vaultSessions []*vault.Session
 
 	granted bool // the server has granted the apply
 	result  attempt.Result
@@ -105,6 +108,7 @@ func (j *job) run() (err error) {
 	ctx := j.watchAttempt()
 	err = j.executePhase(ctx)
 	j.stack.Wrapper.Stop()
+	j.logOutOfVault()
 	j.markDeferred(err)
 	// If the log could not be stored, the attempt does not succeed, because a plan whose log was lost must not be
 	// approved.

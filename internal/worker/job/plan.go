@@ -44,7 +44,7 @@ type planPhase struct {
 
 func (ph *planPhase) execute(ctx context.Context) (err error) {
 	defer ph.explainDefaultTool()
-	if err := ph.prepareWorkspace(ph.installConfiguration); err != nil {
+	if err := ph.prepareWorkspace(func() error { return ph.installConfiguration(ctx) }); err != nil {
 		return err
 	}
 	ph.started = time.Now()

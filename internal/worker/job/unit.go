@@ -318,10 +318,10 @@ func (ph *applyPhase) verifyUnit() error {
 // For a unit it restarts Terragrunt, which assumes its roles with the credentials that it starts with.
 func (ph *applyPhase) installApplyCredentials(ctx context.Context) error {
 	if !ph.stack.IsUnit() || ph.Inputs.Credentials == "" {
-		return ph.installCredentials()
+		return ph.installCredentials(ctx)
 	}
 	ph.stack.Wrapper.Leave()
-	if err := ph.installCredentials(); err != nil {
+	if err := ph.installCredentials(ctx); err != nil {
 		return err
 	}
 	return ph.startUnitApply(ctx)

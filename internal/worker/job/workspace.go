@@ -2,6 +2,7 @@ package job
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -124,7 +125,7 @@ func (w *workspace) planFile() string { return w.privatePath("run.tfplan") }
 
 // installConfiguration extracts the run's configuration. An uploaded configuration is edited to keep its state in the
 // run's stack on the server.
-func (w *stackWorkspace) installConfiguration() (err error) {
+func (w *stackWorkspace) installConfiguration(ctx context.Context) (err error) {
 	if err := w.extractArchive(run.FileConfiguration, w.tree, nil); err != nil {
 		return err
 	}
@@ -147,7 +148,7 @@ func (w *stackWorkspace) installConfiguration() (err error) {
 			return err
 		}
 	}
-	if err := w.installCredentials(); err != nil {
+	if err := w.installCredentials(ctx); err != nil {
 		return err
 	}
 	mkdirErr := w.module.Mkdir(dataDir, 0o755)

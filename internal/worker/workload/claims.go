@@ -4,10 +4,14 @@ package workload
 
 import (
 	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // The clouds for which a run can get workload identity tokens.
@@ -15,6 +19,7 @@ const (
 	AWS   = "aws"
 	Azure = "azure"
 	GCP   = "gcp"
+	Vault = "vault" // only with TFC_ variables
 )
 
 // TokenLifetimeMax limits the lifetime of every token, and therefore how long a retired signing key must stay published.
@@ -77,14 +82,16 @@ type Source struct {
 	Identities       map[Phase]string // a missing phase gets no token
 	Audience         string           // "" for the cloud's default
 	Tenant, Provider string
-	Profile          *Profile // nil if TFC_ variables, and not a profile, configure these credentials
+	Vault            *attempt.VaultServer // set only for Vault
+	Profile          *Profile             // nil if TFC_ variables, and not a profile, configure these credentials
 }
 
 // ProviderAudience returns how Google Cloud refers to the workload identity provider.
 func (s Source) ProviderAudience() string { return "//iam.googleapis.com/" + s.Provider }
 
 func (s Source) audienceClaim() string {
-	return cmp.Or(s.Audience, map[string]string{AWS: "aws.workload.identity", Azure: "api://AzureADTokenExchange", GCP: s.ProviderAudience()}[s.Cloud])
+	defaults := map[string]string{AWS: "aws.workload.identity", Azure: "api://AzureADTokenExchange", GCP: s.ProviderAudience(), Vault: "vault.workload.identity"}
+	return cmp.Or(s.Audience, defaults[s.Cloud])
 }
 
 // Claims returns a token's claims, except its issuer, ID and times.
@@ -114,4 +121,15 @@ func (s Source) Claims(h Holder) map[string]any {
 		claims[prefix+name] = cmp.Or(value, "*")
 	}
 	return claims
+}
+
+// DescribeToken names the claims of a signed token that a trust policy checks, for an error message.
+func DescribeToken(token string) string {
+	var claims struct{ Iss, Aud, Sub string }
+	_, rest, _ := strings.Cut(token, ".")
+	payload, _, _ := strings.Cut(rest, ".")
+	if err := json.NewDecoder(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(payload))).Decode(&claims); err != nil {
+		return "the run's token"
+	}
+	return fmt.Sprintf("the issuer %s, the audience %s and the subject %s", claims.Iss, claims.Aud, claims.Sub)
 }

@@ -29,7 +29,7 @@ func competingVariables(cloud string) []string {
 
 // Arrange returns the files and environment variables for a run's credentials, with the files in dir.
 // Input variables name the files through relative, the path of dir from the tool's directory, because
-// a plan stores its variables and may be applied elsewhere.
+// a plan stores its variables and may be applied elsewhere. For Vault, a credential's token must be Vault's own.
 func Arrange(credentials []attempt.Credential, run, dir, relative string) Layout {
 	l := Layout{Files: map[string]string{}, Env: map[string]string{}}
 	inputs := map[string]object{}
@@ -47,12 +47,15 @@ func Arrange(credentials []attempt.Credential, run, dir, relative string) Layout
 		// Name the files by index, because two aliases may differ only in letter case.
 		name := fmt.Sprint(c.Cloud, i)
 		value := inputValue(c.Cloud, path.Join(relative, name))
+		if c.Vault != nil {
+			value = l.addVault(c, credentials, dir, relative, name)
+		}
 		if c.Alias == "" {
 			inputs[c.Cloud]["default"] = value
 		} else {
 			inputs[c.Cloud]["aliases"].(object)[c.Alias] = value
 		}
-		if c.Token == "" {
+		if c.Token == "" || c.Vault != nil {
 			continue
 		}
 		file := filepath.Join(dir, name)

@@ -21,16 +21,26 @@ var (
 	credentialVariable = lazy.Regexp(`^TFC_(DEFAULT_)?(AWS|AZURE|GCP|VAULT|HCP|HVS|KUBERNETES|WORKLOAD_IDENTITY)_`)
 	// enablingVariable matches the variables that turn dynamic credentials on. It captures the cloud, and the tag that
 	// names an aliased configuration.
-	enablingVariable = lazy.Regexp(`^TFC_(?:(AWS|AZURE|GCP)_PROVIDER_AUTH|WORKLOAD_IDENTITY_AUDIENCE)(?:_(\w{1,64}))?$`)
+	enablingVariable = lazy.Regexp(`^TFC_(?:(AWS|AZURE|GCP|VAULT)_PROVIDER_AUTH|WORKLOAD_IDENTITY_AUDIENCE)(?:_(\w{1,64}))?$`)
 	// settingVariable matches the variables that configure dynamic credentials. It captures the prefix DEFAULT_, the cloud
 	// together with the setting's name, and the suffix with an aliased configuration's tag.
-	settingVariable = lazy.Regexp(`^TFC_(DEFAULT_)?((?:AWS|AZURE|GCP)_WORKLOAD_IDENTITY_AUDIENCE|AWS_(?:RUN|PLAN|APPLY)_ROLE_ARN|AZURE_(?:RUN|PLAN|APPLY)_CLIENT_ID|` +
+	settingVariable = lazy.Regexp(`^TFC_(DEFAULT_)?((?:AWS|AZURE|GCP|VAULT)_WORKLOAD_IDENTITY_AUDIENCE|AWS_(?:RUN|PLAN|APPLY)_ROLE_ARN|AZURE_(?:RUN|PLAN|APPLY)_CLIENT_ID|` +
+		`VAULT_(?:(?:RUN|PLAN|APPLY|SPECULATIVE)_ROLE|ADDR|NAMESPACE|AUTH_PATH|ENCODED_CACERT|CLIENT_TIMEOUT)|` +
 		`GCP_(?:(?:RUN|PLAN|APPLY)_SERVICE_ACCOUNT_EMAIL|PRINCIPAL_TYPE|PROJECT_NUMBER|WORKLOAD_(?:POOL_ID|PROVIDER_ID|PROVIDER_NAME)))(_\w{1,64})?$`)
 	audiencePattern = lazy.Regexp(`^[ -~]{0,256}$`)
 )
 
 // IsVariable reports whether an environment variable configures dynamic credentials.
 func IsVariable(name string) bool { return credentialVariable().MatchString(name) }
+
+// IsUnsupported reports whether an environment variable configures dynamic credentials that Assize lacks. It fails every run.
+func IsUnsupported(name string) bool {
+	if !IsVariable(name) || enablingVariable().MatchString(name) {
+		return false
+	}
+	match := settingVariable().FindStringSubmatch(name)
+	return match == nil || match[1] != "" && match[3] != ""
+}
 
 // Variables are a stack's dynamic credential variables, by name.
 type Variables map[string]string
@@ -111,10 +121,10 @@ func (vars Variables) parseSources() (all []Source, _ error) {
 // checkSetting rejects a dynamic credential variable that would otherwise be silently ignored, because it is unsupported
 // or its TFC_*_PROVIDER_AUTH variable is missing.
 func (vars Variables) checkSetting(name string) error {
-	match := settingVariable().FindStringSubmatch(name)
-	if match == nil || match[1] != "" && match[3] != "" {
+	if IsUnsupported(name) {
 		return invalidError(name, "this dynamic credentials variable is not supported")
 	}
+	match := settingVariable().FindStringSubmatch(name)
 	cloud, _, _ := strings.Cut(match[2], "_")
 	if enabling := "TFC_" + cloud + "_PROVIDER_AUTH" + match[3]; match[1] == "" && vars[enabling] == "" {
 		return invalidError(name, "requires "+enabling+" to be true or false")
@@ -140,6 +150,9 @@ func (vars Variables) lookupSetting(s *Source, settings ...string) (value, name 
 
 func (vars Variables) configureSource(s *Source) error {
 	s.Audience, _ = vars.lookupSetting(s, "WORKLOAD_IDENTITY_AUDIENCE")
+	if s.Cloud == Vault {
+		return vars.configureVault(s)
+	}
 	if s.Cloud == GCP {
 		project, _ := vars.lookupSetting(s, "PROJECT_NUMBER")
 		pool, _ := vars.lookupSetting(s, "WORKLOAD_POOL_ID")

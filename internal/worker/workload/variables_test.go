@@ -34,7 +34,7 @@ func TestVariables(t *testing.T) {
 		{"AWS_PROVIDER_AUTH_TYPE=true", "reserved"},
 		{"AWS_ROLE_ARN=@a", "not supported"},
 		{"DEFAULT_AWS_PROVIDER_AUTH=true", "not supported"},
-		{"VAULT_PROVIDER_AUTH=true", "not supported"},
+		{"HCP_PROVIDER_AUTH=true", "not supported"},
 		{"WORKLOAD_IDENTITY_AUDIENCE=", "1 to 256"},
 		{"GCP_PROVIDER_AUTH=true", "invalid TFC_GCP_WORKLOAD_PROVIDER_NAME"},
 		{gcp + " GCP_PRINCIPAL_TYPE=user", "invalid TFC_GCP_PRINCIPAL_TYPE"},
