@@ -4582,6 +4582,28 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Recover an uncertain run
+  /v1/secret-readers:
+    get:
+      description: Needs the permission variable:read.
+      operationId: showSecretReaders
+      parameters:
+        - description: id of the stack, project, repository or variable set
+          in: query
+          name: of
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SecretReaders'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Show whose unapproved pull requests get an object's secrets
   /v1/ssh-keys/{key}:
     delete:
       description: Needs the permission ssh_key:admin.
@@ -9964,6 +9986,21 @@ components:
           type: string
       required:
         - items
+      type: object
+    SecretReaders:
+      additionalProperties: false
+      properties:
+        hidden:
+          description: number of further repositories, which the caller may not see
+          type: integer
+        repositories:
+          description: as owner/name; everyone who can push a branch to one can read the secret
+          items:
+            type: string
+          type: array
+      required:
+        - hidden
+        - repositories
       type: object
     Stack:
       additionalProperties: false

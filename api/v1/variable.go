@@ -121,3 +121,17 @@ type ChangeRepositoryVariables struct {
 func (ChangeRepositoryVariables) Route() string {
 	return "PATCH /v1/repositories/{repository}/variables"
 }
+
+// ShowSecretReaders asks who could read a secret of a stack, project, repository or variable set, unless it is apply-only.
+type ShowSecretReaders struct {
+	Of string `query:"of" json:"-" doc:"id of the stack, project, repository or variable set"`
+}
+
+// Route returns the method and path.
+func (ShowSecretReaders) Route() string { return "GET /v1/secret-readers" }
+
+// SecretReaders are the repositories whose pull requests get a secret without an approval.
+type SecretReaders struct {
+	Repositories []string `json:"repositories" doc:"as owner/name; everyone who can push a branch to one can read the secret"`
+	Hidden       int      `json:"hidden" doc:"number of further repositories, which the caller may not see"`
+}

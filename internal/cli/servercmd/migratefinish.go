@@ -41,6 +41,7 @@ func newMigrateSecretsCmd(g *globals) *cobra.Command {
 			err = printTable(g, r, results, "SECRET,OUTCOME", func(l migrate.Loaded) []string {
 				return []string{l.String(), strings.TrimSuffix(l.Outcome+": "+l.Error+l.Detail, ": ")}
 			})
+			r.warnOfOrganisationReaders(ctx, template.Organisation)
 			open := slices.DeleteFunc(results, func(l migrate.Loaded) bool {
 				return l.Outcome != migrate.SecretMissing && l.Outcome != migrate.SecretFailed
 			})

@@ -23,8 +23,9 @@ const repoConnectHelp = `A plan runs the pull request's code. Choose when that c
 
   --secrets always          Plan every push at once. Everyone who can push a
                             branch can read the plan's sensitive variables.
-  --secrets after-approval  A stack with sensitive variables or an SSH key is
-                            planned once another writer approves the commit.
+  --secrets after-approval  A stack with sensitive variables, an SSH key or a
+                            Vault role is planned once another writer approves
+                            the commit.
 
 With either, plans never get variables that were set with --apply-only.
 Repeat the command to change --secrets or --executor, or after a transfer to

@@ -160,8 +160,12 @@ func (g *globals) setVariables(ctx context.Context, r *connection, scope variabl
 	if values[0].ApplyOnly {
 		target += ", for applies only"
 	}
-	if err := printResult(g, r, document, "Set %s on %s.", strings.Join(names, ", "), target); err != nil || r.JSON {
+	if err := printResult(g, r, document, "Set %s on %s.", strings.Join(names, ", "), target); err != nil {
 		return err
+	}
+	r.warnOfVariableReaders(ctx, scope.owner, set)
+	if r.JSON {
+		return nil
 	}
 	return scope.warnOfMistakes(ctx, r, set)
 }

@@ -19,6 +19,7 @@ func (s *server) variableEndpoints() []endpoint {
 		newEndpoint("Set and delete variables of a project", identity.VariableWrite, s.changeProjectVariables),
 		newEndpoint("List a repository's variables", identity.VariableRead, s.listRepositoryVariables),
 		newEndpoint("Set and delete variables of a repository", identity.VariableWrite, s.changeRepositoryVariables),
+		newEndpoint("Show whose unapproved pull requests get an object's secrets", identity.VariableRead, s.showSecretReaders),
 	}
 }
 
@@ -95,4 +96,8 @@ func (s *server) changeVariables(ctx context.Context, who identity.Principal, ow
 		out.Variables = append(out.Variables, variableDocument(v))
 	}
 	return out, err
+}
+
+func (s *server) showSecretReaders(ctx context.Context, who identity.Principal, in v1.ShowSecretReaders) (v1.SecretReaders, error) {
+	return control.Read(ctx, s.control, who, (*postgres.View).SecretReaders, in.Of)
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
+const repositoryID = "rep_"
+
 func connectedCall(who identity.Principal, action string, needs identity.Permission, r forge.Repository) call {
 	c := call{who: who, action: "repository:" + action, needs: needs, at: identity.Scope{Organisation: r.Organisation},
 		object: r.ID, detail: map[string]string{"name": r.Name, "project": r.Project, "executor": r.Executor}}
@@ -78,7 +80,7 @@ const sqlConnectRepository = `
 
 // ConnectRepository stores a repository, or updates it if it has an ID.
 func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, r forge.Repository) (forge.Repository, error) {
-	r.ID = cmp.Or(r.ID, newID("rep_"))
+	r.ID = cmp.Or(r.ID, newID(repositoryID))
 	c := connectedCall(who, "connect", identity.OrganisationAdmin, r)
 	c.detail["withholds_secrets"] = strconv.FormatBool(r.WithholdsSecrets)
 	c.detail["plan_only"] = strconv.FormatBool(r.PlanOnly)

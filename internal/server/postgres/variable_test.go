@@ -76,6 +76,7 @@ func (w world) variableCalls(ctx context.Context, who identity.Principal) map[st
 			_, err := u.OwnedVariables(ctx, who, postgres.VariableOwner{Project: w.project.Project})
 			return err
 		},
+		"SecretReaders": func(u *postgres.Update) error { _, err := u.SecretReaders(ctx, who, w.stack.ID); return err },
 		"SaveVariables": func(u *postgres.Update) error {
 			return u.SaveVariables(ctx, who, postgres.VariableOwner{Project: w.project.Project}, []postgres.Variable{newVariable("zone")}, nil)
 		},

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -129,6 +131,10 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 			return err
 		}
 	}
+	var readers string
+	if x.Sensitive {
+		readers = s.describeSecretReaders(r, owner.ID, "this variable", owner.secretKind())
+	}
 	if id == "" {
 		if _, err := s.control.CreateVariable(r.ctx, r.who, owner.ID, x, *value); err != nil {
 			return err
@@ -136,7 +142,7 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		if x.Sensitive && *value == "" {
 			return r.redirectTo(owner.List, "Variable added with an empty value.")
 		}
-		return r.redirectTo(owner.List, "Variable added.")
+		return r.redirectTo(owner.List, "Variable added."+readers)
 	}
 	if keepsValue {
 		value = nil
@@ -151,12 +157,12 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		return err
 	}
 	if x.Sensitive && r.loadedValues().Get("sensitive") == "" {
-		return r.redirectTo(owner.List, "Variable saved. Earlier runs now mask it, but states, rollouts and pull request comments may still show it: rotate the secret.")
+		return r.redirectTo(owner.List, "Variable saved. Earlier runs now mask it, but states, rollouts and pull request comments may still show it: rotate the secret."+readers)
 	}
 	if keepsValue {
 		return r.redirectTo(owner.List, "Variable saved. Its value is unchanged.")
 	}
-	return r.redirectTo(owner.List, "Variable saved.")
+	return r.redirectTo(owner.List, "Variable saved."+readers)
 }
 
 func (s *server) deleteVariable(r *request, owner variableOwner) error {
@@ -168,3 +174,23 @@ func (s *server) deleteVariable(r *request, owner variableOwner) error {
 
 // OfStack reports whether the owner is a stack.
 func (o variableOwner) OfStack() bool { return identity.IsID(identity.StackID, o.ID) }
+
+func (o variableOwner) secretKind() report.SecretKind {
+	if o.OfStack() {
+		return report.OwnVariable
+	}
+	return report.SetVariable
+}
+
+// describeSecretReaders returns the end of a notice that says who can read a secret of owner, or "".
+func (s *server) describeSecretReaders(r *request, owner, subject string, kind report.SecretKind) string {
+	readers, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).SecretReaders, owner)
+	if err != nil {
+		return " Assize cannot tell who can read " + subject + "."
+	}
+	var text string
+	for _, line := range report.DescribeSecretReaders(subject, kind, readers) {
+		text += " " + strings.TrimSuffix(line, ".") + "."
+	}
+	return text
+}
