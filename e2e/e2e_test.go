@@ -79,6 +79,9 @@ func runScripts(t *testing.T, dir string, tools ...tool) {
 				RequireUniqueNames:  true,
 				Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "moto": motoCommand, "probe": probeCommand},
 				Condition: func(name string) (bool, error) {
+					if name == "terraform" {
+						return tool == terraform, nil
+					}
 					if name != "old-tofu" {
 						return false, fmt.Errorf("unknown condition %q", name)
 					}

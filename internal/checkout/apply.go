@@ -114,6 +114,9 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	case o.File != "" || unrelated || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
 		// A plan counts as the rollout's own plan only if it is in the default location, covers the whole stack, and
 		// is of the rollout's kind: destroy or ordinary (docs/reference/rollouts.md#resuming).
+		if unrelated {
+			j.warn("the last rollout is still pending for " + j.Key.String() + "; run assize plan" + shellWords([]string{j.Key.String()}) + ", then assize apply")
+		}
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithAction(problem.Plan.Action()))
 	case j.hasOtherInputs(saved.Warrant):
 		j.warn("the last rollout planned " + j.Key.String() + " from other inputs, so this apply does not finish its part; see assize status")
@@ -211,6 +214,7 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 	}
 	result.Warrant, result.Run, result.Summary = w.Seal, w.Run, w.Summary
 	a.decision, err = a.decideApply(ctx)
+	err = run.RemindOfInvoke(err, w.Binding)
 	if err == nil {
 		err = j.Stack.ApplyAt(ctx, &a, runner.ApplyRequest{RunID: w.Run, Saved: a.saved, PlanJSON: a.plan.Raw, Decision: a.decision})
 	}

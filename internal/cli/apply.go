@@ -74,28 +74,30 @@ func newApplyCmd(g *globals) *cobra.Command {
 		Long:  applyHelp,
 		Example: `  assize apply
   assize apply infra/network:prod
+  assize apply --stack infra/network:prod --plan-file review.tfplan
   assize apply review.tfplan infra/network:prod --policy policy/rules.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c.args, o.policies.BaseDir = args, c.dir
+			o.policies.BaseDir = c.dir
 			c.literal = g.servesOneStack()
-			if c.literal && len(args) == 2 || fileOf(c.dir, args) {
-				if len(c.environments) > 0 {
-					return problem.New(api.Invalid, "--environment cannot be combined with a plan file").WithHint("leave out one of them")
-				}
-				c.args = args[1:]
+			at, file, err := c.selectForApply(args, o.file)
+			if err != nil {
+				return err
 			}
 			g.selection = c
 			o.yes = o.yes || g.tool.Enabled("-auto-approve", false)
 			o.confirm = g.confirmDestroy(cmd.Context(), o.yes)
 			o.checkShown = g.checkShown
-			if !c.isSingleStack() {
+			if at == nil {
 				return applyMany(cmd, g, c, o)
 			}
-			o.at, o.file = savedPlan(c.dir, args)
+			o.at = *at
+			o.file = file
 			return applyOne(cmd, g, c, o)
 		},
 	}
 	c.addFlags(cmd)
+	c.addStackFlag(cmd)
+	cmd.Flags().Var(onceFlag{&o.file}, "plan-file", "apply the plan that assize plan --out saved in `FILE`")
 	c.addDependentsFlag(cmd)
 	cmd.Flags().BoolVar(&c.unnamed, "unnamed", false, "for assize mcp, whose every request has a key: do not take that for naming the stack")
 	cmd.Flag("unnamed").Hidden = true

@@ -24,6 +24,7 @@ import (
 type stackSelection struct {
 	dir          string   // the value of the -C flag
 	args         []string // keys of stacks, and patterns of keys
+	flagged      []string // the values of --stack, which the command adds to args
 	skip         []string // the keys and patterns of --skip
 	environments []string // the values of --environment
 	all          bool

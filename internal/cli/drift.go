@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,11 +31,12 @@ func newDriftCmd(g *globals) *cobra.Command {
 		Example: `  assize drift
   assize drift infra/network:prod 'infra/dns*'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c.args = args
+			c.args = slices.Concat(args, c.flagged)
 			return runDrift(cmd.Context(), g, c, json)
 		},
 	}
 	c.addFlags(cmd)
+	c.addStackFlag(cmd)
 	g.addToolFlags(cmd, append(runningFlags, "upgrade")...)
 	cmd.Flags().BoolVar(&c.all, "all", false, "select every stack in the repository")
 	cmd.Flags().BoolVar(&json, "json", false, "print only JSON events on standard output")

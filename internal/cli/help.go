@@ -17,12 +17,12 @@ var flagGroups = []struct {
 }{
 	{"Several stacks", []string{"environment", "ignore-dependents", "parallel", "skip"}},
 	{"Output", []string{"compact-warnings", "concise", "detailed-exitcode", "no-color", "quiet", "show-sensitive"}},
-	{"Tool", []string{"backend-config", "exclude", "exclude-file", "input", "lock", "lock-timeout", "minimal-refresh",
+	{"Tool", []string{"backend-config", "exclude", "exclude-file", "input", "invoke", "lock", "lock-timeout", "minimal-refresh",
 		"parallelism", "reconfigure", "refresh", "refresh-only", "replace", "target-file", "upgrade"}},
 	{"Policy", []string{"add-policy", "all-namespaces", "bound", "builtin-errors", "cue", "data", "exceptions", "facts", "input-shape",
 		"namespace", "policy", "rego", "rules", "secret-env"}},
 	{"Provenance", []string{"actor", "assistant", "commit", "kind", "metadata", "reason", "repository", "stack-id", "trace-id", "working-directory"}},
-	{"Other", []string{"auto-approve", "help", "reserve", "run-id"}},
+	{"Other", []string{"auto-approve", "help", "reserve", "run-id", "stack"}},
 }
 
 func init() { cobra.AddTemplateFunc("describeFlags", describeFlags) }

@@ -85,7 +85,9 @@ func newPlanCmd(g *globals) *cobra.Command {
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...))
-			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
+			c.args = slices.Concat(args, c.flagged)
+			o.policies.BaseDir = c.dir
+			o.reserve = reserve.NewReserver(g.Globals)
 			c.literal = g.servesOneStack()
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
 			if cfg, err := g.loadSettings(c.dir); err == nil { // if the settings are invalid, the plan reports the error later
@@ -113,6 +115,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 		},
 	}
 	c.addFlags(cmd)
+	c.addStackFlag(cmd)
 	c.addDependentsFlag(cmd)
 	c.affectedFlags(cmd)
 	o.policies.AddFlags(cmd)
@@ -125,6 +128,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 	flags.StringArrayVar(&o.flags.Targets, "target", nil, "plan only `ADDRESS` and its dependencies (repeatable)")
 	flags.StringArrayVar(&o.flags.Replace, "replace", nil, "plan to replace `ADDRESS` (repeatable)")
 	flags.StringArrayVar(&o.flags.Exclude, "exclude", nil, "leave out `ADDRESS` and its dependents (repeatable; OpenTofu only)")
+	flags.Var(onceFlag{&o.flags.Invoke}, "invoke", "plan only to run the action `ADDRESS` (Terraform 1.14 or later)")
 	g.addToolFlags(cmd, planningFlags...)
 	g.addExchangeFlag(cmd)
 	flags.Var(&reserve, "reserve", "keep other users from locking each planned stack on the server for `DURATION`, such as 30m")
@@ -185,7 +189,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 
 // planMany plans several stacks as a rollout.
 func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) error {
-	if err := cmp.Or(c.validate(), refuseFlags(cmd, "out", "target", "exclude", "replace", "show-sensitive")); err != nil {
+	if err := cmp.Or(c.validate(), refuseFlags(cmd, "out", "target", "exclude", "replace", "invoke", "show-sensitive")); err != nil {
 		return err
 	}
 	c.destroys = func(repo.Config) bool { return o.flags.Destroy }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -70,7 +69,7 @@ type toolFlag struct {
 
 func (f toolFlag) Set(value string) error {
 	if value == "" {
-		return errors.New("must not be empty")
+		return errEmptyFlag
 	}
 	option, err := tofu.ParseOptions("the command line", []string{"-" + f.name + "=" + value})
 	*f.options = append(*f.options, option...)

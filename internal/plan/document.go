@@ -258,6 +258,7 @@ func (p *Plan) coverageHints() []string {
 	}
 	add(len(p.Flags.Targets) > 0, "made with -target: this is not the whole change")
 	add(len(p.Flags.Exclude) > 0, "made with -exclude: this is not the whole change")
+	add(p.Flags.Invoke != "", "made with -invoke: it runs an action, and leaves out changes to the configuration")
 	add(p.Flags.SkipRefresh, "made with -refresh=false: changes made outside the configuration are not seen")
 	add(p.Flags.Unrefreshed > 0, "objects that a minimal refresh did not read: %d", p.Flags.Unrefreshed)
 	add(p.Flags.RefreshOnly, "made with -refresh-only: it changes records, not objects")

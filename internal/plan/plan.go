@@ -7,6 +7,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/planjson"
@@ -61,6 +62,7 @@ type Flags struct {
 	Targets     []string
 	Replace     []string
 	Exclude     []string
+	Invoke      string `json:",omitempty"` // the Terraform action that the plan runs in place of any change
 	SkipRefresh bool
 	Options     []string // options that do not change what is planned, such as -lock=false
 
@@ -79,6 +81,12 @@ type Flags struct {
 
 	Labels   Labels
 	Warnings []string // added to the hints in the document that policies see
+}
+
+// LeavesChangesOut reports whether an argument of the tool, such as -target=ADDRESS, can keep changes to the configuration out of a plan.
+func LeavesChangesOut(argument string) bool {
+	name, _, _ := strings.Cut(argument, "=")
+	return name == "-target" || name == "-exclude" || name == "-refresh-only" || name == "-invoke"
 }
 
 // DescribeUnrefreshed says how many objects a minimal refresh did not read.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -79,6 +80,10 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 		return problem.New(api.Stale, "its saved plan is for the workspace %q, but the rollout is for %q", saved.Binding.Workspace, last.Workspace).
 			WithRefusal("workspace").
 			WithAction(problem.Plan.Action().Between("", ", with TF_WORKSPACE="+problem.ShellWord(last.Workspace)))
+	case slices.ContainsFunc(saved.Binding.Flags, isInvoke):
+		return problem.New(api.Stale, "its saved plan only invokes an action, so it cannot replace the rollout's plan").
+			WithRefusal("replaced_plan").
+			WithAction(problem.Plan.Action().Between("", ", without --invoke; or name the stack to apply this plan alone"))
 	case IsPartial(saved):
 		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
 			WithRefusal("replaced_plan").
@@ -86,6 +91,8 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 	}
 	return nil
 }
+
+func isInvoke(flag string) bool { return strings.HasPrefix(flag, "-invoke=") }
 
 // StandsApart reports whether a finished stack has since been given a partial plan or a destroy plan. An ordinary
 // rollout applies such a plan only if the user names the stack.
@@ -169,9 +176,7 @@ func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-de
 
 // IsPartial reports whether a warrant's plan may leave some of a stack's changes out.
 func IsPartial(w api.Warrant) bool {
-	return slices.ContainsFunc(w.Binding.Flags, func(flag string) bool {
-		return strings.HasPrefix(flag, "-target") || strings.HasPrefix(flag, "-exclude") || flag == "-refresh-only"
-	})
+	return slices.ContainsFunc(w.Binding.Flags, plan.LeavesChangesOut)
 }
 
 // checkDirection refuses a destroy plan in an ordinary rollout, and an ordinary plan in a destroy rollout. The two

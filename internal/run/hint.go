@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -22,6 +23,21 @@ func WithRepeatOptions(err *problem.Error, options []string) error {
 		return err
 	}
 	return optionsError{err.AppendHint("; repeat its " + strings.Join(options, ", ")), options}
+}
+
+// RemindOfInvoke extends the advice of a refusal to plan again, if the refused plan b was made with -invoke. A new
+// plan without it would not run the action.
+func RemindOfInvoke(err error, b api.Binding) error {
+	refusal, ok := errors.AsType[*problem.Error](err)
+	if !ok || len(refusal.Actions) == 0 || refusal.Actions[len(refusal.Actions)-1].Verb != problem.Plan {
+		return err
+	}
+	for _, flag := range b.Flags {
+		if address, found := strings.CutPrefix(flag, "-invoke="); found {
+			refusal.AppendHint("; repeat its --invoke " + problem.ShellWord(address))
+		}
+	}
+	return err
 }
 
 // OptionsToRepeat returns the options that [WithRepeatOptions] has added to err.

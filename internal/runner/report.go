@@ -95,7 +95,7 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	if result.Failed && len(p.Invocations) > 0 {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
 			Summary: "Some of the plan's actions may not have run",
-			Detail:  "A new plan does not repeat the action of a resource whose change is complete. Check the log, and run it with -invoke."})
+			Detail:  "A new plan does not repeat the action of a resource whose change is complete. Check the log, and run it with assize plan --invoke ADDRESS in a checkout."})
 	}
 	r.Report.Apply = result.Result()
 	v.untouched = mayReadState && result.ChangedNothing(r.Report.Apply, r.Report.Errors())

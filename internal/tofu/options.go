@@ -103,6 +103,7 @@ var alternatives = map[string]string{
 	"-migrate-state":       "run init with it yourself, once",
 	"-force-copy":          "run init with it yourself, once",
 	"-from-module":         "run init with it yourself, once",
+	"-invoke":              "in a checkout, use assize plan STACK --invoke ADDRESS, so that only one plan runs the action",
 	"-generate-config-out": "run assize exec -- plan with it, and commit the generated file",
 }
 

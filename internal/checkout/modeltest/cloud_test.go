@@ -53,6 +53,7 @@ type plan struct {
 	stack     string
 	config    *config
 	destroy   bool
+	invokes   bool               // it runs the action, and changes nothing
 	prior     state              // refreshed
 	read      map[string]outputs // by state
 	previewed map[string]outputs // the planned outputs among them
@@ -67,7 +68,7 @@ type plan struct {
 }
 
 func (p *plan) hasChanges() bool {
-	return slices.ContainsFunc(p.changes, change.hasEffect) || !maps.Equal(p.prior.outputs, p.outputs)
+	return p.invokes || slices.ContainsFunc(p.changes, change.hasEffect) || !maps.Equal(p.prior.outputs, p.outputs)
 }
 
 // A diagnostic is an error in the tools' format.
@@ -80,6 +81,10 @@ func (c *cloud) computePlan(p *plan) error {
 	p.prior = c.refresh(p.config.state)
 	if p.staged != "" {
 		p.prior.objects = c.findObjects(p.staged)
+	}
+	if p.invokes {
+		p.outputs = p.prior.outputs
+		return nil
 	}
 	if err := c.readStates(p); err != nil {
 		return err
@@ -212,6 +217,9 @@ func (c *cloud) applyChanges(p *plan, changes []change) {
 
 func (c *cloud) applyPlan(p *plan) {
 	c.applyChanges(p, p.changes)
+	if p.invokes {
+		return
+	}
 
 	s := c.states[p.config.state]
 	s.outputs = nil

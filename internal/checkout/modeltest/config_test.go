@@ -11,7 +11,7 @@ import (
 
 const (
 	resourceType = "cloud_object"
-	provider     = "registry.opentofu.org/example/cloud"
+	provider     = "registry.example.com/example/cloud"
 )
 
 // An expression is a literal, the ID of a resource, or an output of another state.

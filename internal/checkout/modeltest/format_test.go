@@ -69,12 +69,13 @@ func planJSON(p *plan) string {
 
 	return encode(document{
 		"format_version": "1.2", "terraform_version": toolVersion, "errored": false,
-		"prior_state":      document{"format_version": "1.0", "values": valuesJSON(prior, p.prior.outputs)},
-		"planned_values":   valuesJSON(planned, p.outputs),
-		"resource_changes": changes,
-		"resource_drift":   drifted,
-		"output_changes":   outputChangesJSON(p.prior.outputs, p.outputs),
-		"configuration":    configJSON(p.config),
+		"prior_state":        document{"format_version": "1.0", "values": valuesJSON(prior, p.prior.outputs)},
+		"planned_values":     valuesJSON(planned, p.outputs),
+		"resource_changes":   changes,
+		"action_invocations": invocationsJSON(p),
+		"resource_drift":     drifted,
+		"output_changes":     outputChangesJSON(p.prior.outputs, p.outputs),
+		"configuration":      configJSON(p.config),
 	})
 }
 

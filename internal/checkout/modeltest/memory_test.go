@@ -53,7 +53,7 @@ func (w *world) remember(c *command) {
 		w.denied[key] = w.denies(p)
 	}
 	for _, p := range c.applied {
-		w.left[p.stack] = false
+		w.left[p.stack] = p.invokes && !w.separate[p.stack] // an action does none of a rollout's work
 	}
 }
 

@@ -98,6 +98,7 @@ func installTool(t *testing.T, programs ...string) {
 	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", filepath.Join(dir, "tofu"), "./testdata/tool").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	must(os.Link(filepath.Join(dir, "tofu"), filepath.Join(dir, "terraform")))
 
 	for _, entry := range os.Environ() {
 		if name, _, _ := strings.Cut(entry, "="); name != "TMPDIR" {

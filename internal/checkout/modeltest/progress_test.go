@@ -27,7 +27,7 @@ func (w *world) checkCommand(c *command) {
 	case !w.isHarmless(c):
 	case c.exit != 0:
 		w.violate("progress: harmless "+c.verb+" refused", "it exited with %d", c.exit)
-	case c.applies():
+	case c.applies() && !slices.ContainsFunc(c.applied, func(p *plan) bool { return p.invokes }):
 		w.checkDeployed(c.selected)
 	}
 

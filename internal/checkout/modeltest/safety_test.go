@@ -29,6 +29,10 @@ func (w *world) checkApply(p *plan) {
 
 	w.checkReviewed(p)
 	w.checkIntended(p)
+	if p.invokes {
+		w.checkInvocation(p)
+		return
+	}
 	w.checkOwnership(p)
 	if p.destroy {
 		w.checkDestroyOrder(p)
@@ -49,7 +53,7 @@ func (w *world) checkOnce(p *plan) {
 	}
 
 	for _, r := range p.config.resources {
-		if e := r.value; !p.destroy && p.read[e.state][e.output] != w.states[e.state].outputs[e.output] {
+		if e := r.value; !p.destroy && !p.invokes && p.read[e.state][e.output] != w.states[e.state].outputs[e.output] {
 			w.violate("once: older output", "%s was planned with another value of %s", p.stack, e)
 		}
 	}
@@ -90,6 +94,9 @@ func covers(shown, p *plan) bool {
 }
 
 func (w *world) denies(p *plan) bool {
+	if p.invokes {
+		return w.policy == "no-invoke"
+	}
 	return slices.ContainsFunc(p.changes, func(ch change) bool {
 		return w.policy == "no-delete" && ch.destroys() || w.policy == "no-public" && ch.writes() && ch.after.value == forbidden
 	})

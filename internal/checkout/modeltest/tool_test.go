@@ -105,6 +105,7 @@ func (w *world) toolPlan(c call) (exit int, err error) {
 
 	p := &plan{
 		number: len(w.plans), stack: c.stack(), config: w.stacks[c.stack()].clone(), madeBy: w.running,
+		invokes: slices.Contains(c.args, invokeFlag[1:]),
 		destroy: slices.Contains(c.args, "-destroy"), previewed: previewedOutputs(c.dir), staged: readStaged(c.data),
 	}
 	if p.config.inputs {

@@ -14,7 +14,8 @@ import (
 const forbidden = "public"
 
 var policyRules = map[string]string{
-	"none":      "check: no_invoke",
+	"none":      "check: complete_plan",
+	"no-invoke": "check: no_invoke",
 	"no-delete": "check: no_delete",
 	"no-public": "path: value, op: ne, unknown: allow, value: " + forbidden,
 }
@@ -35,6 +36,7 @@ type world struct {
 	plans  map[string]*plan  // by the content of their files
 
 	listsEnvironments bool
+	usesTerraform     bool
 
 	checkPairApply func(*plan) // replaces the checks of one user's applies, if it is set
 
@@ -111,6 +113,8 @@ func (w *world) step(line string) {
 		}
 	case "list-environments":
 		w.listsEnvironments = true
+	case "use-terraform":
+		w.usesTerraform = true
 	case "policy":
 		w.policy = words[1]
 	case "fail":
@@ -124,6 +128,9 @@ func (w *world) writeCheckout() {
 	settings := rootSettings
 	if w.listsEnvironments {
 		settings += environmentSettings
+	}
+	if w.usesTerraform {
+		settings = strings.Replace(settings, "tool: tofu", "tool: terraform", 1)
 	}
 	w.updateFile("assize.yaml", settings)
 	w.updateFile("rules.yaml", fmt.Sprintf("- {id: %s, level: deny, message: not allowed, %s}\n", w.policy, policyRules[w.policy]))

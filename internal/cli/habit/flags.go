@@ -31,7 +31,7 @@ var flagPointers = []flagPointer{
 	{"init", "all|backend|migrate-state|force-copy|from-module|get|input|lock|lockfile|no-color|plugin-dir", initStacks},
 	{"plan|apply", "generate-config-out", "generate the file with `assize exec STACK -- plan -generate-config-out=FILE`, review it, then run `assize plan`"},
 	{"plan|drift", "auto-approve|yes|y|apply", "this command changes nothing, so omit the flag; `assize apply` applies saved plans"},
-	{"apply", "target|target-file|exclude|exclude-file|replace|destroy|refresh|refresh-only|upgrade|affected|base", giveToPlan},
+	{"apply", "target|target-file|exclude|exclude-file|replace|invoke|destroy|refresh|refresh-only|upgrade|affected|base", giveToPlan},
 	{"apply", "dry-run", "`assize plan` shows the changes without applying them"},
 	{"destroy", "dry-run|out", "`assize plan --destroy` shows and saves the plan without applying it"},
 	{"plan|apply|destroy|output|import|state list|state show|state mv|state rm", "state|state-out|backup", "the stack's backend decides where its state is; `assize config STACK` shows it"},

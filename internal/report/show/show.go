@@ -102,6 +102,9 @@ func (s planSheet) writeOrigin() {
 	if len(f.Exclude) > 0 {
 		s.Line(0, "Made with -exclude: it is not the whole change. Excluded: "+s.safeAddresses(f.Exclude))
 	}
+	if f.Invoke != "" {
+		s.Line(0, "Made with -invoke: it changes no resource, and runs only "+s.safeAddresses([]string{f.Invoke}))
+	}
 	if f.SkipRefresh {
 		s.Line(0, "Made with -refresh=false: changes made outside the configuration are not seen.")
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -143,12 +142,8 @@ func (m *movePlan) planStaged() (bool, error) {
 	mv := m.mover
 	session := m.session
 	r := m.resolution
-	partial := func(arg string) bool {
-		name, _, _ := strings.Cut(arg, "=")
-		return slices.Contains([]string{"-destroy", "-target", "-exclude", "-refresh-only"}, name)
-	}
-	if slices.ContainsFunc(m.args, partial) {
-		return false, problem.New(api.Conflict, "a move is unfinished: %s", statemove.Describe(r.Moves)[0]).WithHint("first apply both stacks, without a destroy, -target, -exclude or -refresh-only")
+	if slices.Contains(m.args, "-destroy") || slices.ContainsFunc(m.args, plan.LeavesChangesOut) {
+		return false, problem.New(api.Conflict, "a move is unfinished: %s", statemove.Describe(r.Moves)[0]).WithHint("first apply both stacks, without a destroy, -target, -exclude, -invoke or -refresh-only")
 	}
 	namesEncrypted := func(e statemove.Entry) bool { return slices.ContainsFunc(m.encrypted, e.Names) }
 	if mv.work.EncryptsState() || slices.ContainsFunc(r.Unfinished, namesEncrypted) {

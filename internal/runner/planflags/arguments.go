@@ -26,6 +26,9 @@ func Arguments(f plan.Flags) []string {
 	for _, address := range f.Exclude {
 		args = append(args, "-exclude="+address)
 	}
+	if f.Invoke != "" {
+		args = append(args, "-invoke="+f.Invoke)
+	}
 	if f.MinimalRefresh {
 		args = append(args, tofu.MinimalRefresh)
 	}
@@ -52,6 +55,8 @@ func Of(b api.Binding) (plan.Flags, error) {
 			f.Targets = append(f.Targets, value)
 		case "-exclude":
 			f.Exclude = append(f.Exclude, value)
+		case "-invoke":
+			f.Invoke = value
 		case "-refresh":
 			f.SkipRefresh = value == "false"
 		case tofu.MinimalRefresh:

@@ -33,10 +33,13 @@ func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
 		f.Replace = Union(added.Replace, f.Replace)
 		f.SkipRefresh = (f.SkipRefresh || added.SkipRefresh) && !f.RefreshOnly
 	}
-	refreshesAll := work.Mode == settings.Drift || f.Destroy || f.RefreshOnly
+	refreshesAll := work.Mode == settings.Drift || f.Destroy || f.RefreshOnly || f.Invoke != ""
 	f.MinimalRefresh = options.Enabled(tofu.MinimalRefresh, f.MinimalRefresh) && !refreshesAll && !f.SkipRefresh
 	if len(f.Exclude) > 0 && work.Tool().Name == "terraform" {
 		return f, problem.New(api.Invalid, "Terraform has no -exclude option").WithHint("use --target instead, or OpenTofu 1.9 or later")
+	}
+	if err := checkInvoke(f, work.Tool().Name); err != nil {
+		return f, err
 	}
 	forInit, err := work.Session().Effective("init")
 	f.Options = options.Of(tofu.Execution).Without("-upgrade")
@@ -44,6 +47,20 @@ func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
 		f.Options = append(f.Options, "-upgrade")
 	}
 	return f, err
+}
+
+// checkInvoke refuses an -invoke that the tool could not plan. Terraform reports some of these cases as its own bug.
+func checkInvoke(f plan.Flags, tool string) error {
+	switch {
+	case f.Invoke == "":
+		return nil
+	case tool != "terraform":
+		return problem.New(api.Invalid, "OpenTofu has no actions to invoke").WithHint("--invoke needs Terraform 1.14 or later; select it with the setting tool")
+	case f.Destroy || len(f.Targets)+len(f.Replace) > 0:
+		return problem.New(api.Invalid, "--invoke cannot be combined with -destroy, -target or -replace").
+			WithHint("remove that option, also from TF_CLI_ARGS, and plan its change separately")
+	}
+	return nil
 }
 
 // Repeat returns the flags for repeating an earlier plan. The new plan must cover the same

@@ -65,7 +65,7 @@ func (s *Source) NoteRefreshed(p *plan.Plan, state api.State, began time.Time) {
 		_ = os.Remove(s.refreshedFile())
 		return
 	}
-	if s.refresh.Age == 0 || len(p.Flags.Targets)+len(p.Flags.Exclude) > 0 {
+	if s.refresh.Age == 0 || len(p.Flags.Targets)+len(p.Flags.Exclude) > 0 || p.Flags.Invoke != "" {
 		return
 	}
 	data, err := json.Marshal(refreshRecord{State: state, At: began})

@@ -95,7 +95,7 @@ func (s *Set) AddOptionsHint(err *problem.Error, b api.Binding) error {
 // scopeOptions returns the options and the variable without which a new plan would cover other resources.
 func (s *Set) scopeOptions(b api.Binding) (options []string) {
 	for _, flag := range b.Flags {
-		if name, address, _ := strings.Cut(flag, "="); name == "-target" || name == "-exclude" {
+		if name, address, _ := strings.Cut(flag, "="); name == "-target" || name == "-exclude" || name == "-invoke" {
 			options = append(options, "-"+name+" "+problem.ShellWord(address))
 		}
 	}
