@@ -2,6 +2,7 @@ package initdir
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -20,20 +21,27 @@ import (
 // MarkerName is the file in the stack's home directory that holds the fingerprint of the last successful init.
 const MarkerName = "assize-init"
 
-// initFingerprint hashes the inputs and results of init. While that digest is unchanged,
-// another init would do nothing (docs/concepts/warrant.md#tool-calls).
-func (in *Initialiser) initFingerprint(flags []string) (string, error) {
+// A fingerprint identifies the inputs and results of init. While it is unchanged, another init would do
+// nothing (docs/concepts/warrant.md#tool-calls).
+type fingerprint struct {
+	Others        string // a digest of everything but the configuration
+	Configuration string
+	Outline       string // a digest of the parts of the configuration that init reads, or ""; see [tfconfig.Outline]
+}
+
+// readFingerprint returns the current fingerprint without its outline, which takes longer to read.
+func (in *Initialiser) readFingerprint(flags []string) (now fingerprint, _ error) {
 	inputs, err := in.binder.HashInputs(api.Binding{Mode: string(in.work.Mode), Values: map[string]api.BoundVariable{}})
 	if err != nil {
-		return "", err
+		return now, err
 	}
 	options, err := in.work.Session().Effective("init")
 	if err != nil {
-		return "", err
+		return now, err
 	}
 	modules, err := in.work.InstalledModules()
 	if err != nil {
-		return "", err
+		return now, err
 	}
 	data := in.work.Session().DataDir()
 	tool := in.work.Tool()
@@ -72,7 +80,35 @@ func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 	if in.work.IsUnit() { // Terragrunt names the variable files only after init
 		inputs.Variables = hashing.Values(tool.Variables())
 	}
-	return hashing.Values(in.work.ToolDir(), options, env, inputs, contents, modules, installed, disk.Exists(data)), nil
+	now.Configuration = inputs.Configuration
+	inputs.Configuration = ""
+	inputs.Files = nil
+	now.Others = hashing.Values(in.work.ToolDir(), options, env, inputs, contents, modules, installed, disk.Exists(data))
+	return now, nil
+}
+
+// hashOutline returns the outline of a [fingerprint].
+func (in *Initialiser) hashOutline() string {
+	sources, err := in.work.Sources()
+	if err != nil {
+		return ""
+	}
+	outlines := map[string]string{}
+	parsed := map[string]string{} // several calls can share a module
+	for key, files := range sources {
+		for name, text := range files {
+			file := name + "\x00" + string(text)
+			if _, known := parsed[file]; !known {
+				outline, ok := tfconfig.Outline(text, name)
+				if !ok {
+					return ""
+				}
+				parsed[file] = outline
+			}
+			outlines[key+"/"+name] = parsed[file]
+		}
+	}
+	return hashing.Values(outlines)
 }
 
 func isTestFile(name string) bool {
@@ -80,12 +116,23 @@ func isTestFile(name string) bool {
 }
 
 func (in *Initialiser) isInitialised(flags []string) bool {
-	stored, err := disk.ReadRegular(filepath.Join(in.work.Home(), MarkerName))
-	if err != nil {
+	var stored fingerprint
+	text, err := disk.ReadRegular(filepath.Join(in.work.Home(), MarkerName))
+	if err != nil || json.Unmarshal(text, &stored) != nil {
 		return false
 	}
-	current, err := in.initFingerprint(flags)
-	return err == nil && current == string(stored)
+	now, err := in.readFingerprint(flags)
+	if err != nil || now.Others != stored.Others {
+		return false
+	}
+	if now.Configuration == stored.Configuration {
+		return true
+	}
+	if now.Outline = in.hashOutline(); now.Outline == "" || now.Outline != stored.Outline {
+		return false
+	}
+	in.storeFingerprint(now) // so that the apply need not read the outline again
+	return true
 }
 
 // markInitialised stores the fingerprint of a successful init. It ignores errors, because a
@@ -94,9 +141,15 @@ func (in *Initialiser) markInitialised(flags []string) {
 	if _, err := in.work.PrepareHome(); err != nil || os.MkdirAll(in.work.Session().DataDir(), 0o755) != nil {
 		return
 	}
-	if current, err := in.initFingerprint(flags); err == nil {
-		_ = disk.WriteFile(filepath.Join(in.work.Home(), MarkerName), []byte(current))
+	if now, err := in.readFingerprint(flags); err == nil {
+		now.Outline = in.hashOutline()
+		in.storeFingerprint(now)
 	}
+}
+
+func (in *Initialiser) storeFingerprint(f fingerprint) {
+	text, _ := json.Marshal(f) // strings can always be encoded
+	_ = disk.WriteFile(filepath.Join(in.work.Home(), MarkerName), text)
 }
 
 // Forget makes the next init run even if nothing has changed.
