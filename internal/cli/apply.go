@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
@@ -77,6 +78,7 @@ func newApplyCmd(g *globals) *cobra.Command {
   assize apply --stack infra/network:prod --plan-file review.tfplan
   assize apply review.tfplan infra/network:prod --policy policy/rules.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			cmd.SetContext(git.WithMemo(cmd.Context()))
 			o.policies.BaseDir = c.dir
 			c.literal = g.servesOneStack()
 			at, file, err := c.selectForApply(args, o.file)

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/servercmd"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/git"
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -84,6 +85,7 @@ func newPlanCmd(g *globals) *cobra.Command {
   assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			cmd.SetContext(git.WithMemo(cmd.Context()))
 			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...))
 			c.args = slices.Concat(args, c.flagged)
 			o.policies.BaseDir = c.dir

@@ -48,7 +48,7 @@ func (c Config) readChange(ctx context.Context, ref, applied string) (Change, er
 			base = earlier
 		}
 	}
-	changes, err := checkout.Changes(ctx, base)
+	changes, err := checkout.SettledChanges(ctx, base)
 	if err != nil || len(changes.Paths) == 0 {
 		return Change{}, err
 	}

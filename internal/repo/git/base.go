@@ -101,7 +101,12 @@ func (c *Checkout) mergeBase(ctx context.Context, head, ref string) (Base, error
 	if err != nil {
 		return Base{}, err
 	}
-	out, err := c.runGit(ctx, "merge-base", "--all", commit, head)
+	return c.mergeBaseWith(ctx, head, commit, name)
+}
+
+// mergeBaseWith is [Checkout.mergeBase] for a ref that is resolved to a commit and a display name.
+func (c *Checkout) mergeBaseWith(ctx context.Context, head, commit, name string) (Base, error) {
+	out, err := c.queryRefs(ctx, "merge-base", "--all", commit, head)
 	if err == nil {
 		return Base{Name: name, Commits: strings.Fields(out)}, nil
 	}
@@ -118,7 +123,7 @@ func (c *Checkout) mergeBase(ctx context.Context, head, ref string) (Base, error
 // resolveCommit resolves a ref from a user or event, first as git does, then as a branch of origin.
 func (c *Checkout) resolveCommit(ctx context.Context, ref string) (commit, name string, err error) {
 	for _, name := range []string{ref, "refs/remotes/origin/" + ref} {
-		commit, err := c.gitLine(ctx, "rev-parse", "--verify", "--quiet", "--end-of-options", name+"^{commit}")
+		commit, err := c.queryLine(ctx, "rev-parse", "--verify", "--quiet", "--end-of-options", name+"^{commit}")
 		if err == nil {
 			return commit, branchName(name), nil
 		}
@@ -172,14 +177,16 @@ func (c *Checkout) DefaultBranch(ctx context.Context) string {
 // defaultBranch returns the default branch's full name, because git resolves a short name to a tag
 // first.
 func (c *Checkout) defaultBranch(ctx context.Context, event Event) (string, error) {
-	if ref, err := c.gitLine(ctx, "symbolic-ref", "--quiet", "refs/remotes/origin/HEAD"); err == nil {
+	if ref, err := c.queryLine(ctx, "symbolic-ref", "--quiet", "refs/remotes/origin/HEAD"); err == nil {
 		return ref, nil
 	}
 	if event.DefaultBranch != "" {
 		return "refs/remotes/origin/" + event.DefaultBranch, nil
 	}
-	for _, ref := range []string{"refs/remotes/origin/main", "refs/remotes/origin/master", "refs/heads/main", "refs/heads/master"} {
-		if _, err := c.runGit(ctx, "rev-parse", "--verify", "--quiet", ref); err == nil {
+	usual := []string{"refs/remotes/origin/main", "refs/remotes/origin/master", "refs/heads/main", "refs/heads/master"}
+	existing, _ := c.queryRefs(ctx, append([]string{"for-each-ref", "--format=%(refname)"}, usual...)...) // empty after an error
+	for _, ref := range usual {
+		if slices.Contains(strings.Fields(existing), ref) {
 			return ref, nil
 		}
 	}

@@ -27,6 +27,7 @@ const maxMissing = 1000
 // Missing compares HEAD with the tip of ref. If ref is "", it uses the pull request's
 // base branch, the pushed branch or the default branch. It fetches nothing.
 func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Missing, err error) {
+	ctx = withoutMemo(ctx) // the result can refuse an apply, which may have waited for a confirmation
 	if ref == "" {
 		if ref, err = c.targetBranch(ctx, event); err != nil {
 			return m, err
@@ -35,7 +36,7 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 	if m.Tip, m.Base, err = c.resolveCommit(ctx, ref); err != nil {
 		return m, err
 	}
-	base, err := c.mergeBase(ctx, "HEAD", ref)
+	base, err := c.mergeBaseWith(ctx, "HEAD", m.Tip, m.Base)
 	if err != nil || slices.Contains(base.Commits, m.Tip) {
 		return m, err
 	}

@@ -30,7 +30,7 @@ type Checkout struct {
 // Open finds the checkout that dir is in.
 func Open(ctx context.Context, dir string) (*Checkout, error) {
 	c := &Checkout{dir: dir}
-	inside, err := c.runGit(ctx, "rev-parse", "--is-inside-work-tree")
+	inside, err := c.queryRefs(ctx, "rev-parse", "--is-inside-work-tree")
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (c *Checkout) Root(ctx context.Context) (string, error) {
 
 // Head returns the commit that is checked out.
 func (c *Checkout) Head(ctx context.Context) (string, error) {
-	head, err := c.gitLine(ctx, "rev-parse", "--verify", "--quiet", "HEAD^{commit}")
+	head, err := c.queryLine(ctx, "rev-parse", "--verify", "--quiet", "HEAD^{commit}")
 	if err != nil {
 		return "", problem.New(api.Invalid, "the repository has no commits").WithHint("create a commit, or name the stacks")
 	}
@@ -74,7 +74,7 @@ func (c *Checkout) Branch(ctx context.Context, getenv func(string) string) strin
 
 // Repo returns owner/repo of the origin remote, or "" if it is missing or has another form.
 func (c *Checkout) Repo(ctx context.Context) string {
-	url, err := c.gitLine(ctx, "remote", "get-url", "origin")
+	url, err := c.queryLine(ctx, "remote", "get-url", "origin")
 	if err != nil {
 		return ""
 	}

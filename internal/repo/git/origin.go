@@ -9,7 +9,7 @@ import (
 // Origin returns the remote origin as host/path, without credentials, port and .git. It is
 // "" if there is none, or if it is a local path.
 func (c *Checkout) Origin(ctx context.Context) string {
-	address, err := c.gitLine(ctx, "remote", "get-url", "origin")
+	address, err := c.queryLine(ctx, "remote", "get-url", "origin")
 	if err != nil {
 		return ""
 	}

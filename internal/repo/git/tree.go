@@ -63,7 +63,7 @@ func (c *Checkout) Tree(ctx context.Context, commit string) (*Tree, error) {
 	if !isCommit(commit) {
 		return nil, problem.New(api.Invalid, "invalid commit ID %q", commit)
 	}
-	out, err := c.runGit(ctx, "ls-tree", "-z", commit)
+	out, err := c.queryRefs(ctx, "ls-tree", "-z", commit)
 	if err != nil {
 		return nil, err
 	}
