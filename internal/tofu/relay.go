@@ -25,6 +25,7 @@ type Relay struct {
 type relayRequest struct {
 	Secrets [][]byte
 	Streams []uintptr // descriptors of the spool files
+	File    uintptr   // if not 0, the descriptor of a file that holds the other fields
 }
 
 // startProcess launches the relay, which goes on logging an apply's output if this process is killed. A failure to
@@ -43,11 +44,18 @@ func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 	for _, part := range p.parts {
 		request.Streams = append(request.Streams, part.passTo(cmd))
 	}
+	encoded, _ := json.Marshal(request) // bytes and numbers can always be encoded
+	// The shell reads one byte at a time, which is slow for a stack with many secrets, so they bypass it if possible.
+	if file := openMemoryFile(encoded); file != nil {
+		defer file.Close()
+		cmd.ExtraFiles = append(cmd.ExtraFiles, file)
+		encoded, _ = json.Marshal(relayRequest{File: uintptr(2 + len(cmd.ExtraFiles))})
+	}
 	stdin, err := cmd.StdinPipe()
 	if err != nil || cmd.Start() != nil {
 		return func() {}
 	}
-	_ = json.NewEncoder(stdin).Encode(request)
+	_, _ = stdin.Write(append(encoded, '\n'))
 	c.started = func(pid int) { _ = json.NewEncoder(stdin).Encode(pid) }
 	return func() {
 		_ = cmd.Process.Kill()
@@ -76,6 +84,9 @@ func RunRelay() int {
 	var pid int
 	in := json.NewDecoder(os.Stdin)
 	if in.Decode(&request) != nil {
+		return 1
+	}
+	if request.File != 0 && json.NewDecoder(os.NewFile(request.File, "request")).Decode(&request) != nil {
 		return 1
 	}
 	_ = in.Decode(&pid) // the PID is absent if the parent died before it started the tool
