@@ -75,15 +75,18 @@ func (w *Dir) PullState(ctx context.Context) (tofu.Snapshot, []byte, error) {
 }
 
 // UpdatesState reports whether applying a plan without changes would still update the state; see [tofu.UpdatesState].
-// It compares with the result of the last [Dir.PullState], and pulls the state if there is none.
+// It compares with [Dir.LastPulled].
 func (w *Dir) UpdatesState(ctx context.Context, saved []byte) (bool, error) {
-	return tofu.UpdatesState(saved, func() (tofu.Snapshot, error) {
-		if w.pulled != nil {
-			return *w.pulled, nil
-		}
-		snapshot, _, err := w.PullState(ctx)
-		return snapshot, err
-	})
+	return tofu.UpdatesState(saved, func() (tofu.Snapshot, error) { return w.LastPulled(ctx) })
+}
+
+// LastPulled returns the result of the last [Dir.PullState], and pulls the state if there is none.
+func (w *Dir) LastPulled(ctx context.Context) (tofu.Snapshot, error) {
+	if w.pulled != nil {
+		return *w.pulled, nil
+	}
+	snapshot, _, err := w.PullState(ctx)
+	return snapshot, err
 }
 
 // stateReadTimeout limits reading the state after an interrupted apply. The user wants to exit, but also

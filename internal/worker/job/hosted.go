@@ -73,7 +73,7 @@ func (ph *planPhase) checkStateTool(ctx context.Context) error {
 	if !ph.result.OwnBackend || ph.ToolChoice == nil || ph.ToolChoice.Explicit {
 		return nil
 	}
-	snapshot, _, err := ph.stack.Work.PullState(ctx)
+	snapshot, err := ph.stack.Work.LastPulled(ctx)
 	if err != nil {
 		return err
 	}
