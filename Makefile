@@ -296,6 +296,7 @@ benched = $(findstring $1,$(or $(ONLY),$1))
 
 bench: build ## compare with other tools and rewrite docs/benchmarks.md (about two hours); ONLY=SECTION,..., RUNS (3) and ARGS shorten it; ATLANTIS=PROGRAM adds that server
 	@$(if $(call benched,pipeline)$(call benched,chain)$(call benched,unit-runs)$(call benched,refresh)$(call benched,aws-),tools/install providers moto terraform-1.15 terragrunt-1.0)
+	@$(if $(call benched,small),tools/install providers platform-providers terraform-1.15)
 	@$(if $(call benched,estate),tools/install providers external-provider moto terraform-1.15)
 	@$(if $(call benched,monorepos)$(call benched,units),tools/install terragrunt-1.0)
 	@$(if $(call benched,bumps),tools/install gitea)
@@ -303,6 +304,8 @@ bench: build ## compare with other tools and rewrite docs/benchmarks.md (about t
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate)
 	@tools/mirror
 	go run ./tools/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md $(ARGS)
+	@$(if $(call benched,helm),tools/install platform-providers kubernetes terraform-1.15)
+	$(if $(call benched,helm),go run -exec tools/loopback-only ./tools/bench -only helm -helm 1 -runs $(RUNS) -page docs/benchmarks.md $(ARGS))
 	@$(if $(call benched,clouds),tools/install cloud-providers azurite terraform-1.15)
 	$(if $(call benched,clouds),go run -exec tools/loopback-only ./tools/bench -only clouds -clouds 1 -runs $(RUNS) -page docs/benchmarks.md $(ARGS))
 	@$(if $(and $(ATLANTIS),$(call benched,atlantis)),tools/install providers moto terraform-1.15 gitea)

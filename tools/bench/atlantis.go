@@ -69,11 +69,14 @@ func measureAgainstAtlantis(a *awsBench, n, runs int) (string, error) {
 	}
 	contenders := []contender{newAtlantis(*atlantisProgram), newAssize()}
 	figures := make([][]serverFigures, len(contenders))
-	for range runs {
+	for run := range runs {
 		for i, c := range contenders {
-			f, err := measureNewServer(a, c, n)
+			f, err := measureNewServer(a, c, n, run == 0)
 			if err != nil {
 				return "", fmt.Errorf("%s: %w", c.name, err)
+			}
+			if run > 0 {
+				f.idle, f.memory = figures[i][0].idle, figures[i][0].memory
 			}
 			fmt.Fprintf(os.Stderr, "%s: %+v\n", c.name, f) // each takes minutes
 			figures[i] = append(figures[i], f)
@@ -119,7 +122,8 @@ func (a *awsBench) warmEmulator() error {
 	return cmp.Or(errEC2, errSTS)
 }
 
-func measureNewServer(a *awsBench, c contender, stacks int) (f serverFigures, err error) {
+// measureNewServer also measures the idle minute and the memory after it, if waits is set.
+func measureNewServer(a *awsBench, c contender, stacks int, waits bool) (f serverFigures, err error) {
 	r, stop, err := startRace(a, c)
 	if err != nil {
 		return f, err
@@ -140,10 +144,10 @@ func measureNewServer(a *awsBench, c contender, stacks int) (f serverFigures, er
 	f.workflows = r.measure(one.runWorkflows)
 	f.requests = len(r.listRequests()) - before
 
-	if r.err == nil {
+	if r.err == nil && waits {
 		f.idle = r.measure(func() { time.Sleep(time.Minute) })
+		f.memory = proportionalMemory(r.pid)
 	}
-	f.memory = proportionalMemory(r.pid)
 	return f, r.err
 }
 

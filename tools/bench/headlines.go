@@ -16,13 +16,17 @@ func listHeadlines() []headline {
 	const (
 		bare, plain, tofu = "bare script", "`plan` and `apply`", ", OpenTofu$"
 		cpu, wall, peak   = "CPU / bare script", "wall / bare script", "peak / bare script"
+		ofPlain           = "CPU / plan and apply"
 		clouds            = "Azure and Google Cloud"
 	)
 	return append([]headline{
+		{"One edit with four small providers", "CPU", plain, 1.1, "Small providers", tofu, "assize", ofPlain, ""},
+		{"The same with Terraform", "CPU", plain, 1.1, "Small providers", ", Terraform$", "assize", ofPlain, ""},
+		{"Image tag in the estate's Helm releases", "CPU", plain, 0.9, "Helm releases", tofu, "assize", ofPlain, ""},
+		{"Image bump in the estate", "CPU", plain, 0.3, "The estate", "^Image bump.*" + tofu, "assize", ofPlain, ""},
 		{"Image bump in the estate", "CPU", bare, 0.25, "The estate", "^Image bump.*" + tofu, "assize", cpu, ""},
-		{"Image bump in the estate", "CPU", plain, 0, "The estate", "^Image bump.*" + tofu, "assize", "CPU / plan and apply", ""},
+		{"Default tag in the estate", "CPU", plain, 0.5, "The estate", "^Default tag.*" + tofu, "assize", ofPlain, ""},
 		{"Default tag in the estate", "CPU", bare, 0.3, "The estate", "^Default tag.*" + tofu, "assize", cpu, ""},
-		{"Default tag in the estate", "CPU", plain, 0, "The estate", "^Default tag.*" + tofu, "assize", "CPU / plan and apply", ""},
 		{"Default tag in the estate", "memory", bare, 1, "The estate", "^Default tag.*" + tofu, "assize", "peak MB", bare},
 		{"One VPC, the best case", "CPU", bare, 0.2, "Plan and apply", tofu, "assize", cpu, ""},
 		{"One VPC, first use", "CPU", bare, 1, "Plan and apply", tofu, "assize, first use", cpu, ""},

@@ -41,6 +41,8 @@ func main() {
 	var aws awsOptions
 	aws.addFlags()
 	sections := []section{
+		{"small", "Small providers", flag.String("small", "40", "numbers of resources of four small providers"), 4, aws.measureSmallProviders},
+		{"helm", "Helm releases", flag.String("helm", "", "1 to measure the estate's Helm releases; needs tools/loopback-only"), 1, aws.measureHelm},
 		{"estate", "The estate", new("1"), 1, aws.forEachTool(measureEstate)},
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
