@@ -18,11 +18,12 @@ import (
 	"github.com/assize-iac/assize/internal/support/confine"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 func TestMain(m *testing.M) {
-	// Tests that run a command in this process evaluate in children of it.
-	if len(os.Args) > 1 && os.Args[1] == confine.Argument {
+	// Tests that run a command in this process evaluate in children of it. The provider host starts its plugin by another name.
+	if len(os.Args) > 1 && os.Args[1] == confine.Argument || providerhost.IsRequested() {
 		os.Exit(run(time.Now))
 	}
 	testscript.Main(m, map[string]func(){

@@ -119,7 +119,7 @@ var meanings = map[string]string{
 	"modules.paths":                     "Globs of module directories, which are never discovered as stacks. Defaults to `modules/**`.",
 	"tool":                              "Tool that plans and applies. By default the stack's version file, lock file and state decide.",
 	"tool_version":                      "Version or constraint that the tool must meet. Overrides version files.",
-	"provider_host":                     "Whether plans and applies use the provider host: `auto` for large providers, `on` for all, `off` for none.",
+	"provider_host":                     "Whether plans and applies use the provider host: `auto` on Linux, `on` on macOS too, `off` never.",
 	"environments":                      "The environments, in the order of promotion: names, or entries with `name`, `stacks`, `shared` and settings for their stacks. A map only names environments, by `prefix`, `prefix:instance` or `:instance`.",
 	"environments.name":                 "The environment's name. An instance of this name belongs to it.",
 	"environments.stacks":               "Folders or globs of its stacks, each with an optional `:INSTANCE`.",

@@ -37,7 +37,7 @@ var hostSymptom = lazy.Regexp(`(?im)^panic:|^[│ ]*Error: .*(?:schema|plugin|in
 	`(Invalid|Unknown|Unsupported) (resource type|data source|ephemeral|action|list resource|provider function)|Function not found|` +
 	`Unsupported (argument|attribute|block type)|(Insufficient|Too many) \S+ blocks)`)
 
-// run runs a command to its end, with the provider host where that saves time.
+// run runs a command to its end, with the provider host if the stack has providers.
 func (s Session) run(ctx context.Context, c call) (int, error) {
 	defer s.holdPackages()()
 	if s.host == nil || c.script != "" {
@@ -46,7 +46,12 @@ func (s Session) run(ctx context.Context, c call) (int, error) {
 	switch command := c.args[0]; {
 	case command == "init":
 		return s.initWithHost(ctx, c)
-	case command == "plan", command == "apply", command == "show" && planOperand(c) != "", c.schemas != nil:
+	case command == "show" && planOperand(c) != "", c.schemas != nil:
+		if s.runWithSchemas(ctx, c) {
+			return 0, nil
+		}
+		return s.runWithHost(ctx, c)
+	case command == "plan", command == "apply":
 		return s.runWithHost(ctx, c)
 	case command == "workspace", command == "state" && (c.args[1] == "pull" || c.args[1] == "rm" && !s.usesCloud()):
 		packages, _ := s.hostedPackages(ctx, s.providersDir())
@@ -86,7 +91,7 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 	}
 	host, packages, err := s.startHost(ctx, c)
 	if host == nil {
-		if err != nil && ctx.Err() == nil && !c.quick {
+		if err != nil && ctx.Err() == nil && !c.quick && s.missesHost() {
 			printNote(c, "not using the provider host: %v", err)
 		}
 		return s.executeCall(ctx, c)
@@ -122,13 +127,12 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 	case report.Refusal != "" && (len(report.Schemas) == 0 || !c.survives):
 		// An apply is repeated only if the provider host served no schema, because an apply without schemas cannot have
 		// changed anything.
-		if !c.quick {
+		if !c.quick && s.missesHost() {
 			printNote(c, "not using the provider host: %s", report.Refusal)
 		}
 		return s.repeatWithoutHost(ctx, c, report)
 	case !c.survives && (report.Failed || hostSymptom().MatchString(output)):
-		printNote(c, "repeating the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
-		return s.repeatWithoutHost(ctx, c, report)
+		return s.repeatAfterError(ctx, c, report, output)
 	}
 
 	if c.minimal != nil {
@@ -156,6 +160,20 @@ func quoteFirstError(output string) string {
 		return " (" + m[1] + ")"
 	}
 	return ""
+}
+
+// repeatAfterError repeats a command whose error the provider host may have caused. The cause is usually a mistake in the
+// configuration, so a repetition that takes little time is mentioned only if it succeeds.
+func (s Session) repeatAfterError(ctx context.Context, c call, report providerhost.Report, output string) (int, error) {
+	announced := s.missesHost()
+	if announced {
+		printNote(c, "repeating the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
+	}
+	exit, err := s.repeatWithoutHost(ctx, c, report)
+	if err == nil && !announced {
+		printNote(c, "repeated the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
+	}
+	return exit, err
 }
 
 func (s Session) repeatWithoutHost(ctx context.Context, c call, report providerhost.Report) (int, error) {

@@ -5,8 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 func TestOnlySummariesAreHostSymptoms(t *testing.T) {
@@ -19,25 +17,6 @@ func TestOnlySummariesAreHostSymptoms(t *testing.T) {
 		if got := hostSymptom().MatchString(output); got != want {
 			t.Errorf("%q: got %t", output, got)
 		}
-	}
-}
-
-func TestProvidersAreHostedAllOrNone(t *testing.T) {
-	root := t.TempDir()
-	install := func(name string, size int64) providerhost.Lock {
-		lock := providerhost.Lock{Address: "example.com/a/" + name, Version: "1.0.0"}
-		file := filepath.Join(root, lock.Path(), "terraform-provider-"+name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, nil, 0o700), os.Truncate(file, size)); err != nil {
-			t.Fatal(err)
-		}
-		return lock
-	}
-	small, large, auto := install("small", 1), install("large", hostedSize), Hosting{mode: "auto"}
-	if got, _ := auto.chooseProviders([]providerhost.Lock{small}, []string{root}); len(got) != 0 {
-		t.Errorf("alone: got %v", got)
-	}
-	if got, _ := auto.chooseProviders([]providerhost.Lock{small, large}, []string{root}); len(got) != 2 {
-		t.Errorf("with a large one: got %v", got)
 	}
 }
 

@@ -25,7 +25,7 @@ func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 	downloads := slices.ContainsFunc(s.providerLocks(), func(lock providerhost.Lock) bool {
 		return findPackage(lock, s.providersDir(), s.plugins) == "" || s.extendsLock(lock)
 	})
-	if reselects || downloads || s.usesPluginDir(c.args) {
+	if reselects || downloads || s.usesPluginDir(c.args) || s.host.mode != "on" && s.hashesQuickly() {
 		return s.executeCall(ctx, c)
 	}
 	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.plugins) // the plan later reports why the host is not used
@@ -53,6 +53,16 @@ func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 		return s.executeCall(ctx, c)
 	}
 	return 0, nil
+}
+
+// hashesQuickly reports whether init hashes the locked packages in less time than [Session.installHosted] needs for its command.
+func (s Session) hashesQuickly() bool {
+	var size int64
+	_, dirs := listInstalled(s.providerLocks(), s.providersDir(), s.plugins)
+	for _, dir := range dirs {
+		size += providerhost.PackageSize(dir)
+	}
+	return size < largeProvider
 }
 
 // usesPluginDir reports whether an init has -plugin-dir, or an earlier one has stored it.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -14,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
-// hostedSize is the size of a provider package from which the provider host saves more time than it costs.
-const hostedSize = 100 << 20
+// largeProvider is the size of a provider package from which a command takes seconds longer without the provider host.
+const largeProvider = 100 << 20
 
 // Hosting lets the commands of one stack use the provider host.
 type Hosting struct {
@@ -25,7 +26,7 @@ type Hosting struct {
 	Shared func(providerhost.Package) *providerhost.SharedSchema
 	// Planned receives the provider schemas with which a plan was made. Planned may be nil.
 	Planned func(providerhost.Package, *providerhost.SharedSchema)
-	// Refusal, if set, is a reason not to use the provider host. It is reported only for commands that the host would speed up.
+	// Refusal, if set, is a reason not to use the provider host. It is reported only if [Session.missesHost].
 	Refusal error
 
 	mode       string // auto, on or off
@@ -34,7 +35,7 @@ type Hosting struct {
 	stateRead  bool
 	stateTypes []string // the resource types in the state, when it was last pulled
 
-	required    bool // use the provider host even where it saves no time, because a minimal refresh needs it
+	required    bool // a minimal refresh needs the provider host
 	unrefreshed int
 	shown       shownPlan
 }
@@ -67,30 +68,32 @@ func findPackage(lock providerhost.Lock, roots ...string) string {
 	return ""
 }
 
-// chooseProviders returns the installed providers and their directories, if hosting any of them saves time. It
-// returns all providers or none, because a provider that the tool started itself would pass the host's address
-// on to the programs that it runs.
-func (h *Hosting) chooseProviders(all []providerhost.Lock, roots []string) (locks []providerhost.Lock, dirs []string) {
-	gains := h.mode == "on" || h.required
+// listInstalled returns the providers that are installed in one of roots, and their directories.
+func listInstalled(all []providerhost.Lock, roots ...string) (locks []providerhost.Lock, dirs []string) {
 	for _, lock := range all {
 		if dir := findPackage(lock, roots...); dir != "" {
-			gains = gains || providerhost.PackageSize(dir) >= hostedSize
 			locks, dirs = append(locks, lock), append(dirs, dir)
 		}
-	}
-	if !gains {
-		return nil, nil
 	}
 	return locks, dirs
 }
 
+// missesHost reports whether running without the provider host is worth a note: the user has asked for the
+// host, or the loss is large.
+func (s Session) missesHost() bool {
+	_, dirs := listInstalled(s.providerLocks(), s.providersDir())
+	isLarge := func(dir string) bool { return providerhost.PackageSize(dir) >= largeProvider }
+	return s.host.mode == "on" || s.host.required || slices.ContainsFunc(dirs, isLarge)
+}
+
 // hostedPackages returns the verified packages for the provider host to serve. An error says why no package is
-// hosted, although hosting would save time.
+// hosted. It returns all providers or none, because a provider that the tool started itself would pass the host's
+// address on to the programs that it runs.
 func (s Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
 	if s.host.mode == "off" || runtime.GOOS != "linux" && s.host.mode != "on" {
 		return nil, nil
 	}
-	locks, dirs := s.host.chooseProviders(s.providerLocks(), roots)
+	locks, dirs := listInstalled(s.providerLocks(), roots...)
 	if len(locks) == 0 {
 		return nil, nil
 	}
@@ -153,10 +156,8 @@ func (s Session) DescribeHost(ctx context.Context) (string, error) {
 		return "", problem.New(api.Invalid, "%w", ErrHostBypassed).WithHint("run assize plan, whose note gives the cause; for a wrapper, name the tool itself in %s", binVariable(s.tool.Name))
 	case len(packages) > 0:
 		return "serves this stack's providers", nil
-	case s.host.mode == "on":
-		return "serves every provider", nil
 	}
-	return fmt.Sprintf("serves minimal refreshes, and stacks with a provider of %d MiB or more", hostedSize>>20), nil
+	return "serves every provider", nil
 }
 
 // allConfigFiles returns [Tool.ConfigFiles] and the further *.tfrc files in the tools' configuration directories.

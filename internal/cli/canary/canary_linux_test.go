@@ -23,6 +23,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 	"github.com/assize-iac/assize/internal/worker/job"
 	"github.com/assize-iac/assize/internal/worker/sandbox"
@@ -34,6 +35,9 @@ func TestMain(m *testing.M) {
 	}
 	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
 		os.Exit(job.Main())
+	}
+	if providerhost.IsRequested() {
+		os.Exit(providerhost.Main())
 	}
 	bin, _ := tooltest.Dir()
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))

@@ -32,6 +32,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 	"github.com/assize-iac/assize/internal/worker/job"
 	"github.com/assize-iac/assize/internal/worker/sandbox"
@@ -43,6 +44,9 @@ func TestMain(m *testing.M) {
 	}
 	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
 		os.Exit(job.Main())
+	}
+	if providerhost.IsRequested() {
+		os.Exit(providerhost.Main())
 	}
 	if len(os.Args) > 1 && os.Args[1] == replicaArgument {
 		serveReplica()

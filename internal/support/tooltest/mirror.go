@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// largeProvider is the size from which Assize uses the provider host by default.
+// largeProvider is the size from which Assize treats a provider as large.
 const largeProvider = 100 << 20
 
 // A Mirror is a filesystem mirror of providers.

@@ -19,10 +19,36 @@ var transient = lazy.Regexp(`(?i:secret|token|passw|passphrase|_key|credential|e
 	`^(KUBECONFIG|KUBE_CONFIG_PATHS?|PG_CONN_STR|GOOGLE_GHA_CREDS_PATH|(ARM|AZURE)_CLIENT_ID)$|` +
 	`^(HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|TRACEPARENT|WINDOWID)$`)
 
-// schemaKey returns the cache key of a package's schema in an environment.
+// ofShell matches the variables of shells, terminals and language runtimes, which are left out of a schema's cache key.
+var ofShell = lazy.Regexp(`^(LC|ITERM|KITTY|WEZTERM|ALACRITTY|GNOME|KONSOLE|ZELLIJ|TMUX|TERM|VSCODE|DIRENV|WSL|WT|CONDA|NVM|PYENV|ATUIN|STARSHIP)(_|$)|` +
+	`^((MAN|INFO)?PATH|LANG|SHELL|EDITOR|VISUAL|PAGER|COLUMNS|LINES|COLORTERM|LS_COLORS|PS1|STY|WINDOWID|DISPLAY|GPG_TTY|VIRTUAL_ENV(_PROMPT)?)$`)
+
+// ofSession matches the names with which any other program identifies a session.
+var ofSession = lazy.Regexp(`(^|_)(SESSION|SESSIONID|PID|TTY|SOCK|WINDOW|PANE)(_|$)`)
+
+// schemaKey returns the cache key of a package's schema in an environment. Of the variables that select a cloud's
+// account and region, only the presence counts. For the aws provider not even that counts, because it has no
+// required argument that such a variable could make optional.
 func schemaKey(pkg Package, environ []string) string {
-	return cacheKey("schema", append([]string{pkg.Address, pkg.Hash}, significantVariables(environ)...)...)
+	isAWS := strings.HasSuffix(pkg.Address, "/hashicorp/aws")
+	var kept []string
+	for _, entry := range environ {
+		name, value, _ := strings.Cut(entry, "=")
+		_, notBoolean := strconv.ParseBool(value)
+		switch {
+		case isAWS && (isCloudVariable(entry) || awsLogin().MatchString(name)):
+		case ofShell().MatchString(name):
+		case (isCloudVariable(entry) || ofSession().MatchString(name)) && value != "" && notBoolean != nil:
+			kept = append(kept, name+"=set")
+		default:
+			kept = append(kept, entry)
+		}
+	}
+	return cacheKey("schema", append([]string{pkg.Address, pkg.Hash}, significantVariables(kept)...)...)
 }
+
+// awsLogin matches the variables that login helpers for AWS set besides those in [cloudVariables].
+var awsLogin = lazy.Regexp(`^AWS_(DEFAULT_PROFILE|VAULT|SECURITY_TOKEN|(CREDENTIAL|SESSION)_EXPIRATION|SSO_.*|CONTAINER_.*)$`)
 
 // significantVariables returns the sorted names and values of the environment variables that a provider's schema may
 // depend on. A variable can make a required argument optional or enable a feature, so every variable counts by
@@ -79,14 +105,13 @@ func describeEnvironment(environ []string) (digest string, cloud bool) {
 	return cacheKey("environment", significantVariables(others)...), slices.ContainsFunc(environ, isCloudVariable)
 }
 
-// extractionEnvironments returns the two environments in which a provider's schema is read: environ without the
-// variables for cloud credentials, and environ with them. The aws provider gets the variables that keep it offline in
-// both environments, because it has no required argument that a variable could make optional.
+// extractionEnvironments returns the environments in which a provider's schema is read: environ without the variables
+// for cloud credentials, and environ with them. with is nil for the aws provider, whose schema does not depend on
+// them; see [schemaKey]. That provider gets only the variables that keep it offline.
 func extractionEnvironments(executable string, environ []string) (without, with []string) {
 	without = slices.DeleteFunc(append([]string{}, environ...), isCloudVariable)
-	with = slices.Concat(without, cloudVariables)
 	if isExecutableOf(executable, "aws") {
-		without = append(without, awsOffline...)
+		return append(without, awsOffline...), nil
 	}
-	return without, with
+	return without, slices.Concat(without, cloudVariables)
 }

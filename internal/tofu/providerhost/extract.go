@@ -30,8 +30,8 @@ type SharedSchema struct {
 	anyCloud    bool   // the schema is the same with and without the cloud variables
 }
 
-// Extract runs the provider in dir and returns its encoded [SharedSchema]. It asks twice,
-// with and without the cloud variables, to learn whether the schema depends on them.
+// Extract runs the provider in dir and returns its encoded [SharedSchema]. Unless it is known whether
+// the schema depends on the cloud variables, it asks twice, with and without them.
 func Extract(ctx context.Context, dir string, environ []string) ([]byte, error) {
 	names, _ := fs.Glob(os.DirFS(dir), executablePrefix+"*")
 	if len(names) == 0 {
@@ -45,6 +45,13 @@ func Extract(ctx context.Context, dir string, environ []string) ([]byte, error) 
 	shared := SharedSchema{executable: names[0]}
 	shared.environment, _ = describeEnvironment(environ)
 	without, with := extractionEnvironments(shared.executable, environ)
+	if with == nil {
+		if shared.schema, err = fetchOnce(ctx, pkg, without); err != nil {
+			return nil, err
+		}
+		shared.anyCloud = true
+		return shared.encode()
+	}
 
 	// A plan waits for the extraction, so fetch the schemas with and without the cloud variables concurrently.
 	var withCloud [sha256.Size]byte
@@ -110,7 +117,7 @@ func (s *SharedSchema) encode() ([]byte, error) {
 		return nil, fmt.Errorf("the schema exceeds %d MiB", sharedMax>>20)
 	}
 	var compressed bytes.Buffer
-	w := gzip.NewWriter(&compressed)
+	w, _ := gzip.NewWriterLevel(&compressed, gzip.BestSpeed) // the level is valid
 	_, err := w.Write(message)
 	err = cmp.Or(err, w.Close())
 	return compressed.Bytes(), err

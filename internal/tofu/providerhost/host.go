@@ -42,6 +42,8 @@ type Request struct {
 	// DataDir is the absolute path of the tool's data directory, in which the host installs its local-exec plugin for
 	// as long as it runs. It is empty for a command that neither validates nor runs provisioners.
 	DataDir string
+	// SocketDir is set by [Start]. It is a private directory for the providers' sockets, or "".
+	SocketDir string
 }
 
 // A greeting is the host process's first reply to Assize. It says where the providers listen, or why they could not start.
@@ -64,8 +66,9 @@ type Report struct {
 type Host struct {
 	Endpoints map[string]providerrpc.Endpoint // by provider address
 
-	cmd     *exec.Cmd
-	dataDir string
+	cmd       *exec.Cmd
+	dataDir   string
+	socketDir string
 	// control is the pipe to the host. It carries the request, the tool's PID and the keys for Confirm, and closes
 	// when this process ends.
 	control *os.File
@@ -89,7 +92,8 @@ func Start(ctx context.Context, request Request, dir string, env []string) (*Hos
 		control.Close()
 		return nil, err
 	}
-	h := &Host{cmd: cmd, dataDir: request.DataDir, control: control, replies: json.NewDecoder(stdout)}
+	request.SocketDir = makeSocketDir()
+	h := &Host{cmd: cmd, dataDir: request.DataDir, socketDir: request.SocketDir, control: control, replies: json.NewDecoder(stdout)}
 	defer context.AfterFunc(ctx, func() { control.Close() })()
 	var g greeting
 	if err = json.NewEncoder(control).Encode(request); err == nil {
@@ -139,6 +143,7 @@ func (h *Host) Close(kill bool) (r Report) {
 	_ = h.cmd.Wait()
 	// Remove the local-exec plugin and the sockets, which a provider host that was killed leaves behind.
 	unlinkProvisioner(h.dataDir)
+	_ = os.RemoveAll(h.socketDir)
 	for _, e := range h.Endpoints {
 		_, _ = os.Remove(e.Socket), os.Remove(filepath.Dir(e.Socket))
 	}

@@ -52,6 +52,13 @@ func TestSchemaKey(t *testing.T) {
 		{"GITHUB_RUN_ID=100", "GITHUB_RUN_ID=101", true},
 		{"KUBE_CONFIG_PATH=a", "KUBE_CONFIG_PATH=b", true},
 		{"ASSIZE_STACK=a", "TF_VAR_b=b", true},
+		{"AWS_PROFILE=dev", "AWS_PROFILE=prod", true},
+		{"GOOGLE_PROJECT=dev", "GOOGLE_PROJECT=prod", true},
+		{"PATH=/a", "ITERM_PROFILE=b", true},
+		{"NEW_TERMINAL_PID=100", "NEW_TERMINAL_PID=101", true},
+		{"GOOGLE_PROJECT=dev", "GOOGLE_PROJECT=", false},
+		{"AWS_PROFILE=dev", "TF_VAR_b=b", false},
+		{"ARM_USE_OIDC=true", "ARM_USE_OIDC=false", false},
 		{"AWS_SESSION_TOKEN=a", "AWS_SESSION_TOKEN=", false},
 		{"GITHUB_OWNER=a", "TF_VAR_b=b", false},
 		{"USE_TOKEN=true", "USE_TOKEN=false", false},
@@ -60,6 +67,10 @@ func TestSchemaKey(t *testing.T) {
 		if same := schemaKey(Package{}, []string{c.a}) == schemaKey(Package{}, []string{c.b}); same != c.same {
 			t.Errorf("%s and %s: same key is %v", c.a, c.b, same)
 		}
+	}
+	aws := Package{Address: "registry.opentofu.org/hashicorp/aws"}
+	if schemaKey(aws, []string{"AWS_PROFILE=dev"}) != schemaKey(aws, []string{"AWS_VAULT=prod", "AWS_ACCESS_KEY_ID=a", "AWS_REGION=b"}) {
+		t.Error("another kind of login misses the schema of aws")
 	}
 	if schemaKey(Package{Hash: "h1:a"}, nil) == schemaKey(Package{Hash: "h1:b"}, nil) {
 		t.Error("two packages share a schema")

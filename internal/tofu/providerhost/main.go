@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -43,6 +44,7 @@ func serveHost() int {
 		return 1
 	}
 	defer startWatchdog()()
+	defer os.RemoveAll(request.SocketDir)
 	defer unlinkProvisioner(request.DataDir)
 	if err := linkProvisioner(request.DataDir); err != nil {
 		_ = replies.Encode(greeting{Error: "its local-exec plugin cannot be installed: " + err.Error()})
@@ -62,6 +64,8 @@ func serveHost() int {
 	}()
 
 	proxies, g := startProxies(ctx, shared)
+	// From here on the host only forwards messages, and more threads would spend their time waking each other.
+	runtime.GOMAXPROCS(1)
 	_ = replies.Encode(g) // Ignore the error: this write fails if the parent Assize process has exited, and ctx then ends too.
 	for unneeded := range confirmations {
 		_ = replies.Encode(shared.reads.confirm(ctx, unneeded))
@@ -133,6 +137,9 @@ func startProxies(ctx context.Context, shared *service) ([]*proxy, greeting) {
 	var starting sync.WaitGroup
 	for i, pkg := range shared.Packages {
 		proxies[i] = &proxy{service: shared, pool: &pool{ctx: ctx, pkg: pkg}}
+		if takesSocketDir(pkg.Executable) {
+			proxies[i].pool.socketDir = shared.SocketDir
+		}
 		starting.Go(func() { errs[i] = proxies[i].start(ctx) })
 	}
 	starting.Wait()

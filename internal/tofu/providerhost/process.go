@@ -25,6 +25,7 @@ type pool struct {
 	ctx         context.Context
 	pkg         Package
 	environ     []string // the providers' environment; nil for this process's environment
+	socketDir   string   // a private directory for the providers' sockets; if "", the connections use TLS
 	needsSchema bool     // a new process must get a schema request before any other request
 
 	mu           sync.Mutex
@@ -75,7 +76,7 @@ func (p *pool) startProcess() *process {
 	p.all = append(p.all, started)
 	go func(needsSchema bool) {
 		defer close(started.ready)
-		started.err = started.connectProvider(p.ctx, p.pkg, p.environ)
+		started.err = started.connectProvider(p.ctx, p.pkg, p.environ, p.socketDir)
 		if started.err == nil && needsSchema {
 			_, started.err = started.invokeMethod(p.ctx, methodsOf(started.protocol).schema, nil)
 		}
@@ -102,8 +103,8 @@ type process struct {
 	socket   string
 }
 
-// connectProvider starts the provider with the library and the settings that the tools use.
-func (p *process) connectProvider(ctx context.Context, pkg Package, environ []string) error {
+// connectProvider starts the provider with the library that the tools use.
+func (p *process) connectProvider(ctx context.Context, pkg Package, environ []string, socketDir string) error {
 	if now, err := stampOf(pkg.Dir); err != nil || now.digest != pkg.Stamp {
 		return fmt.Errorf("%s changed after it was verified", pkg.Dir)
 	}
@@ -111,15 +112,15 @@ func (p *process) connectProvider(ctx context.Context, pkg Package, environ []st
 	starting, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, kill)()
 	cmd := exec.CommandContext(starting, pkg.Executable)
-	cmd.Env = environ
+	cmd.Env = providerEnviron(environ, pkg, socketDir)
 	plugins := plugin.PluginSet{"provider": encodedPlugin{}}
 	p.client = plugin.NewClient(&plugin.ClientConfig{
 		HandshakeConfig:  handshakeConfig(),
 		VersionedPlugins: map[int]plugin.PluginSet{5: plugins, 6: plugins},
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
-		AutoMTLS:         os.Getenv("TF_DISABLE_PLUGIN_TLS") == "",
+		AutoMTLS:         socketDir == "" && os.Getenv("TF_DISABLE_PLUGIN_TLS") == "",
 		Cmd:              cmd,
-		SkipHostEnv:      environ != nil,
+		SkipHostEnv:      true,
 		Stderr:           &p.crash,
 		Logger:           hclog.New(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard}),
 	})
@@ -129,6 +130,9 @@ func (p *process) connectProvider(ctx context.Context, pkg Package, environ []st
 	}
 	if address.Network() == "unix" {
 		p.socket = address.String()
+	}
+	if socketDir != "" && filepath.Dir(p.socket) != socketDir {
+		return fmt.Errorf("it listens on %s, outside its private directory", address)
 	}
 	client, err := p.client.Client()
 	if err != nil {
