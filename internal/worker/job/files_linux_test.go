@@ -20,6 +20,7 @@ exec "$(dirname "$0")/real"
 `
 	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-random": provider, dir + "/real": string(providerBinary(t, "random")),
 		"main.tf": "resource \"random_pet\" \"a\" {\n provisioner \"local-exec\" { command = \"cat /tmp/build/app.zip && cd /tmp && test ! -e unnamed\" }\n}"})
+	s.ProviderHost = hostOff // the provider inspects its parent, which must be the tool
 	s.runPlanPhases("1 to add")
 	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "packed by the plan")
 }

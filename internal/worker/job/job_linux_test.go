@@ -192,6 +192,7 @@ func TestTamperingProvider(t *testing.T) {
 	const dir = "terraform.d/plugins/registry.opentofu.org/hashicorp/random/3.0.0/" + platform
 	s := newServer(t, "tofu", map[string]string{dir + "/terraform-provider-random": tamperingProvider, dir + "/real": string(providerBinary(t, "random")),
 		"main.tf": "resource \"random_pet\" \"a\" {\n provisioner \"local-exec\" { command = \"cat build/zip\" }\n}"})
+	s.ProviderHost = hostOff // the provider inspects its parent, which must be the tool
 	s.runPlanPhases("Storing provider")
 	assertContains(t, string(s.stored["plan-json"]), `"actions":["create"]`)
 	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "generated during plan")
