@@ -292,6 +292,7 @@ func (j *Job) verifyWarrant(ctx context.Context, w api.Warrant, planDigest strin
 		return api.Binding{}, err
 	}
 	j.warn(j.freshness.Warning(j.Key.String()))
+	j.Stack.Spec.RestoreTags(stored)
 	if err := j.Stack.ResolvePlannedTool(ctx, w.Binding.Tool); err != nil {
 		return api.Binding{}, err
 	}

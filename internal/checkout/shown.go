@@ -34,6 +34,7 @@ func (j *Job) ReadSavedPlan(ctx context.Context, file string) (*plan.Plan, error
 	}
 
 	b := r.Warrant.Binding
+	j.Stack.Spec.RestoreTags(saved.Variables())
 	if err := j.Stack.ResolvePlannedTool(ctx, b.Tool); err != nil {
 		return nil, err
 	}
@@ -83,4 +84,19 @@ func (j *Job) FindPlanDigest(file string) string {
 		return w.Binding.Plan
 	}
 	return ""
+}
+
+// SavedVerdicts returns the verdicts on the plan or preview that [Job.SavedPlan] has verified.
+func (j *Job) SavedVerdicts(preview bool) ([]api.Verdict, error) {
+	if preview {
+		_, w, err := j.savedPreview()
+		return w.Verdicts, err
+	}
+	saved, err := j.Stack.Take("")
+	if err != nil {
+		return nil, err
+	}
+	defer saved.Close()
+	r, err := resumeRun(saved)
+	return r.Warrant.Verdicts, err
 }

@@ -186,6 +186,7 @@ func (d *Driver) PullState(ctx context.Context, cfg repo.Config, k stack.Key) (s
 
 // pullState reads the stack's state with the tool.
 func (j *Job) pullState(ctx context.Context) ([]byte, error) {
+	j.Stack.Spec.ReuseTags()
 	if err := j.Stack.ResolveTool(ctx); err != nil {
 		return nil, err
 	}

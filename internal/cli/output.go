@@ -154,6 +154,7 @@ func mayBeModule(j *checkout.Job) bool {
 }
 
 func (g *globals) readOutputs(ctx context.Context, j *checkout.Job) (stackOutputs, error) {
+	j.Stack.Spec.ReuseTags()
 	defer j.Stack.Wrapper.Stop()
 	scratch, err := os.MkdirTemp("", "assize-output-")
 	if err != nil {

@@ -80,6 +80,7 @@ func newSpecWork(g *globals, use, short, long, example string, do func(*cobra.Co
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
+	g.addToolFlags(cmd, "var")
 	return cmd
 }
 

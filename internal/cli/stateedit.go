@@ -151,6 +151,7 @@ func (e *stateEdit) run(ctx context.Context, g *globals, prepare func(*document.
 	ctx, w, stop := g.attachJob(ctx, j, false)
 	defer stop()
 	e.stack.Console.Terse = true
+	e.stack.Spec.ReuseTags()
 	if err := e.stack.ResolveTool(ctx); err != nil {
 		return err
 	}

@@ -150,6 +150,7 @@ func (g *globals) readState(ctx context.Context, at stackRef, do func(*document.
 	ctx, w, stop := g.attachJob(ctx, j, true)
 	defer stop()
 	j.Stack.Console.Terse = true
+	j.Stack.Spec.ReuseTags()
 	if err := j.Stack.ResolveTool(ctx); err != nil {
 		return err
 	}

@@ -82,6 +82,7 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 
 	up.Variables.DropUndeclared()
 	up.Secrets.Mask()
+	up.Spec.ReuseTags()
 	return up, up.Spec.Compile(ctx)
 }
 

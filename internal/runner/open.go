@@ -118,7 +118,7 @@ func (s *Stack) addParts(env *toolenv.Layers, secrets []string, options tofu.Opt
 	s.UnitDetails = roles
 
 	s.Tool = toolchoice.New(work, s.Env, s.Secrets, roles, func() { s.Init.Forget() })
-	s.Spec = specdir.New(work, s.Tool)
+	s.Spec = specdir.New(work, s.Tool, s.Variables.Options)
 	s.Binder = binding.New(work, s.Env, binding.Sources{Variables: s.Variables, Passed: s.Passed, Spec: s.Spec, Unit: roles})
 	s.Init = initdir.New(work, s.Env, s.Binder, s.Spec, roles)
 	s.Moves = moves.New(work, s.openMovePartner)
@@ -137,5 +137,6 @@ func (s *Stack) ResolveTool(ctx context.Context) error {
 // version that made the plan, unless a setting rules them out.
 func (s *Stack) ResolvePlannedTool(ctx context.Context, planned api.Tool) error {
 	s.Tool.Prefer(planned)
+	s.Spec.ReuseTags()
 	return s.ResolveTool(ctx)
 }

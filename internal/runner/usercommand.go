@@ -19,6 +19,7 @@ import (
 // PrepareCommand readies the stack for a command that the user runs with assize exec.
 // Afterwards, the caller must call [unit.Unit.Stop].
 func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initialise bool) error {
+	s.Spec.ReuseTags()
 	if err := s.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
 		return err
 	}

@@ -22,6 +22,10 @@ func (s *source) hintFor(e errors.Error, message string) string {
 	switch {
 	case slices.Contains(path, "#at") || slices.Contains(path, "#path"):
 		return "a resource or its nested objects cannot be derived from another resource; put shared values in a hidden field or a definition, as in _web: {...}"
+	case strings.Contains(message, "@embed"):
+		return "embed a JSON, YAML or TOML file from the CUE file's directory or below it; for any other file, add type=text"
+	case strings.Contains(message, "environment variable"), strings.Contains(message, "no tag for"):
+		return "pass --var NAME=VALUE with the name and the type in a field's @tag attribute"
 	case strings.Contains(message, "field not allowed"):
 		return s.unknownField(path)
 	case strings.Contains(message, "field is required but not present"):
@@ -127,9 +131,7 @@ func isAboutUnknown(message string) bool {
 
 // toolCalls maps the name of a CUE function to a call of the OpenTofu function that does the same work.
 var toolCalls = map[string]string{
-	"encoding/json.Marshal":   "jsonencode & {#args: [x]}",
 	"encoding/json.Unmarshal": "jsondecode & {#args: [x]}",
-	"encoding/yaml.Marshal":   "yamlencode & {#args: [x]}",
 	"encoding/yaml.Unmarshal": "yamldecode & {#args: [x]}",
 	"encoding/base64.Encode":  "base64encode & {#args: [x]}",
 	"list.Contains":           "contains & {#args: [list, x]}",

@@ -22,6 +22,7 @@ const defaultRounds = 2
 // An attempt is one way to evaluate a surveyed specification.
 type attempt struct {
 	translate bool          // leave loops and functions over unknown values to the tool
+	lookups   bool          // also leave lookups in unknown collections to it, and the encoding of unknown values
 	strict    bool          // let no failure that an unknown value causes go unnoticed (strict.go)
 	partial   []declaration // the declared structs that must not be looped over
 	complete  []declaration // the declared structs whose fields the tool must check
@@ -30,54 +31,62 @@ type attempt struct {
 
 // compileSpecification discovers a specification's items, and then evaluates it with their addresses.
 // Errors are problems with CUE positions and a hint.
-//
-// Most specifications need one attempt, in which CUE computes everything. Only if that fails are expressions
-// translated for the tool, and only if that fails are the declared fields of a struct taken to be all of its fields.
 func (s *source) compileSpecification(tools Toolbox) (*Specification, error) {
 	if err := s.survey(tools); err != nil {
 		return nil, err
 	}
 	c, err := s.compileInAttempts(tools)
-	if conflict, _ := errors.AsType[*Error](err); isConflict(err) && lacksHint(err) {
-		return nil, conflict.WithHint(`every declaration of a field must hold, including patterns; to let a value be replaced, make it a default, as in string | *"a"`)
-	}
 	if err != nil {
 		return nil, err
 	}
 	return c.finish()
 }
 
+// compileInAttempts leaves as little to the tool as possible. Most specifications need one attempt, in which CUE computes
+// everything. Only if that fails are loops and functions translated, and only if that fails are lookups and encodings.
 func (s *source) compileInAttempts(tools Toolbox) (*compiler, error) {
-	a := attempt{partial: s.unknowns.declared}
-	c, err := s.compileAttempt(tools, a)
-	if err == nil || !s.constructs.loopsOrCalls && len(a.partial) == 0 {
-		return c, err
+	c, first := s.compileAttempt(tools, attempt{partial: s.unknowns.declared})
+	if first == nil {
+		return c, nil
 	}
-	first := err
-	a.translate = true
-	if c, err = s.compileAttempt(tools, a); err != nil && len(a.partial) > 0 {
-		c, err = s.compileWithDeclaredFields(tools)
+	if s.constructs.loopsOrCalls {
+		if c, err := s.compileTranslated(tools, attempt{translate: true}); err == nil {
+			return c, nil
+		}
 	}
-	// If every attempt fails, report the first attempt's conflict, because its message is closest to the user's text.
-	if err != nil && isConflict(first) {
-		return nil, first
+	last := attempt{translate: true, lookups: true}
+	c, err := s.compileTranslated(tools, last)
+	if err == nil {
+		return c, nil
 	}
-	return c, err
+
+	last.strict = true
+	_, _, strict := s.compileOnce(tools, last)
+	return nil, s.selectRefusals(first, err, strict)
 }
 
-// compileWithDeclaredFields compiles a specification that may loop over declared structs. It finds them by
-// forbidding loops over one struct at a time.
-func (s *source) compileWithDeclaredFields(tools Toolbox) (*compiler, error) {
-	a := attempt{translate: true}
+// compileTranslated compiles a specification with translations. Only if that fails are the declared fields of a struct
+// taken to be all of its fields.
+func (s *source) compileTranslated(tools Toolbox, a attempt) (*compiler, error) {
+	a.partial = s.unknowns.declared
+	c, err := s.compileAttempt(tools, a)
+	if err == nil || len(a.partial) == 0 {
+		return c, err
+	}
+
+	a.partial = nil
 	if _, err := s.compileAttempt(tools, a); err != nil {
 		return nil, err
 	}
+	// Find the structs that are looped over, by forbidding loops over one struct at a time.
+	complete := a
 	for _, d := range s.unknowns.declared {
-		if _, err := s.compileAttempt(tools, attempt{translate: true, partial: []declaration{d}}); err != nil {
-			a.complete = append(a.complete, d)
+		a.partial = []declaration{d}
+		if _, err := s.compileAttempt(tools, a); err != nil {
+			complete.complete = append(complete.complete, d)
 		}
 	}
-	return s.compileAttempt(tools, a)
+	return s.compileAttempt(tools, complete)
 }
 
 // survey evaluates the specification to find its resources, their addresses and their unknown attributes. A condition
@@ -165,7 +174,7 @@ func lacksHint(err error) bool { return err != nil && problem.Hint(err) == "" }
 
 func isConflict(err error) bool {
 	e, is := errors.AsType[*Error](err)
-	return is && e.isConflict
+	return is && slices.ContainsFunc(e.refusals, func(r refusal) bool { return r.isConflict })
 }
 
 func (s *source) compileOnce(tools Toolbox, a attempt) (c *compiler, hasGuards bool, err error) {
@@ -174,13 +183,12 @@ func (s *source) compileOnce(tools Toolbox, a attempt) (c *compiler, hasGuards b
 	if err != nil {
 		return nil, false, err
 	}
-	if err := value.Validate(cue.Concrete(false)); err != nil {
-		conflict := s.convertError(err)
-		conflict.isConflict = true
-		return nil, r.hasGuards, conflict
-	}
 	c = &compiler{src: s, tools: tools, value: value, items: map[string]*item{}, providers: map[string]*provider{}, targets: map[string]cue.Value{}}
-	return c, r.hasGuards, c.emitSpecification(a)
+	if err := value.Validate(cue.Concrete(false)); err != nil {
+		c.refuseConflict(err)
+	}
+	c.refuse(c.emitSpecification(a))
+	return c, r.hasGuards, s.joinRefusals(c.refusals)
 }
 
 const (
@@ -215,8 +223,8 @@ func (s *source) assumptionError() error {
 // fallbackPositions returns the positions of the defaults and comparisons that an unknown value could decide.
 func (s *source) fallbackPositions() []string {
 	var all []string
-	for _, p := range s.constructs.fallbacks[:min(len(s.constructs.fallbacks), 10)] {
-		all = append(all, s.displayPosition(p))
+	for _, operand := range s.constructs.fallbacks[:min(len(s.constructs.fallbacks), 10)] {
+		all = append(all, s.displayPosition(operand.Pos()))
 	}
 	return all
 }

@@ -33,6 +33,7 @@ type compiler struct {
 	result    Specification
 
 	requirements []requirement // the conditions on unknown values, which finish adds to the configuration
+	refusals     []refusal
 }
 
 // A provider is one configuration of a provider.
@@ -56,6 +57,7 @@ type item struct {
 // A configuration is the file that is emitted, by the names of its blocks.
 type configuration struct {
 	Terraform map[string]any                       `json:"terraform,omitempty"`
+	Variables map[string]any                       `json:"variable,omitempty"`
 	Providers map[string][]any                     `json:"provider,omitempty"`
 	Locals    map[string]any                       `json:"locals,omitempty"`
 	Resources map[string]map[string]map[string]any `json:"resource,omitempty"`
@@ -72,44 +74,49 @@ func (c configuration) blockOf(i *item) map[string]any {
 	return section[i.typ][naming.Tool(i.path)]
 }
 
-// emitSpecification generates the OpenTofu configuration for one attempt at evaluating the specification.
+// emitSpecification generates the OpenTofu configuration for one attempt at evaluating the specification. It records
+// the refusals after which it can go on, and returns any other.
 func (c *compiler) emitSpecification(a attempt) error {
 	found := &surveyResult{tools: c.tools, hasOwnPaths: a.strict}
 	found.walkFields(c.value, nil)
-	if err := c.checkFieldsKnown(c.value); err != nil {
-		return err
+	hasConflict := len(c.refusals) > 0
+	if err := c.value.Err(); err != nil && !hasConflict {
+		return c.src.convertError(err)
 	}
-	if err := c.src.checkUnusedFields(); err != nil {
-		return err
+	c.checkFieldsKnown(c.value)
+	if len(c.refusals) == 0 { // a value that fails can make a field look unused
+		c.refuse(c.src.checkUnusedFields())
 	}
 	for _, t := range found.undecided {
-		return c.src.valueError(t.value, "cannot decide which resources this field declares").
-			WithHint("use only values set in the specification in the loops, conditions and disjunctions that declare resources, and mark a default with *")
+		c.refuse(c.src.valueError(t.value, "cannot decide which resources this field declares").
+			WithHint("use only values set in the specification in the loops, conditions and disjunctions that declare resources, and mark a default with *"))
 	}
 	for _, t := range found.strays {
-		return c.checkDollarFields(t)
+		c.refuse(c.checkDollarFields(t))
 	}
 	if err := c.configureProviders(found.providers); err != nil {
 		return err
 	}
+	isSound := len(c.refusals) == 0
 	for _, t := range found.items {
-		if err := c.addItem(t); err != nil {
-			return err
+		if err := c.addItem(t); err != nil && isSound {
+			c.refuse(err)
 		}
 	}
-	if err := c.emitAll(found.providers); err != nil {
-		return err
-	}
-	if err := c.emitOutputs(); err != nil {
-		return err
-	}
+
+	c.emitAll(found.providers)
+	c.refuse(c.emitOutputs())
 	c.emitting = ""
-	for _, d := range a.complete {
-		if err := c.requireDeclared(d); err != nil {
-			return err
+	if len(c.refusals) == 0 {
+		c.refuse(c.checkAcyclic())
+		for _, d := range a.complete {
+			c.refuse(c.requireDeclared(d))
 		}
+		c.requireLengths()
+		c.result = Specification{Places: c.sourcePositions(), Counts: c.counts}
+	} else {
+		c.refuseUncheckable()
 	}
-	c.result = Specification{Places: c.sourcePositions(), Counts: c.counts}
 	return c.compileSettings(&c.result)
 }
 
@@ -118,6 +125,7 @@ func (c *compiler) finish() (*Specification, error) {
 	if err := c.emitRequirements(); err != nil {
 		return nil, err
 	}
+	c.out.Variables = c.src.tagVariables()
 	s := c.result
 	var err error
 	s.Config, err = c.encodeConfiguration()
@@ -138,30 +146,21 @@ func (c *compiler) encodeConfiguration() ([]byte, error) {
 
 // checkFieldsKnown rejects a struct whose set of fields depends on a value known only after apply. CUE would
 // silently omit those fields.
-func (c *compiler) checkFieldsKnown(v cue.Value) error {
-	if err := v.Err(); err != nil {
-		return c.src.convertError(err)
-	}
+func (c *compiler) checkFieldsKnown(v cue.Value) {
 	for _, member := range members(v) {
 		field := choose(member)
-		if field.has("failed") {
-			return c.src.computationError(member, fieldNames(definition(field.Value, "failed")))
-		}
-		if v.IncompleteKind() == cue.ListKind && !field.isList() && len(fieldNames(field.Value)) == 0 {
-			continue // a list element without fields is checked where it is used
-		}
-		switch field.IncompleteKind() {
-		case cue.BottomKind:
-			if err := field.Err(); err != nil {
-				return c.src.convertError(err)
-			}
-		case cue.StructKind, cue.ListKind:
-			if err := c.checkFieldsKnown(field.Value); err != nil {
-				return err
-			}
+		isCollection := field.isStruct() || field.isList()
+		switch {
+		case field.has("failed"):
+			c.refuse(c.src.computationError(member, fieldNames(definition(field.Value, "failed"))))
+		case v.IncompleteKind() == cue.ListKind && !field.isList() && len(fieldNames(field.Value)) == 0:
+			// A list element without fields is checked where it is used.
+		case (isCollection || field.IncompleteKind() == cue.BottomKind) && field.Err() != nil:
+			c.refuse(c.src.convertError(field.Err()))
+		case isCollection:
+			c.checkFieldsKnown(field.Value)
 		}
 	}
-	return nil
 }
 
 // checkDollarFields rejects an unknown field that begins with $, which would otherwise be silently ignored.
@@ -209,21 +208,16 @@ func (c *compiler) configureProviders(structs []entity) error {
 }
 
 // emitAll emits the providers, and then everything that is built with them.
-func (c *compiler) emitAll(structs []entity) error {
+func (c *compiler) emitAll(structs []entity) {
 	for _, t := range structs {
 		p := c.providers[t.String()]
 		c.emitting = ofProvider(p)
-		if err := c.emitProvider(p); err != nil {
-			return err
-		}
+		c.refuse(c.emitProvider(p))
 	}
 	for _, at := range slices.Sorted(maps.Keys(c.items)) {
 		c.emitting = at
-		if err := c.emitItem(c.items[at]); err != nil {
-			return err
-		}
+		c.refuse(c.emitItem(c.items[at]))
 	}
-	return c.checkAcyclic()
 }
 
 // localName returns a provider's local name: the last element of its source, or the whole source if

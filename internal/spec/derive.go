@@ -59,6 +59,9 @@ func (c *compiler) compileCall(v, call cue.Value) (expression, error) {
 		}
 		args = append(args, fillObjects(arg, parameterType(c.tools.Functions[name], len(args))))
 	}
+	if name == lookupCall {
+		return c.compileLookup(v, members(fieldOf(call, "args")), args)
+	}
 	if err := c.checkArgumentCount(v, name, len(args)); err != nil {
 		return nil, err
 	}

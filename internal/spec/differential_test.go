@@ -22,6 +22,7 @@ import (
 
 	"cuelang.org/go/cue"
 	"cuelang.org/go/cue/cuecontext"
+	"cuelang.org/go/encoding/yaml"
 
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/tooltest"
@@ -32,7 +33,7 @@ var specifications = flag.Int("specifications", 150, "the number of specificatio
 // batchSize is the number of specifications in one apply.
 const batchSize = 250
 
-const standardImports = "package estate\nimport (\"encoding/json\", \"list\", network \"net\", \"strings\")\n"
+const standardImports = "package estate\nimport (\"encoding/json\", \"encoding/yaml\", \"list\", network \"net\", \"strings\")\n"
 
 // sharedSources are the resources that generated specifications refer to.
 const sharedSources = standardImports + `import (
@@ -66,6 +67,7 @@ const upstreamState = `{"version": 4, "terraform_version": "1.6.0", "serial": 1,
 // plainSources stands for sharedSources in CUE alone, once the state's values are added.
 const plainSources = standardImports + `
 $tf: #Resource: terraform_data: {...}
+$tf: #Data: terraform_remote_state: {outputs: net.outputs, ...}
 $random: #Resource: random_pet: {keepers?: [string]: string, ...}
 tofu: {#root: "", #upper: {#args: [string], result: strings.ToUpper(#args[0])}, #jsondecode: {#args: [string], result: json.Unmarshal(#args[0])}}
 ` + components
@@ -74,6 +76,7 @@ tofu: {#root: "", #upper: {#args: [string], result: strings.ToUpper(#args[0])}, 
 type sample struct {
 	name, body string
 	outcome    string // required by testdata/samples.txt; "" for a generated sample
+	isFaulty   bool   // CUE rejects it only for the generator's fault, so it must be refused or stopped
 	want       any    // the argument of its resource, according to CUE; nil if CUE rejects it
 	config     map[string]any
 	refusal    error
@@ -116,21 +119,41 @@ func TestAgreesWithCUE(t *testing.T) {
 	runBatch(listed)
 	checkStopped(t, dir, listed[slices.IndexFunc(listed, func(s *sample) bool { return s.outcome == "stopped" })])
 
-	refused, next := 0, seed*1_000_000
+	refused, faulty, next := 0, 0, seed*1_000_000
 	for done := 0; done < *specifications; done += batchSize {
 		var batch []*sample
 		for ; len(batch) < min(batchSize, *specifications-done); next++ {
-			name, body := generate(next)
-			if s := newSample(name, body, known); s.want != nil {
-				batch = append(batch, s)
+			s := generateSample(next, known)
+			if s == nil {
+				continue
 			}
+			if s.isFaulty {
+				faulty++
+			}
+			batch = append(batch, s)
 		}
 		refused += runBatch(batch)
 	}
-	t.Logf("%d of %d specifications were refused; %d more were skipped as invalid CUE", refused, *specifications, int(next-seed*1_000_000)-*specifications)
-	if refused*3 > *specifications {
+	t.Logf("of %d specifications, %d had a fault, and %d others were refused; %d more were skipped as invalid CUE",
+		*specifications, faulty, refused, int(next-seed*1_000_000)-*specifications)
+	if refused*3 > *specifications-faulty {
 		t.Error("more than a third were refused")
 	}
+}
+
+// generateSample returns the specification of a seed, or nil if it is not valid CUE. That of an odd seed gets faults, if
+// it has places for them.
+func generateSample(seed uint64, known string) *sample {
+	name, body := generate(seed, false)
+	s := newSample(name, body, known)
+	if s.want == nil {
+		return nil
+	}
+	if _, faulty := generate(seed, true); seed%2 == 1 && faulty != body {
+		s = newSample(name, faulty, known)
+		s.isFaulty = s.want == nil
+	}
+	return s
 }
 
 func readSamples(t *testing.T, known string) []*sample {
@@ -180,7 +203,24 @@ func argumentOf(attributes map[string]any) any {
 	if keepers, isPet := attributes["keepers"]; isPet {
 		return keepers
 	}
+	input, _ := attributes["input"].(map[string]any)
+	if document, isEncoded := input["document"].(string); isEncoded {
+		return decodeDocument(document)
+	}
 	return attributes["input"]
+}
+
+// decodeDocument returns the data in a JSON or YAML text, or the error.
+func decodeDocument(text string) any {
+	file, err := yaml.Extract("document", text)
+	if err != nil {
+		return err
+	}
+	var data any
+	if err := cuecontext.New().BuildFile(file).Decode(&data); err != nil {
+		return err
+	}
+	return data
 }
 
 func compileSamples(batch []*sample, tools Toolbox) {
@@ -203,18 +243,30 @@ func combineSamples(t *testing.T, shared map[string]any, batch []*sample) map[st
 	for typ, named := range shared["resource"].(map[string]any) {
 		resources[typ] = maps.Clone(named.(map[string]any))
 	}
+	states := maps.Clone(remoteStatesOf(shared))
 	for _, s := range batch {
 		declared, _ := s.config["output"].(map[string]any)
-		conditions := conditionsOf(declared[checksOutput])
+		conditions := conditionsOf(declared[checksOutput], "precondition")
 		if len(conditions) > 0 && s.outcome == "applied" {
 			outputs["checks_"+s.name] = declared[checksOutput]
+		}
+		for name, body := range remoteStatesOf(s.config) {
+			if states[name] != nil {
+				continue
+			}
+			block := maps.Clone(body.(map[string]any))
+			for _, condition := range conditionsOf(block["lifecycle"], "postcondition") {
+				conditions = append(conditions, strings.ReplaceAll(condition, "self.", "data.terraform_remote_state."+name+"."))
+			}
+			delete(block, "lifecycle")
+			states[name] = block
 		}
 		compiled, _ := s.config["resource"].(map[string]any)
 		for typ, named := range compiled {
 			for name, body := range named.(map[string]any) {
 				if name == s.name {
 					block := maps.Clone(body.(map[string]any))
-					conditions = append(conditions, conditionsOf(block["lifecycle"])...)
+					conditions = append(conditions, conditionsOf(block["lifecycle"], "precondition")...)
 					if s.outcome != "applied" {
 						delete(block, "lifecycle")
 					}
@@ -230,39 +282,48 @@ func combineSamples(t *testing.T, shared map[string]any, batch []*sample) map[st
 	}
 	all := maps.Clone(shared)
 	all["resource"] = resources
+	all["data"] = map[string]any{"terraform_remote_state": states}
 	if len(outputs) > 0 {
 		all["output"] = outputs
 	}
 	return all
 }
 
-// conditionsOf returns the expressions of a block's preconditions.
-func conditionsOf(block any) []string {
+func remoteStatesOf(config map[string]any) map[string]any {
+	data, _ := config["data"].(map[string]any)
+	states, _ := data["terraform_remote_state"].(map[string]any)
+	return states
+}
+
+// conditionsOf returns the expressions of a block's preconditions or postconditions.
+func conditionsOf(block any, kind string) []string {
 	fields, _ := block.(map[string]any)
-	preconditions, _ := fields["precondition"].([]any)
+	conditions, _ := fields[kind].([]any)
 	var all []string
-	for _, p := range preconditions {
+	for _, p := range conditions {
 		template := p.(map[string]any)["condition"].(string)
 		all = append(all, template[len("${"):len(template)-len("}")])
 	}
 	return all
 }
 
-// compareSamples checks the applied resources, and returns the number of refused samples.
+// compareSamples checks the applied resources, and returns the number of refused samples that have no fault.
 func compareSamples(t *testing.T, batch []*sample, state result) (refused int) {
 	for _, s := range batch {
 		outcome := "applied"
 		switch got := argumentOf(state.resources[s.name]); {
 		case s.refusal != nil:
 			outcome = "refused"
-			refused++
+			if !s.isFaulty {
+				refused++
+			}
 			checkRefusal(t, s)
 		case state.outputs[s.name].Value == true:
 			outcome = "stopped"
-		case !reflect.DeepEqual(got, s.want):
+		case s.isFaulty || !reflect.DeepEqual(got, s.want):
 			t.Errorf("%s\nwas applied as %#v, but CUE gives %#v", s.body, got, s.want)
 		}
-		if s.outcome != outcome && (s.outcome != "" || outcome == "stopped") {
+		if s.outcome != outcome && (s.outcome != "" || outcome == "stopped" && !s.isFaulty) {
 			t.Errorf("%s\nwas %s, want %s: %v", s.body, outcome, cmp.Or(s.outcome, "applied or refused"), s.refusal)
 		}
 	}

@@ -218,10 +218,7 @@ func (c *compiler) compileBlock(v cue.Value, b *schema.Block, at string, special
 	if err := c.checkNames(v, names); err != nil {
 		return nil, err
 	}
-	body, err := c.compileAttributes(v, b.Attributes, at)
-	if err != nil {
-		return nil, err
-	}
+	body := c.compileAttributes(v, b.Attributes, at)
 	for _, name := range slices.Sorted(maps.Keys(b.Blocks)) {
 		n := b.Blocks[name]
 		field := v.LookupPath(cue.MakePath(cue.Str(name)))
@@ -229,9 +226,7 @@ func (c *compiler) compileBlock(v cue.Value, b *schema.Block, at string, special
 			continue
 		}
 		e, err := c.compileObjects(field, n.Mode, n.One(), joinAddress(at, name), func(v cue.Value, at string) (object, error) { return c.compileBlock(v, &n.Block, at) })
-		if err != nil {
-			return nil, err
-		}
+		c.refuse(err)
 		if e != nil {
 			body[name] = e
 		}
@@ -239,32 +234,36 @@ func (c *compiler) compileBlock(v cue.Value, b *schema.Block, at string, special
 	return body, nil
 }
 
-// compileAttributes returns the attributes that are set. Computed-only attributes cannot be set.
-func (c *compiler) compileAttributes(v cue.Value, all map[string]*schema.Attribute, at string) (object, error) {
+// compileAttributes returns the attributes that are set, and records the refusal of each other one.
+func (c *compiler) compileAttributes(v cue.Value, all map[string]*schema.Attribute, at string) object {
 	body := object{}
+	var missing []refusal
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		a := all[name]
 		field := v.LookupPath(cue.MakePath(cue.Str(name)))
 		if !field.Exists() {
 			if a.Required {
-				return nil, c.src.valueError(v, "missing required attribute %s", name).WithHint("set this attribute; the provider requires it")
+				r := c.src.valueError(v, "missing required attribute %s", name).WithHint("set this attribute; the provider requires it").refusals[0]
+				r.path += "." + name
+				missing = append(missing, r)
 			}
 			continue
 		}
 		e, err := c.compileAttribute(field, a, joinAddress(at, name))
 		switch {
-		case err != nil:
-			return nil, err
+		case err != nil && !(a.Required && c.isBareConstraint(choose(field), joinAddress(at, name))):
+			c.refuse(err)
 		case e == nil && a.Required:
-			return nil, c.src.valueError(field, "required attribute has no value").WithHint("set a concrete value; a type or constraint is not enough")
+			c.refuse(c.src.valueError(field, "required attribute has no value").WithHint("set a concrete value; a type or constraint is not enough"))
 		case e == nil, a.Computed && !a.Optional && !hasValue(e): // only a type constraint, not a value
 		case a.Computed && !a.Optional:
-			return nil, c.src.valueError(field, "cannot set a read-only attribute").WithHint("remove it; the provider computes its value")
+			c.refuse(c.src.valueError(field, "cannot set a read-only attribute").WithHint("remove it; the provider computes its value"))
 		default:
 			body[name] = e
 		}
 	}
-	return body, nil
+	c.refuse(c.src.joinRefusals(missing))
+	return body
 }
 
 func (c *compiler) compileAttribute(v cue.Value, a *schema.Attribute, at string) (expression, error) {

@@ -21,8 +21,8 @@ const lineMax = 400
 
 // An Error reports that a specification failed to evaluate.
 type Error struct {
-	problem    *problem.Error
-	isConflict bool // CUE rejected the specification, before the compiler looked at it
+	problem  *problem.Error
+	refusals []refusal // the mistakes that the message lists; nil if the message is about no particular value
 }
 
 func (e *Error) Error() string { return e.problem.Error() }
@@ -33,19 +33,32 @@ func (e *Error) Unwrap() error { return e.problem }
 // convertError converts a CUE error, keeping only positions in the user's files. Positions in generated
 // packages point to code that the user cannot change.
 func (s *source) convertError(err error) *Error {
-	var all, originals []string
-	hint := ""
+	var all []refusal
 	for _, e := range dropEchoes(errors.Errors(errors.Sanitize(errors.Promote(err, "")))) {
 		message := carried().ReplaceAllString(errors.String(e), "")
 		message = addresses().ReplaceAllString(message, "")
-		hint = cmp.Or(hint, s.hintFor(e, message))
-		originals = append(originals, message)
-		all = append(all, withPositions(shortenMessage(describeUnknown(message)), s.errorPositions(e)))
+		r := refusal{
+			path:      carried().ReplaceAllString(strings.Join(e.Path(), "."), ""),
+			text:      withPositions(shortenMessage(describeUnknown(message)), s.errorPositions(e)),
+			hint:      cmp.Or(s.hintFor(e, message), generalHint(message)),
+			isFromCUE: true,
+		}
+		// CUE has an error for each alternative of a disjunction, and those are one mistake.
+		switch i := slices.IndexFunc(all, r.overlaps); {
+		case i < 0:
+			all = append(all, r)
+		case !strings.Contains(all[i].text, r.text):
+			all[i].text += "\n" + r.text
+			all[i].hint = cmp.Or(s.hintFor(e, message), all[i].hint, r.hint)
+		}
 	}
-	p := problem.New(api.Invalid, "evaluating %s:\n%s", s.Name, strings.Join(dropRepeats(all), "\n"))
-	p.Cause, p.Hint = err, cmp.Or(hint, generalHint(strings.Join(originals, "\n")))
-	return &Error{problem: p}
+	converted := s.formatRefusals(all)
+	converted.problem.Cause = err
+	return converted
 }
+
+// filePosition matches the file and line at the start of a position.
+var filePosition = lazy.Regexp(`^[^:\n]+:\d+`)
 
 // dropEchoes removes the failures of interpolations that only repeat another error.
 func dropEchoes(all []errors.Error) []errors.Error {
@@ -214,13 +227,13 @@ func (s *source) valueError(v cue.Value, format string, args ...any) *Error {
 			positions = append(positions, at)
 		}
 	}
-	return &Error{problem: problem.New(api.Invalid, "%s", withPositions(message, positions))}
+	return s.formatRefusals([]refusal{{path: valuePath(v), text: withPositions(message, positions)}})
 }
 
 // computationError returns the error for a value that was computed from an unknown value, at these positions.
 func (s *source) computationError(v cue.Value, positions []string) *Error {
 	message := valuePath(v) + ": cannot compute with a value that is known only after apply"
-	return invalidError("%s", withPositions(message, positions)).
+	return s.formatRefusals([]refusal{{path: valuePath(v), text: withPositions(message, positions)}}).
 		WithHint("use an OpenTofu function, such as lookup, try or contains: import tofu %q and write (tofu.#lookup & {#args: [map, key, fallback]}).result", Functions)
 }
 
@@ -232,6 +245,9 @@ func valuePath(v cue.Value) string {
 // WithHint returns e with a hint.
 func (e *Error) WithHint(format string, args ...any) *Error {
 	e.problem = e.problem.WithHint(format, args...)
+	if len(e.refusals) > 0 {
+		e.refusals[len(e.refusals)-1].hint = e.problem.Hint
+	}
 	return e
 }
 

@@ -62,6 +62,7 @@ func (s *source) loadInstance(packages map[string][]byte, rewrite func(*ast.File
 		}
 	}
 	return load.Instances([]string{"."}, &load.Config{Dir: loaderPath(s.Dir), Package: Package, Overlay: overlay, Registry: noRegistry{}, Env: []string{},
+		Tags: s.tagAssignments(),
 		ParseFile: func(name string, src any, c parser.Config) (*ast.File, error) {
 			f, err := parser.ParseFile(virtualPath(name), src, c)
 			if err == nil {

@@ -19,8 +19,8 @@ const Work = "specify"
 // Limits bound the evaluator process. Zero means the default.
 type Limits = confine.Limits
 
-// responseMax limits the size of a compiled specification, in bytes.
-const responseMax = 64 << 20
+// ConfigMax limits the size of a compiled specification, in bytes.
+const ConfigMax = 64 << 20
 
 // An Evaluation is one specification in a confined process. Call its methods in the order in which
 // they are declared, once each.
@@ -42,7 +42,7 @@ func Begin(root Root, limits Limits) (*Evaluation, error) {
 		return nil, err
 	}
 	if limits.Response == 0 {
-		limits.Response = responseMax
+		limits.Response = ConfigMax
 	}
 	e := &Evaluation{script: r.script, name: root.Name, task: confine.Task{Work: Work, Limits: limits, Words: confine.Messages{
 		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Response: "the generated configuration",

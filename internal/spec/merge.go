@@ -42,6 +42,9 @@ func (c *compiler) compileMerge(v choice, refs []string, at string) (expression,
 			}
 			continue
 		}
+		if len(m.open) > 0 && c.isBareConstraint(entry, own) {
+			continue // it constrains an entry of an unknown struct
+		}
 		e, err := c.compileChosen(entry, own)
 		_, isObject := e.(object)
 		mayExist := len(m.open) > 0 && len(holders) == 0

@@ -36,7 +36,8 @@ func (c *compiler) emitOutputs() error {
 		c.emitting = outputPrefix + name
 		e, err := c.compileArgument(it.Value())
 		if err != nil {
-			return err
+			c.refuse(err)
+			continue
 		}
 		body := map[string]any{"value": e.toJSON()}
 		if c.isSecret(it.Value(), map[string]bool{}) {

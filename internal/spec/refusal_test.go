@@ -102,7 +102,7 @@ func TestUndecidedValueIsRefused(t *testing.T) {
 		{`$south: forge.#Provider & {#Resource: forge_server: region: "a" | "b"}, b: _server & {region: "a" | "b"}`, refused},
 
 		{`a: _server & {region: *"a" | "b"}`, `"region": "a"`},
-		{`a: _server & {region?: "a" | "b", size: >1, password: string | null}`, compiles},
+		{`a: _server & {region?: "a" | "b", size?: >1, password: string | null}`, compiles},
 		{`a: _server & {region: key.id & ("a" | "b")}`, "precondition"},
 		{`a: _server & {tags: net.outputs.tags & {tier: "a" | "b"}}`, "precondition"},
 		{`a: _server & {tags: net.outputs.tags & {tier: =~"^a", more: "x"}}`, "regexall"},
@@ -138,20 +138,16 @@ func TestUnknownPatternIsRefused(t *testing.T) {
 func TestHintFitsExpression(t *testing.T) {
 	t.Parallel()
 	checkOutcomes(t, []outcomeCase{
-		{`$output: o: json.Marshal({id: key.id})`, "hint: key.id is known only after apply"},
-		{`$output: o: json.Marshal({id: "x-\(key.id)"})`, "tofu.#jsonencode"},
-		{`$output: o: json.Marshal(net.outputs.subnets)`, "tofu.#jsonencode"},
-		{`$output: o: net.outputs.subnets[1]`, "tofu.#element & {#args: [list, 1]}"},
-		{`$output: o: "x-\(web.zones[0])"`, "tofu.#element & {#args: [list, 0]}"},
-		{`$output: o: net.outputs.tags["team"]`, "tofu.#lookup"},
-		{`$output: o: net.outputs.tags.team`, "tofu.#lookup"},
+		{`$output: o: json.Unmarshal(key.id)`, "tofu.#jsondecode"},
+		{`$output: o: {a: "b"}[key.id]`, "tofu.#lookup"},
+		{`$output: o: *net.outputs.tags.team | "none"`, "tofu.#"},
 		{`$output: o: key.id + "-a"`, "interpolation"},
 		{`#C: {#n: int, s: _server & {size: #n + 1}}, c: #C`, "hint: set #n, or"},
 		{`#C: {#n: string, s: _server & {region: "x-\(#n)"}}, c: #C`, "hint: set #n, or"},
 		{`#C: {#on: bool, if #on {s: _server & {}}}, c: #C`, "hint: set this value, or"},
 		{`#C: {#env: "a" | "b", if #env == "a" {s: _server & {}}}, c: #C`, "hint: set #env, or"},
 		{`#C: {#n: string, s: _server & {tags: (#n): "x"}}, c: #C`, "hint: set #n, or"},
-		{`#C: {#n: string, s: _server & {region: json.Marshal({n: #n})}}, c: #C`, "hint: set #n, or"},
+		{`#C: {#n: string, s: _server & {region: json.Marshal({n: #n})}}, c: #C`, "#n is never set"},
 		{`#C: {#n: string, s: _server & {size: {a: 1}[#n]}}, c: #C`, "hint: set this value, or"},
 
 		{`$output: o: json.Marshal({name: web.name})`, `{\"name\":\"web\"}`},
@@ -177,4 +173,75 @@ func TestRefusalShowsNoGeneratedCode(t *testing.T) {
 		{`_t: a: "b", a: Server & {name: [if json.Marshal([_t[key.id]]) != _|_ {"yes"}, "no"][0]}`, "a.name: cannot compute with a value that is known only after apply"},
 		{`a: Server & {name: "a" & "b"}`, "make it a default"},
 	})
+}
+
+func TestUnsetParameterIsRefused(t *testing.T) {
+	t.Parallel()
+	const refused = "missing value"
+	const south = `$south: forge.#Provider & {#Resource: forge_server: tags: owner: #Team}, #Team: =~"^team-", `
+	checkOutcomes(t, []outcomeCase{
+		{`#C: {#r: string, s: _server & {region: #r}}, c: #C`, "c.s.region: missing value: #r is never set"},
+		{`#C: {r: string, s: _server & {region: r}}, c: #C`, "r is never set"},
+		{`#C: {#r: string, s: _server & {tags: a: #r}}, c: #C`, "#r is never set"},
+		{`#C: {#r: string, s: _server & {tags: web.tags & {a: #r}}}, web: tags: b: "c", c: #C`, "#r is never set"},
+		{`#C: {#r: string, s: _server & {tags: net.outputs.tags & {a: #r}}}, c: #C`, "#r is never set"},
+		{`#C: {#r: string, p: $random.#Resource.random_pet & {separator: #r}}, c: #C`, "#r is never set"},
+		{`#C: {#r: string, d: $tf.#Resource.terraform_data & {input: [#r]}}, c: #C`, "#r is never set"},
+		{`#C: {#r: string, s: _server & {region: (tofu.#jsonencode & {#args: [{a: #r, b: key.id}]}).result}}, c: #C`, "#r is never set"},
+		{`#Tags: {owner: string}, a: _server & {tags: #Tags}`, "a.tags.owner: " + refused},
+		{`#S: _server & {size: >1}, a: #S`, "a.size: " + refused},
+		{`_r: string @tag(r), a: _server & {region: _r}`, "--var"},
+		{`$output: o: {a: string}`, refused},
+
+		{`#C: {#r: string | *null, s: _server & {region: #r}}, c: #C`, compiles},
+		{`#C: {#r: string | *null, s: _server & {tags: a: #r}}, #D: {#o: *null | string, c: #C & {#r: #o & string}}, d: #D`, compiles},
+		{`#C: {#o: {r: string | *null}, s: _server & {region: #o.r, size: len([for x in [1] {x}])}}, c: #C`, compiles},
+		{`#C: {#r: string | *null, p: $random.#Resource.random_pet & {separator: #r}}, c: #C`, compiles},
+		{`#C: {#r: string | *null, for r in [#r] {s: _server & {region: r}}}, c: #C`, compiles},
+		{`#C: {#r: string, s: _server & {if #r != _|_ {region: #r}}}, c: #C`, compiles},
+		{`#ID: =~"^a", net: outputs: vpc: #ID, a: _server & {region: net.outputs.vpc}`, "precondition"},
+		{`a: $random.#Resource.random_pet & {separator?: =~"^-"}`, compiles},
+		{south + `a: $south.#Resource.forge_server & {name: "a"}`, compiles},
+	})
+}
+
+func TestEverydayExpressions(t *testing.T) {
+	t.Parallel()
+	checkOutcomes(t, []outcomeCase{
+		{`$output: o: json.Marshal({id: key.id})`, `jsonencode({\"id\" = terraform_data.key.id})`},
+		{`$output: o: net.outputs.subnets[1]`, `outputs.subnets[*])[1]`},
+		{`$output: o: net.outputs.tags.team`, `outputs.tags[\"team\"]`},
+		{`$output: o: json.Marshal([net.outputs.tags[key.id]])`, `outputs.tags[terraform_data.key.id]`},
+		{`for i, n in ["a", "b"] {(n): Server & {name: "\(n)-\(net.outputs.subnets[i])"}}`, `b-${(data.terraform_remote_state.net.outputs.subnets[*])[1]}`},
+		{`net: outputs: pair: [string, string]`, `try(length(self.outputs.pair), 2) == 2`},
+		{`$output: o: key.id[0]`, "not a list or a map"},
+		{`_t: net.outputs.tags.team, a: Server & {name: [if _t != _|_ {"yes"}, "no"][0]}`, "known only after apply"},
+	})
+}
+
+func TestOneRunReportsAllRefusals(t *testing.T) {
+	t.Parallel()
+	const text = preamble + `
+#C: {#r: string, s: _server & {region: #r}}
+unset: #C
+choice: _server & {region: "a" | "b", size: 1 | 2}
+misspelt: $forge.#Resource.forge_server & {name: "a", regoin: "x"}
+computed: _server & {region: key.id + "-a"}
+nameless: $forge.#Resource.forge_server & {name: string}
+fine: _server & {region: json.Marshal([net.outputs.subnets[0]])}
+$output: "no name": 1
+`
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "estate.cue"), []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	got := compileOutcome(dir, recordedTools(t))
+	for _, path := range []string{"unset.s.region", "choice.region", "choice.size", "misspelt.regoin", "computed.region", "nameless.name", "$output.no name"} {
+		if strings.Count(got, "\n"+path+": ") != 1 {
+			t.Errorf("%s is not reported once", path)
+		}
+	}
+	if strings.Contains(got, "fine") || t.Failed() {
+		t.Errorf("got %s", got)
+	}
 }

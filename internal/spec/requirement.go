@@ -152,11 +152,13 @@ func (c *compiler) emitRequirements() error {
 	for _, path := range c.src.unknowns.readOnly {
 		c.requireWithin(choose(lookupChosen(c.value, path)), "")
 	}
+	c.refuseUncheckable()
+	if len(c.refusals) > 0 {
+		return c.src.joinRefusals(c.refusals)
+	}
+
 	owners := map[code][]string{}
 	for _, r := range c.requirements {
-		if r.err != nil {
-			return r.err
-		}
 		if earlier := owners[r.condition]; slices.Contains(earlier, r.owner) || r.owner == "" && len(earlier) > 0 {
 			continue
 		}
@@ -171,6 +173,13 @@ func (c *compiler) emitRequirements() error {
 		}
 	}
 	return nil
+}
+
+// refuseUncheckable records the refusals of the requirements that the tool cannot check.
+func (c *compiler) refuseUncheckable() {
+	for _, r := range c.requirements {
+		c.refuse(r.err)
+	}
 }
 
 // addOutputCondition adds a precondition to an output, which it creates if necessary.

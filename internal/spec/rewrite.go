@@ -26,11 +26,18 @@ type rewriter struct {
 	hasGuards  bool // set if a strict evaluation has anything to guard
 	prober     prober
 	lets       int // the number of generated let clauses
+
+	translateLookups bool
+	tested           map[string]bool // see [source.findTested]
 }
 
 func (s *source) newRewriter(a attempt) *rewriter {
-	return &rewriter{src: s, translate: a.translate, strict: a.strict, prober: prober{constructs: &s.constructs, byName: map[string][]probe{}},
-		hasPartial: a.translate || len(a.partial) > 0 || s.unknowns.hasMaps}
+	r := &rewriter{src: s, translate: a.translate, strict: a.strict, prober: prober{constructs: &s.constructs, byName: map[string][]probe{}},
+		hasPartial: a.translate || len(a.partial) > 0 || s.unknowns.hasMaps, translateLookups: a.lookups}
+	if a.lookups {
+		r.tested = s.findTested()
+	}
+	return r
 }
 
 // A fileRewriter rewrites one file.
@@ -41,12 +48,13 @@ type fileRewriter struct {
 	labels    map[*ast.Field]ast.Label      // the user's labels, where a guard has replaced them
 	outerLets map[ast.Node][]*ast.LetClause // the let clauses that a struct or list declares for [fileRewriter.bindClauses]
 	fields    map[*ast.ForClause][][]string
+	lookups   map[ast.Expr][]ast.Expr // the chains that the tool may do, by their last lookup
 	err       error
 }
 
 func (r *rewriter) rewriteFile(f *ast.File) error {
 	w := &fileRewriter{rewriter: r, guards: map[ast.Node]guard{}, made: map[ast.Node]bool{}, labels: map[*ast.Field]ast.Label{},
-		outerLets: map[ast.Node][]*ast.LetClause{}, fields: map[*ast.ForClause][][]string{}}
+		outerLets: map[ast.Node][]*ast.LetClause{}, fields: map[*ast.ForClause][][]string{}, lookups: map[ast.Expr][]ast.Expr{}}
 	astutil.Apply(f, w.enter, w.leave)
 
 	// Rewriting has repeated some expressions in different scopes. Copy the syntax tree, so that each occurrence has
@@ -139,6 +147,8 @@ func (w *fileRewriter) rewriteExpression(e ast.Expr, parent ast.Node) ast.Expr {
 		return w.withParts(n)
 	case *ast.CallExpr:
 		return w.translateCall(n, w.guardCall(n))
+	case *ast.SelectorExpr, *ast.IndexExpr:
+		return w.translateLookup(n)
 	case *ast.BinaryExpr:
 		return w.guardComparison(n)
 	case *ast.ListLit:

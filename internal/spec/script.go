@@ -32,7 +32,8 @@ type script struct {
 	Name   string            // the directory's display name
 	Dir    string            // the specification's directory, slash-separated and relative to the constant home
 	Module string            // the CUE module path
-	Files  map[string][]byte // the CUE files, by path relative to the constant home
+	Files  map[string][]byte // the CUE files and those that they embed, by path relative to the constant home
+	Tags   map[string]string // the values of @tag attributes, by name
 }
 
 // A reader reads the script of a specification: its own files, those of the packages of
@@ -52,15 +53,26 @@ func readSpecification(r Root, imported func(string, token.Pos)) (*reader, error
 	if err != nil {
 		return nil, problem.New(api.Internal, "%w", err)
 	}
-	t := &reader{script: script{Name: r.Name, Dir: home, Module: module, Files: map[string][]byte{}}, root: dir}
+	t := &reader{script: script{Name: r.Name, Dir: home, Module: module, Files: map[string][]byte{}, Tags: r.Tags}, root: dir}
 	if err := t.findModule(dir); err != nil {
 		return nil, err
 	}
 	if rel, err := filepath.Rel(t.root, dir); err == nil {
 		t.Dir = path.Join(home, filepath.ToSlash(rel))
 	}
+	var sources []string
 	w := &walker{script: &t.script, load: t.loadDirectory, ahead: true, follow: imported}
-	return t, w.walkRoot()
+	w.visit = func(f *ast.File) { sources = append(sources, f.Filename) }
+	if err := w.walkRoot(); err != nil {
+		return t, err
+	}
+
+	for _, file := range sources {
+		if err := t.loadEmbedded(file); err != nil {
+			return t, err
+		}
+	}
+	return t, nil
 }
 
 // findModule finds the module that contains a directory. A directory with no module above it is its
@@ -115,19 +127,30 @@ func (t *reader) loadDirectory(dir string) error {
 		return problem.New(api.NotFound, "cannot read %s: %w", t.displayPath(dir), err)
 	}
 	for _, e := range entries {
-		name := path.Join(dir, e.Name())
-		if _, is := t.Files[name]; is || e.IsDir() || !isCUEFile(e.Name()) {
+		if e.IsDir() || !isCUEFile(e.Name()) {
 			continue
 		}
-		data, err := readFile(t.hostPath(name), textMax-t.size)
-		if err != nil {
-			return invalidError("cannot read %s: %v", t.displayPath(name), withoutPath(err)).WithHint("remove it, or replace it with a readable regular file")
+		if err := t.loadFile(path.Join(dir, e.Name())); err != nil {
+			return err
 		}
-		t.Files[name], t.size = data, t.size+len(data)
-		if t.size >= textMax || len(t.Files) > filesMax {
-			return invalidError("specification %s is too large: the limits are %d files and %d MiB", t.Name, filesMax, textMax>>20).
-				WithHint("move data out of the CUE package and read it with tofu.#file")
-		}
+	}
+	return nil
+}
+
+// loadFile reads a file of the module, unless it has been read.
+func (t *reader) loadFile(name string) error {
+	if _, isLoaded := t.Files[name]; isLoaded {
+		return nil
+	}
+	data, err := readFile(t.hostPath(name), textMax-t.size)
+	if err != nil {
+		return invalidError("cannot read %s: %v", t.displayPath(name), withoutPath(err)).WithHint("remove it, or replace it with a readable regular file")
+	}
+	t.Files[name] = data
+	t.size += len(data)
+	if t.size >= textMax || len(t.Files) > filesMax {
+		return invalidError("specification %s is too large: the limits are %d files and %d MiB", t.Name, filesMax, textMax>>20).
+			WithHint("move data out of the CUE package and read it with tofu.#file")
 	}
 	return nil
 }

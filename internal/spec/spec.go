@@ -64,7 +64,8 @@ type Toolbox struct {
 // A Root is a directory that holds a specification.
 type Root struct {
 	Dir  string
-	Name string // display name, such as "."
+	Name string            // display name, such as "."
+	Tags map[string]string // the values of @tag attributes; each name must be one of [DeclaredTags]
 }
 
 // Tools holds the output of "providers schema -json" and "metadata functions -json" for one

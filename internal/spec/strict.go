@@ -39,6 +39,7 @@ func (w *fileRewriter) planGuard(e ast.Expr, c astutil.Cursor) guard {
 		isInner := isLookup(parent) && *operands(parent)[0] == e
 		if isLookup(e) && !isInner && !w.isSafeLookup(e) {
 			chain := lookupChain(e)
+			w.planLookup(chain)
 			return func(func() ast.Expr) ast.Expr { return w.guardLookup(chain) }
 		}
 	case *ast.CallExpr:
@@ -170,6 +171,7 @@ func (w *fileRewriter) guardLookup(chain []ast.Expr) ast.Expr {
 		places = append(places, operands(step)[1:]...)
 	}
 	lets := w.bind(places...)
+	w.addLookupCases(s, chain[0])
 	ifFailed := ifFails(s.arg(chain[0]))
 	for _, step := range chain {
 		from, ifAbsent := *operands(step)[0], ifFailed+ifFails(s.arg(step))

@@ -12,9 +12,8 @@ import (
 type constructs struct {
 	loopsOrCalls   bool
 	testsExistence bool // a value is compared with _|_ or null
-	// fallbacks holds the positions of the CUE defaults (*x) and of the comparisons with _|_, except where the operand
-	// is a literal.
-	fallbacks []token.Pos
+	// fallbacks holds the operands of the CUE defaults (*x) and of the comparisons with _|_, except for literals.
+	fallbacks []ast.Expr
 	// bindings maps a name to the values of all fields, let clauses and loop variables that have that name, in any
 	// scope.
 	bindings map[string][]ast.Expr
@@ -27,7 +26,7 @@ func (c *constructs) noteFile(f *ast.File) {
 	bind := func(name string, value ast.Expr) { c.bindings[name] = append(c.bindings[name], value) }
 	ast.Walk(f, func(n ast.Node) bool {
 		if operand := fallbackOperand(n); operand != nil && !isLiteral(operand) {
-			c.fallbacks = append(c.fallbacks, operand.Pos())
+			c.fallbacks = append(c.fallbacks, operand)
 		}
 		switch n := n.(type) {
 		case *ast.Field:

@@ -17,6 +17,9 @@ import (
 // This file leaves a function or a comprehension to the tool if its operand is unknown, and the tool has an
 // expression with the same meaning (docs/reference/spec.md#unknown-values-and-functions).
 
+// encoders maps CUE's encoding functions to those of the tool, which write the same data in another layout.
+var encoders = map[string]string{"encoding/json.Marshal": "jsonencode", "encoding/yaml.Marshal": "yamlencode"}
+
 // translateCall returns guarded, the call as CUE evaluates it, with a case for unknown arguments.
 func (w *fileRewriter) translateCall(n *ast.CallExpr, guarded ast.Expr) ast.Expr {
 	if !w.translate || len(n.Args) == 0 {
@@ -29,6 +32,8 @@ func (w *fileRewriter) translateCall(n *ast.CallExpr, guarded ast.Expr) ast.Expr
 		args := "[" + s.arg(n.Args[1]) + ", " + first + "]"
 		ifAllExist := " if " + first + " != _|_ if len([if [for e in " + first + " {0}] != _|_ for e in " + first + ifFails("e") + " {0}]) == 0"
 		s.when(ifFailed+ifAllExist+ifHoldsUnknown(args), unknownWith(`__string, #call: {"name": "join", "args": `+args+"}"))
+	case encoders[name] != "" && len(n.Args) == 1 && w.mayTranslate(n):
+		s.when(ifFailed+ifHoldsUnknown(first), unknownWith(fmt.Sprintf(`__string, #call: {"name": %q, "args": [%s]}`, encoders[name], first)))
 	case name == "list.Concat":
 		s.when(ifFailed+ifHoldsUnknown(first), concatenation(first))
 	case name == "len": // the tool counts the characters of a string, and CUE its bytes

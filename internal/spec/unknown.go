@@ -36,10 +36,13 @@ type unknowns struct {
 	paths    [][]cue.Selector // the paths of the values that are marked as unknown
 	readOnly [][]cue.Selector // the paths of the read-only attributes
 	declared []declaration    // structs without a schema, such as another state's outputs
+	lists    []declaration    // lists of fixed length without a schema
 	hasMaps  bool
+	item     string // the address of the item whose values are being marked
 }
 
-// A declaration is a struct of which a specification declares some fields, or all.
+// A declaration is a struct of which a specification declares some fields, or all, or a list of which it declares
+// the elements.
 type declaration struct {
 	path  []cue.Selector
 	item  string // the address of the resource or data source
@@ -51,14 +54,11 @@ type declaration struct {
 func (f *surveyResult) findUnknowns(words map[string]bool) *unknowns {
 	u := &unknowns{words: words}
 	for _, i := range f.items {
-		before := len(u.declared)
+		u.item = i.address()
 		if s := f.tools.schemaOf(i.kind, i.typ); s != nil {
 			u.markBlock(i.value, &s.Block, i.path)
 		} else if function := f.tools.functionOf(i.typ); function != nil {
 			u.markValue(fieldOf(i.value, "result"), &function.Return, true, below(i.path, cue.Str("result")))
-		}
-		for n := before; n < len(u.declared); n++ {
-			u.declared[n].item = i.address()
 		}
 	}
 	return u
@@ -196,7 +196,9 @@ func (u *unknowns) markDeclared(v cue.Value, path []cue.Selector) {
 			others += " & !=" + literal.String.Quote(name)
 		}
 		u.mark(path, fmt.Sprintf(declaredStruct, others))
-		u.declared = append(u.declared, declaration{path: path, names: names})
+		u.declared = append(u.declared, declaration{path: path, item: u.item, names: names})
+	} else {
+		u.lists = append(u.lists, declaration{path: path, item: u.item})
 	}
 	eachObject(v, false, path, u.markDeclared)
 }
@@ -226,4 +228,27 @@ func (c *compiler) requireDeclared(d declaration) error {
 
 	c.addCondition(i, "postcondition", code(fmt.Sprintf("length(setsubtract(keys(%s), %s)) == 0", self, names.toHCL())), message)
 	return nil
+}
+
+// requireLengths has the tool check that each list of fixed length has the declared number of elements, since CUE sees
+// only those.
+func (c *compiler) requireLengths() {
+	for _, d := range c.src.unknowns.lists {
+		i, v := c.items[d.item], choose(lookupChosen(c.value, d.path))
+		refs := slices.DeleteFunc(carriedReferences(v.Value, ""), func(ref string) bool { return !isWithin(ref, d.item) })
+		if i == nil || len(refs) == 0 {
+			c.refuse(c.src.valueError(v.written, "cannot check the length of this list").WithHint("declare it as an open list, as in [...string]"))
+			continue
+		}
+		count := len(members(v.Value))
+		// A list that is absent fails where it is used, unless its elements have defaults.
+		hasLength := func(ref string) code { return codef("try(length(%s), %d) == %[2]d", addressExpression(ref), count) }
+		if i.kind == "call" {
+			c.require(v, hasLength(refs[0]))
+			continue
+		}
+		message := fmt.Sprintf("The specification declares %s as a list of length %d, but it has another length. Declare each element, or declare an open list, as in [...string].",
+			entity{path: d.path}, count)
+		c.addCondition(i, "postcondition", hasLength("self"+strings.TrimPrefix(refs[0], d.item)), message)
+	}
 }

@@ -90,7 +90,7 @@ func (c *compiler) compileUnchecked(v choice, at string) (expression, error) {
 	}
 	if len(refs) == 1 && c.standsFor(c.target(refs[0]), v, at) {
 		c.requireInMembers(v, at)
-		return c.compileReference(refs[0], v), nil
+		return c.compileReference(refs[0], v), c.checkAddedFields(v, c.target(refs[0]))
 	}
 	if hasOrigin && v.isStruct() && !v.has("parts") {
 		return c.compileMerge(v, refs, at)
@@ -186,21 +186,23 @@ func (c *compiler) compileList(v cue.Value, at string) (expression, error) {
 		return nil, nil // an attribute that has a type constraint but no value
 	}
 	all := tuple{}
+	var refused []refusal
 	for i, element := range members(v) {
 		own := ""
 		if at != "" {
 			own = fmt.Sprintf("%s[%d]", at, i)
 		}
 		e, err := c.compileExpression(element, own)
-		if err != nil {
-			return nil, err
-		}
+		refused = append(refused, refusalsOf(err)...)
 		all = append(all, orNull(e))
+	}
+	if len(refused) > 0 {
+		return nil, c.src.joinRefusals(refused)
 	}
 	return all, nil
 }
 
-// compileFields converts a map or object. A field without a value is null; if all fields are computed and
+// compileFields converts a map or object. A field that its provider leaves without a value is null; if all fields are computed and
 // have no value, the whole is unset.
 func (c *compiler) compileFields(v cue.Value, at string) (expression, error) {
 	it, err := v.Fields()
@@ -208,16 +210,18 @@ func (c *compiler) compileFields(v cue.Value, at string) (expression, error) {
 		return nil, c.src.convertError(err)
 	}
 	all, set, decided := object{}, false, true
+	var refused []refusal
 	for it.Next() {
 		name := it.Selector().Unquoted()
 		own := memberAddress(it.Value(), at, name)
 		e, err := c.compileExpression(it.Value(), own)
-		if err != nil {
-			return nil, err
-		}
+		refused = append(refused, refusalsOf(err)...)
 		set = set || e != nil
 		decided = decided && own == at+"."+name && choose(it.Value()).has("refs")
 		all[name] = orNull(e)
+	}
+	if len(refused) > 0 {
+		return nil, c.src.joinRefusals(refused)
 	}
 	if !set && at != "" && len(all) > 0 && decided {
 		return nil, nil

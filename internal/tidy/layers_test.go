@@ -12,7 +12,7 @@ import (
 var layers = []struct{ name, packages string }{
 	{name: "basics", packages: "api support tofu/diagnostic"},
 	{name: "domain", packages: `check evidence forge gate identity inventory plan policy worker/attempt worker/workload
-		repo/scan/partial rollout run settings spec/naming stack state tfconfig tofu/toolchain/selection vcslink`},
+		repo/scan/partial rollout run settings spec/attribute spec/naming stack state tfconfig tofu/toolchain/selection vcslink`},
 	{name: "output", packages: "report rollout/flow"},
 	{name: "reading a checkout", packages: "convert/setup repo"},
 	{name: "run pipeline", packages: "checkout preview runner spec tofu"},

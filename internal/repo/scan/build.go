@@ -209,6 +209,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	}
 	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, t.getenv, b)...))
 	st.WatchPaths = s.watchedFiles(d, modules, files)
+	s.watchEmbedded(&st, d)
 	// If the settings name no workspace, one may be selected outside Assize, so paths that use terraform.workspace must
 	// not assume "default".
 	s.watchInputs(&st, func() scope { return s.evaluateStack(d, tool, t.Named(), given) }, given, e, b)

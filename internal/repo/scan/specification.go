@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/repo/specscan"
+	"github.com/assize-iac/assize/internal/spec/attribute"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
@@ -28,7 +29,11 @@ type specification struct {
 	passed []string                // the symbolic links on the paths to the specification's packages
 
 	fileReaders []string // files that call a file function
+	embedded    []embedding
 }
+
+// An embedding is the glob of an @embed attribute, and the directory of the CUE file that has it.
+type embedding struct{ dir, pattern string }
 
 // fileFunction matches a file function of the tool in CUE, such as tofu.#templatefile.
 var fileFunction = lazy.Regexp(`\.#(templatefile|file(set|exists|md5|sha\d+|base64\w*)?)\b`)
@@ -94,6 +99,9 @@ func (r *specReader) Read(name string) ([]byte, error) {
 		r.spec.files = append(r.spec.files, f)
 		if fileFunction().Match(data) {
 			r.spec.fileReaders = append(r.spec.fileReaders, name)
+		}
+		for _, pattern := range attribute.Embeds(data) {
+			r.spec.embedded = append(r.spec.embedded, embedding{dir: path.Dir(name), pattern: pattern})
 		}
 	}
 	return data, err
@@ -216,4 +224,16 @@ func (d *directory) watchedBy() (names []string) {
 		names = append(names, path.Join(dir, "cue.mod"))
 	}
 	return names
+}
+
+// watchEmbedded makes the files that a specification embeds inputs of its stack, like those that HCL reads with file.
+func (s *scanner) watchEmbedded(st *stack.Stack, d *directory) {
+	if d.spec == nil {
+		return
+	}
+	w := watcher{s.tree, st, map[[2]string]bool{}}
+	for _, e := range d.spec.embedded {
+		name, pattern := stack.SplitGlob(e.pattern)
+		w.addPath(path.Join(e.dir, name), pattern)
+	}
 }

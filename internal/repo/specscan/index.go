@@ -33,6 +33,7 @@ func (r *reader) indexOf(of ast.Node, decls []ast.Decl) *index {
 	for _, d := range decls {
 		switch d := d.(type) {
 		case *ast.Field:
+			d = withEmbedded(d)
 			x.addField(d)
 			if len(x.dynamic) > 0 && x.dynamic[len(x.dynamic)-1] == d {
 				x.later = append(x.later, d)
@@ -46,6 +47,16 @@ func (r *reader) indexOf(of ast.Node, decls []ast.Decl) *index {
 		}
 	}
 	return x
+}
+
+// withEmbedded returns a field with a further conjunct that cannot be analysed, if the field embeds a file.
+func withEmbedded(f *ast.Field) *ast.Field {
+	if !slices.ContainsFunc(f.Attrs, func(a *ast.Attribute) bool { return a.Name() == "embed" }) {
+		return f
+	}
+	embedding := *f
+	embedding.Value = ast.NewBinExpr(token.AND, f.Value, &ast.BadExpr{From: f.Pos(), To: f.End()})
+	return &embedding
 }
 
 func (x *index) addField(f *ast.Field) {

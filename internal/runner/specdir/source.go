@@ -31,6 +31,9 @@ type Source struct {
 	work *workdir.Dir
 	tool ToolFinder
 
+	options     func() tofu.Options // returns the tool's options from the command line
+	earlierTags map[string]string   // the tags of an earlier command; nil for a new plan
+
 	// The following fields are set once the specification is compiled.
 	refresh   spec.Refresh             // when the state is refreshed
 	positions map[string]spec.Position // source locations, by the tool's address
@@ -41,8 +44,8 @@ type Source struct {
 type ToolFinder interface{ Find(context.Context) error }
 
 // New returns the Source of the stack in work.
-func New(work *workdir.Dir, tool ToolFinder) *Source {
-	return &Source{work: work, tool: tool}
+func New(work *workdir.Dir, tool ToolFinder, options func() tofu.Options) *Source {
+	return &Source{work: work, tool: tool, options: options}
 }
 
 // Compile writes the configuration of a specification, using the stack's tool.
@@ -62,7 +65,7 @@ func (s *Source) Positions() map[string]spec.Position { return s.positions }
 
 // specificationRoot returns the directory and the display name under which the specification is evaluated.
 func (s *Source) specificationRoot() spec.Root {
-	return spec.Root{Dir: s.work.Own(), Name: s.work.Key()}
+	return spec.Root{Dir: s.work.Own(), Name: s.work.Key(), Tags: s.resolveTags()}
 }
 
 // generateConfiguration compiles the specification and writes its configuration. The output is deterministic, so

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -273,6 +274,7 @@ func (s *Set) ResumeDeferred(d *api.DeferredPlan) error {
 	current := m.Resolve(s.work.Tool().Variables(), s.loaded)
 	for _, name := range slices.Concat(d.Vars, d.EnvVars) {
 		if now, set := current[name]; !set || (slices.Contains(d.Vars, name) && now.Source != api.FromArgument) {
+			name = strings.TrimPrefix(name, spec.TagVariablePrefix)
 			return problem.New(api.Refused, "the variable %s was set for assize plan, but this deferred stack has no plan yet that stores it", name).
 				WithHint("set it again: assize apply --var %s=VALUE", name)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -95,9 +96,33 @@ func (s *Set) loadFor(base []string, commands ...string) (err error) {
 	for _, file := range s.work.Settings.VarFiles {
 		options = append(options, workdir.VarFileOption+s.work.VarFile(file))
 	}
-	s.loaded = append(options, s.options.Of(tofu.Variables)...)
+	s.loaded = append(options, s.renameTags(s.options.Of(tofu.Variables))...)
 	s.inherited = nil
 	return err
+}
+
+// renameTags replaces the name of a specification's tag in each -var option by that of the variable which records it.
+func (s *Set) renameTags(options tofu.Options) tofu.Options {
+	if len(options) == 0 {
+		return options
+	}
+	renamed := slices.Clone(options)
+	for _, name := range s.listTags() {
+		for i, option := range options {
+			if value, isTag := strings.CutPrefix(option, "-var="+name+"="); isTag {
+				renamed[i] = "-var=" + spec.TagVariablePrefix + name + "=" + value
+			}
+		}
+	}
+	return renamed
+}
+
+// listTags returns the tags that --var can set, if the stack is a specification.
+func (s *Set) listTags() []string {
+	if !s.work.Specified() {
+		return nil
+	}
+	return spec.DeclaredTags(s.work.Own())
 }
 
 func (s *Set) checkVarFiles(files []string) error {
@@ -188,8 +213,12 @@ func (s *Set) DropUndeclared() (names []string) {
 		return nil
 	}
 	m := s.work.Module()
+	tags := s.listTags()
 	for _, assignment := range assignments {
 		name, _, _ := strings.Cut(assignment, "=")
+		if slices.Contains(tags, name) {
+			continue
+		}
 		if _, declared := m.Variables[name]; !declared && (!m.Partial || s.work.Specified()) {
 			names = append(names, name)
 			s.options = s.options.Except(tofu.Options{"-var=" + assignment})
