@@ -31,6 +31,8 @@ func (d *draft) convertProjects() error {
 		}
 	}
 
+	d.excludeLockedModules()
+
 	var all []*project
 	for _, dir := range slices.Sorted(maps.Keys(d.projects)) {
 		d.convertDirectory(dir, d.projects[dir])

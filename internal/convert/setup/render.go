@@ -119,7 +119,7 @@ type policyEntry struct {
 func (d *draft) renderFiles() ([]File, error) {
 	texts := maps.Clone(d.copied)
 	for dir, f := range d.directories {
-		if texts[dir] != nil || slices.Contains(d.exclude, escapeGlob(dir)) {
+		if texts[dir] != nil || d.isExcluded(dir) {
 			continue
 		}
 		head := wrapComment("Written by `assize init` from " + f.source + ". Paths in backend_config start at the repository root, those in var_files here.")

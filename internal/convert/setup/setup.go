@@ -63,6 +63,7 @@ type draft struct {
 	server        atlantisServer
 	projectFiles  []*source
 	modules       []string              // directories that are called as modules
+	lockedModules []string              // modules that no stack calls, which their lock files would make stacks
 	projects      map[string][]*project // those that become stacks, by directory
 	usedWorkflows map[[2]string]bool    // by file and name
 	stackDirs     []string              // the stack directories, without the Terragrunt units
@@ -115,7 +116,7 @@ func Propose(root string, o Options) (Proposal, error) {
 	var pack []File
 	var providers []string
 	if o.StarterPack {
-		providers = t.listProviders()
+		providers = d.listProviders()
 		d.policies = append(d.policies, policyEntry{Path: StarterDir})
 		for name, data := range starter.Files(providers) {
 			pack = append(pack, File{Path: path.Join(StarterDir, name), Data: data})
@@ -151,7 +152,7 @@ func (d *draft) discoverStacks() error {
 		return err
 	}
 	defaults.Terragrunt.Enabled.Value = slices.ContainsFunc(d.files, scan.IsTerragrunt)
-	found, err := repo.Config{Root: d.root.Name(), Settings: defaults}.Stacks("")
+	found, err := d.scanWithoutModules(repo.Config{Root: d.root.Name(), Settings: defaults})
 	if err != nil {
 		return err
 	}

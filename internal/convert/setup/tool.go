@@ -1,7 +1,9 @@
 package setup
 
 import (
+	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -30,9 +32,10 @@ func (d *draft) detectTool() string {
 		}
 	}
 	var unnamed []string
+	reasons := map[string]string{} // by directory, the file that names its tool
 	byTool, unclear := map[string][]string{}, false
 	for _, dir := range dirs {
-		if own := d.directories[dir]; own != nil && own.Tool != "" {
+		if own := d.directories[dir]; own != nil && own.Tool != "" || d.isExcluded(dir) {
 			continue
 		}
 		if tool := d.unitTool(dir); tool != "" {
@@ -45,6 +48,7 @@ func (d *draft) detectTool() string {
 			unclear = true
 		} else if choice.Reason != "" {
 			byTool[choice.Tool()] = append(byTool[choice.Tool()], dir)
+			reasons[dir] = choice.Reason
 		} else if d.projects[dir] != nil {
 			unnamed = append(unnamed, dir)
 		}
@@ -57,16 +61,30 @@ func (d *draft) detectTool() string {
 	if len(byTool) == 1 && !unclear {
 		return slices.Collect(maps.Keys(byTool))[0]
 	}
-	for tool, dirs := range byTool {
-		for _, dir := range dirs {
-			if d.unitTool(dir) != "" {
-				d.review.add("sets terraform_binary, which remote runs do not follow; set tool: "+tool+" in its "+repo.DirectoryConfigName, dir)
-				continue
-			}
-			d.review.add("runs with "+selection.Product(tool)+", as its lock file or version file says; the repository uses both tools", dir)
+	for _, dir := range dirs {
+		if tool := d.unitTool(dir); slices.Contains(byTool[tool], dir) {
+			d.review.add("sets terraform_binary, which remote runs do not follow; set tool: "+tool+" in its "+repo.DirectoryConfigName, dir)
 		}
 	}
+	if len(byTool) > 1 {
+		d.noteOtherTool(byTool, reasons)
+	}
 	return ""
+}
+
+// noteOtherTool lists the stacks whose files name another tool than those of most stacks. Such a file is often left from
+// before a migration, so the note gives the evidence and draws no conclusion about the repository.
+func (d *draft) noteOtherTool(byTool map[string][]string, reasons map[string]string) {
+	usual, other := selection.Tofu, selection.Terraform
+	if len(byTool[other]) > len(byTool[usual]) {
+		usual, other = other, usual
+	}
+	for _, dir := range byTool[other] {
+		if d.unitTool(dir) == "" {
+			d.review.add(fmt.Sprintf("runs with %s because of %s, but other stacks name %s; if all use that, set `tool: %s` in %s",
+				selection.Product(other), path.Base(reasons[dir]), selection.Product(usual), usual, repo.ConfigName), dir)
+		}
+	}
 }
 
 // toolCall matches a plan or an apply anywhere in a script.

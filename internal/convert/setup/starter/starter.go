@@ -17,13 +17,10 @@ var Covered = []string{"aws", "azurerm", "google", "kubernetes"}
 // utilities lists the providers that manage no infrastructure, and so need no starter rules.
 var utilities = []string{"archive", "cloudinit", "external", "http", "local", "null", "random", "template", "terraform", "time", "tls"}
 
-// Files yields the name and content of the rule files for some providers, sorted by name. If none
-// of them is covered, it yields all: remote modules may use any.
+// Files yields the name and content of the rule files for some providers, and those that apply to
+// every provider, sorted by name.
 func Files(providers []string) iter.Seq2[string, []byte] {
 	unused := slices.DeleteFunc(slices.Clone(Covered), func(name string) bool { return slices.Contains(providers, name) })
-	if len(unused) == len(Covered) {
-		unused = nil
-	}
 	return func(yield func(string, []byte) bool) {
 		entries, _ := pack.ReadDir("rules") // embedded files are always readable
 		for _, e := range entries {
