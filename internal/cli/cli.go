@@ -91,6 +91,7 @@ func newRootCmd(g *globals) *cobra.Command {
 		Long: `Assize plans the OpenTofu and Terraform stacks that a change affects, checks each plan
 against policy (rules, Rego or CUE), and applies exactly that plan in dependency order.`,
 		Example: `  assize init
+  assize affected --base main
   assize plan --base main
   assize apply
   assize policy check plan.json --policy policy/`,

@@ -36,7 +36,7 @@ func TestCommandReference(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	b.WriteString("# Command reference\n\n" + generated + "\nRun `assize completion --help` to set up shell completion, which also offers a server's stacks, runs and roles. See also the [exit codes](exit-codes.md).\n")
-	b.WriteString("\n`assize help` shows the common commands, and `assize help TOPIC` shows the others. In a pipe, `assize --help` lists every command.\n" +
+	b.WriteString("\n`assize help` shows the common commands, and `assize help TOPIC` shows the others. `assize help all` lists every command.\n" +
 		"If you type a command or a flag of terraform, terragrunt, atlantis, gh or kubectl, the error names its equivalent. `ls` is short for `list`.\n")
 	var describe func(*cobra.Command)
 	describe = func(cmd *cobra.Command) {

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -21,10 +20,10 @@ type helpTopic struct {
 }
 
 // commonCommands are the commands that the top-level help lists first.
-var commonCommands = helpTopic{title: "Common commands", commands: "init stacks plan show apply status destroy drift output state exec policy"}
+var commonCommands = helpTopic{title: "Common commands", commands: "init stacks affected plan show apply status destroy drift output state exec policy"}
 
 var helpTopics = []helpTopic{
-	{"repository", "Affected stacks, dependencies, settings and imports", "affected graph config import log spec"},
+	{"repository", "Dependencies, settings and imports", "graph config import log spec"},
 	{"review", "Overrides, comparisons and evidence of plans", "override discard diff verify"},
 	{"pipelines", "CI pipelines and pull requests", "ci rollout unlock repo forge resolve check"},
 	{"remote", "Stacks, runs and variables on a server", "login logout stack run search variable variable-set credential project module notification run-trigger ssh-key"},
@@ -40,7 +39,7 @@ const allTopics = "all"
 func (g *globals) setUpHelp(root *cobra.Command) {
 	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "describeFlags .", 1))
 	printDefault := root.HelpFunc()
-	show := func(from *cobra.Command, words []string, complete bool) error {
+	show := func(from *cobra.Command, words []string) error {
 		cmd, rest, _ := from.Find(words) // Find fails only if the root command has no argument check
 		cmd.InitDefaultHelpFlag()
 		switch {
@@ -48,45 +47,32 @@ func (g *globals) setUpHelp(root *cobra.Command) {
 		case len(rest) > 0 && isGroup(cmd):
 			return command.RejectUnknown(cmd, rest)
 		case cmd == root:
-			printFirstScreen(g.Out, root, complete)
+			printFirstScreen(g.Out, root)
 		default:
-			for _, child := range cmd.Commands() {
-				child.Hidden = child.Hidden || command.IsTwin(child) && !complete
-			}
 			cmd.Long = manual.WithCommands(cmd.Long)
 			printDefault(cmd, nil)
 		}
 		return nil
 	}
 
-	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		// Programs discover the commands by reading --help, so list every command if the output is a pipe or a file.
-		out, isFile := g.Out.(*os.File)
-		complete := cmd.Flags().Changed("help") && !(isFile && command.IsTerminal(out))
-		g.helpErr = show(cmd, cmd.Flags().Args(), complete)
-	})
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { g.helpErr = show(cmd, cmd.Flags().Args()) })
 	root.SetHelpCommand(&cobra.Command{
 		Use:               "help [COMMAND | TOPIC]",
 		Short:             "Show the help of a command, or the commands of a topic",
 		ValidArgsFunction: completeHelp,
-		RunE:              func(_ *cobra.Command, args []string) error { return show(root, args, false) },
+		RunE:              func(_ *cobra.Command, args []string) error { return show(root, args) },
 	})
 }
 
-// printFirstScreen prints the top-level help: the common commands and the help topics, or all commands if complete is
-// true.
-func printFirstScreen(w io.Writer, root *cobra.Command, complete bool) {
+// printFirstScreen prints the top-level help: the common commands and the help topics.
+func printFirstScreen(w io.Writer, root *cobra.Command) {
 	fmt.Fprintf(w, "%s\n\nUsage:\n  assize COMMAND [flags]\n\nExamples:\n%s\n\n", root.Long, root.Example)
-	if complete {
-		printAllCommands(w, root)
-	} else {
-		commonCommands.printCommands(w, root)
-		fmt.Fprint(w, "\nMore commands, with \"assize help TOPIC\":\n")
-		for _, t := range helpTopics {
-			printHelpRow(w, t.name, t.title)
-		}
-		printHelpRow(w, allTopics, "Every command")
+	commonCommands.printCommands(w, root)
+	fmt.Fprint(w, "\nMore commands, with \"assize help TOPIC\":\n")
+	for _, t := range helpTopics {
+		printHelpRow(w, t.name, t.title)
 	}
+	printHelpRow(w, allTopics, "Every command")
 	fmt.Fprintf(w, "\nFlags:\n%s\nUse \"assize COMMAND --help\" for more information about a command.\n", describeFlags(root))
 }
 

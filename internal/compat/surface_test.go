@@ -41,6 +41,10 @@ func addCommand(s *session, f facts, command string) {
 		return // a help topic, or a word that is not a command and shows its parent's help
 	}
 	f.add("assize%s", command)
+	if first, _, hasTopics := strings.Cut(usage, "\nMore commands"); hasTopics {
+		_, flags, _ := strings.Cut(usage, "\nFlags:\n")
+		usage = first[:strings.Index(first, "Common commands:")] + s.runAssize("help all") + "Flags:\n" + flags
+	}
 	section := "Usage:"
 	for line := range strings.Lines(usage) {
 		words := strings.Fields(line)

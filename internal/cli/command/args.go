@@ -66,14 +66,3 @@ func firstExamples(commands []*cobra.Command) string {
 func RejectUnknown(cmd *cobra.Command, words []string) error {
 	return problem.New(api.Invalid, "%s has no command %q", cmd.CommandPath(), words[0]).WithHint("%s", habit.SuggestCommand(cmd, words))
 }
-
-const twinAnnotation = "twin"
-
-// MarkTwin marks a command that remains for scripts, although another command does all that it does. The help omits it.
-func MarkTwin(cmd *cobra.Command) *cobra.Command {
-	cmd.Annotations = map[string]string{twinAnnotation: "true"}
-	return cmd
-}
-
-// IsTwin reports whether [MarkTwin] has marked a command.
-func IsTwin(cmd *cobra.Command) bool { return cmd.Annotations[twinAnnotation] != "" }

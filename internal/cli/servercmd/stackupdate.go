@@ -82,7 +82,7 @@ func newStackUpdateCmd(g *globals) *cobra.Command {
 		}})
 	details.addFlags(cmd)
 	cmd.MarkFlagsOneRequired(detailFlagNames...)
-	return command.MarkTwin(cmd)
+	return cmd
 }
 
 func parseTags(pairs, removed []string) (map[string]string, error) {
