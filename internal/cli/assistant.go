@@ -147,11 +147,11 @@ func (g *globals) showAssistantPlan(ctx context.Context, at stackRef, file strin
 	display.Globals = new(*g.Globals)
 	display.Out = g.Err
 	fmt.Fprintf(display.Out, "── %s ──\n", page.Visible(at.key))
-	o := reportshow.Options{Options: display.PageOptions(), FullCommand: g.addOwnerFlag("assize show --full") + quoteAll(file, at.key)}
+	o := showOptions{Options: reportshow.Options{Options: display.PageOptions(), FullCommand: g.addOwnerFlag("assize show --full") + quoteAll(file, at.key)}}
 	if file != "" {
 		return display.showFile(ctx, at, file, o)
 	}
-	return display.showSaved(ctx, at, o, false)
+	return display.showSaved(ctx, at, o)
 }
 
 // chooseOverrideOwner selects the assistant's plans if one of them needs an override and none of the person's does.

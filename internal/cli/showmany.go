@@ -8,12 +8,11 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
-	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // showEnvironments prints the saved plans of the selected stacks, in dependency order.
-func (g *globals) showEnvironments(ctx context.Context, c stackSelection, o reportshow.Options, raw bool) error {
+func (g *globals) showEnvironments(ctx context.Context, c stackSelection, o showOptions) error {
 	jobs, err := g.openSelected(ctx, c)
 	if err != nil {
 		return err
@@ -28,8 +27,11 @@ func (g *globals) showEnvironments(ctx context.Context, c stackSelection, o repo
 		return problem.New(api.NotFound, "no selected stack of the environment %s has a saved plan", strings.Join(c.environments, " or ")).
 			WithHint("plan it first: assize plan%s", c.commandArgs())
 	}
+	if o.markdown {
+		return g.showMarkdown(ctx, planned...)
+	}
 	return g.forEachJob(ctx, planned, "cannot show the plan of", func(j *checkout.Job) error {
 		fmt.Fprintf(g.Out, "── %s ──\n", page.Visible(j.Key.String()))
-		return g.showJob(ctx, j, o, raw)
+		return g.showJob(ctx, j, o)
 	})
 }

@@ -27,6 +27,9 @@ The fixtures for policy/limits.cue are in policy/limits_test: NAME.json is a pla
 and NAME.want lists its findings, such as "deny RULE ADDRESS". A policy needs one
 plan that is denied and one that passes, or Rego tests. See docs/reference/testing.md.
 
+--add makes a fixture: it plans a stack without saving the plan, removes the secrets,
+and records the policy's findings.
+
 Exit codes: 0 passed, 1 failed or untested, 2 could not be tested.`
 
 type testOptions struct {
@@ -35,6 +38,8 @@ type testOptions struct {
 	from     provenanceFlags
 	dir      string
 	plans    string
+	add      string // the name of a new fixture
+	source   string // the stack or the plan from which it is made
 	format   string
 	update   bool
 	coverage bool
@@ -51,10 +56,11 @@ func newPolicyTestCmd(g *globals) *cobra.Command {
 		Short: "Test policies against plans with expected findings",
 		Long:  testHelp,
 		Example: `  assize policy test policy/limits.cue
+  assize policy test policy/limits.cue --add too-large --from infra/app
   assize policy test policy/limits.cue --update
   assize policy test policy/ --mutate --coverage`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			return runTest(g, o, append(args, repo.SplitPaths(o.dir, o.paths)...))
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return runTest(cmd, g, o, append(args, repo.SplitPaths(o.dir, o.paths)...))
 		},
 	}
 	unknownFlags(cmd)
@@ -65,6 +71,9 @@ func newPolicyTestCmd(g *globals) *cobra.Command {
 	flags.StringArrayVarP(&o.paths, "policy", "p", nil, "`POLICY` to test, as in conftest verify; the same as an argument (repeatable)")
 	flags.StringVarP(&o.dir, "chdir", "C", ".", "resolve policies and plans in `DIR`")
 	flags.StringVar(&o.plans, "plans", "", "read the test plans from `DIR`")
+	flags.StringVar(&o.add, "add", "", "add the fixture `NAME`, made from a plan without its secrets")
+	flags.StringVar(&o.source, "from", "", "with --add: plan `STACK`, or read this plan file (default: the stack in the working directory)")
+	g.addToolFlags(cmd, "var", "var-file")
 	flags.StringVar(&o.format, "format", "text", "output format: text, json, junit")
 	flags.BoolVar(&o.update, "update", false, "write the current findings to each NAME.want")
 	flags.BoolVar(&o.coverage, "coverage", false, "report which rules and lines were evaluated")
@@ -81,7 +90,7 @@ func unknownFlags(cmd *cobra.Command) {
 	})
 }
 
-func runTest(g *globals, o testOptions, paths []string) error {
+func runTest(cmd *cobra.Command, g *globals, o testOptions, paths []string) error {
 	var err error
 	if len(paths) == 0 {
 		paths, err = o.readConfigured()
@@ -100,6 +109,11 @@ func runTest(g *globals, o testOptions, paths []string) error {
 		return &command.Exit{Code: command.ExitUnknown, Err: err}
 	}
 	paths, how.linked = g.linkTestedPolicies(o, paths, how)
+	if o.add != "" {
+		if err := g.addFixture(cmd, o, paths[0], how); err != nil {
+			return &command.Exit{Code: command.ExitUnknown, Err: err}
+		}
+	}
 	var out api.PolicyTest
 	for _, path := range paths {
 		out.Policies = append(out.Policies, g.testPolicy(o, path, how))
@@ -130,7 +144,7 @@ func (o *testOptions) validate(paths []string) error {
 	case o.plans != "" && len(paths) > 1:
 		return problem.New(api.Invalid, "--plans requires exactly one policy").WithHint("test each policy in a separate command")
 	}
-	return nil
+	return o.validateAdd(paths)
 }
 
 // A testMode holds the evaluation options shared by all policies in a test.
@@ -224,10 +238,7 @@ func (g *globals) readTestedPolicy(o testOptions, path string, how testMode) (t 
 
 // run tests the policy, and fills in every field of out except the overall outcome.
 func (t *testedPolicy) run(o testOptions, path string, out *api.TestedPolicy) error {
-	dir := o.plans
-	if dir == "" {
-		dir = repo.FixtureDir(o.dir, path)
-	}
+	dir := o.fixtureDir(path)
 	read, err := repo.ReadFixtures(o.dir, dir, o.plans != "")
 	if err != nil {
 		return err
@@ -255,7 +266,7 @@ func (t *testedPolicy) run(o testOptions, path string, out *api.TestedPolicy) er
 	switch {
 	case len(read) == 0 && len(tests) > 0 && !o.mutate: // unit tests alone are enough, as in conftest verify
 	case len(read) == 0:
-		out.Untested = []string{fmt.Sprintf("no plan in %s: add one that is denied and one that passes", dir)}
+		out.Untested = []string{fmt.Sprintf("no plan in %s: add one that is denied and one that passes, with --add NAME --from STACK", dir)}
 	case len(read) == len(t.fixtures): // report gaps in the tests only if every test plan was usable; other errors come first
 		out.Untested = suite.Unproved(t.expectations(), t.onlyWarns(verdicts))
 	}

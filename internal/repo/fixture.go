@@ -115,6 +115,25 @@ func WriteWant(dir, path, name, text string) (string, error) {
 	return file, nil
 }
 
+// HasFixture reports whether a fixture directory has a plan of this name.
+func HasFixture(dir, path, name string) bool {
+	_, err := os.Lstat(resolvePath(dir, filepath.Join(path, name+".json")))
+	return err == nil
+}
+
+// WriteFixture writes a fixture's plan, creating its directory if necessary, and returns the file's path.
+func WriteFixture(dir, path, name string, plan []byte) (string, error) {
+	file := filepath.Join(path, name+".json")
+	err := os.MkdirAll(resolvePath(dir, path), 0o755)
+	if err == nil {
+		err = WriteFile(resolvePath(dir, file), plan)
+	}
+	if err != nil {
+		return "", problem.New(api.Internal, "%s cannot be written: %w", file, err)
+	}
+	return file, nil
+}
+
 // ReadTests reads the Rego tests next to a single-file policy, as passed to `opa test`. A directory
 // policy already includes its tests.
 func ReadTests(dir string, src policy.Source) ([]policy.File, error) {

@@ -112,6 +112,13 @@ func NewGuesser() *Guesser {
 // Search searches v, which has the given name, and the members of its texts.
 func (g *Guesser) Search(name string, v any) { g.search(name, v, 0) }
 
+// SearchLogin searches a provider's argument or a variable. Any text under a credential's name counts, generated or not.
+func (g *Guesser) SearchLogin(name string, v any) {
+	if text, isText := v.(string); isText && namesCredential(name) && !isReference(text) {
+		g.add(text)
+	}
+}
+
 // SearchOld searches the old values of an object whose new values have been searched. It skips the texts that both have.
 func (g *Guesser) SearchOld(before, after any) {
 	old, isObject := before.(map[string]any)
