@@ -78,13 +78,16 @@ type RolloutQuery struct {
 	Limit                    int
 }
 
+// An applied rollout keeps its status after a push or a close, so only its subject tells whether it is still current.
 const sqlFindRollouts = `
 	SELECT (record - 'diffs' - 'diagnostics' - 'diagnostics_omitted') || jsonb_build_object('number', number) FROM rollouts
 	WHERE repository = ANY (@repositories) AND (@before::bigint = 0 OR number < @before)
 		AND @status IN ('', record->>'status') AND @kind IN ('', record->>'kind') AND @commit IN ('', record->>'commit')
 		AND (@statuses::text[] IS NULL OR record->>'status' = ANY (@statuses))
 		AND @pull_request::bigint IN (0, (record #>> '{pull_request,number}')::bigint)
-		AND (NOT @open::boolean OR NOT retired AND NOT merged)
+		AND (NOT @open::boolean OR NOT retired AND NOT merged AND NOT EXISTS (
+			SELECT FROM rollout_subjects s WHERE s.repository = rollouts.repository AND s.name = 'pull_request/' || (rollouts.record #>> '{pull_request,number}')
+				AND (s.rollout NOT IN ('', rollouts.id) OR s.record @> '{"pull_request": {"Open": false}}')))
 		AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (record->>'created')::timestamptz <@ tstzrange(@from, @to))
 	ORDER BY number DESC LIMIT @limit`
 

@@ -17,7 +17,7 @@ import (
 const (
 	StatusIdle         = "idle"
 	StatusAbandoned    = "abandoned"
-	StatusDestroyed    = "destroyed" // filters count it as applied
+	StatusDestroyed    = "destroyed" // filters go by the status of its run
 	StatusDrifted      = "drifted"
 	StatusDriftIgnored = "drift_ignored"
 	StatusNoDrift      = "no_drift"
@@ -50,10 +50,17 @@ func (s StackStatus) StatusWord() string {
 		return StatusAbandoned
 	case s.Run == nil:
 		return StatusIdle
-	case s.Run.Stage == run.StageApplied && s.Run.Request.Destroy && !s.Run.Request.IsPartial():
+	case leavesNothing(s.Run):
 		return StatusDestroyed
 	}
 	return s.Run.StatusWord()
+}
+
+// leavesNothing reports whether a run has destroyed a whole stack, or has found nothing left to destroy. The latter
+// follows when a pull request deletes the stack's code after the destroy.
+func leavesNothing(r *Run) bool {
+	isDone := r.Stage == run.StageApplied || (r.Stage == run.StageFinished && !r.HasChanges)
+	return isDone && r.Request.Destroy && !r.Request.IsPartial()
 }
 
 // Resources returns the number of the stack's resources, or nil if that is unknown.

@@ -45,7 +45,14 @@ func TestOverviewShowsEstate(t *testing.T) {
 	f.owner.get(acme).expectHas(200, "20 of 25 components", ">app24<", "<code>abcdef0123</code>", "Behind", ">app23<", "Open pull requests", "Needs an approval").expectAbsent(">app22<")
 	f.memberOf(f.stack, "bob", identity.Reader).get(acme).expectHas(200).expectAbsent("app24")
 
-	f.execSQL(`UPDATE rollouts SET record = jsonb_set(record, '{pull_request,merged}', 'true')`)
+	// A rollout that was applied keeps its status when a push replaces it, or its pull request is closed.
+	for _, subject := range []string{`'rollout_later', '{}'`, `'', '{"pull_request": {"Open": false}}'`} {
+		f.execSQL(`DELETE FROM rollout_subjects WHERE name = 'pull_request/7';
+			INSERT INTO rollout_subjects (repository, name, rollout, record) VALUES ('` + repository + `', 'pull_request/7', ` + subject + `)`)
+		f.owner.get(acme).expectHas(200, "No pull request is open")
+	}
+	f.execSQL(`DELETE FROM rollout_subjects WHERE name = 'pull_request/7';
+		UPDATE rollouts SET record = jsonb_set(record, '{pull_request,merged}', 'true')`)
 	f.owner.get(acme).expectHas(200, "No pull request is open")
 }
 
