@@ -86,7 +86,11 @@ func (seen *impression) readStacks(text string) {
 			}
 		}
 		if blocker := blockerText.FindStringSubmatch(line); blocker != nil && !containsAny(line, passingTexts...) {
-			seen.blockers = append(seen.blockers, strings.TrimSpace(blocker[1]))
+			asked := strings.TrimSpace(blocker[1])
+			if strings.HasPrefix(asked, "this repository withholds secrets") { // another reason for the same approval
+				asked = "these plans need"
+			}
+			seen.blockers = append(seen.blockers, asked)
 			seen.faults += strings.Count(line, "- **plan:**")
 		}
 		if holder := holderText.FindStringSubmatch(line); holder != nil && strings.HasPrefix(line, "- **lock:**") && !seen.waits {

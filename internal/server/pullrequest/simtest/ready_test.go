@@ -27,7 +27,9 @@ const (
 	earlyApprovals = `{"UpToDate":false,"AutoMerge":false,"KeepApprovals":false,"EnvBranch":false,"Reads":null,"Rules":{"Approvals":1,"Owners":false}}`
 	heldPlans      = `{"WithholdSecrets":true,"UpToDate":false,"AutoMerge":false,"KeepApprovals":false,"EnvBranch":false,"Reads":{"job":"net"},"Rules":{"Approvals":1,"Owners":false}}`
 	deletion       = `{"WithholdSecrets":false,"Moves":false,"Reads":null,"DNSApprovals":0,"Rules":{"Approvals":1,"Owners":false}}`
-	ownApprovals   = `{"DNSApprovals":1,"EnvBranch":true,"EnvOnly":true,"Rules":{"Owners":false}}`
+	noRules        = `{"OnMerge":false,"AutoMerge":false,"DNSApprovals":0,"WithholdSecrets":false,"RunApproval":false,"Reads":null,"Moves":false,` +
+		`"Rules":{"Approvals":0,"Owners":false,"FourEyes":false,"Checks":false,"Teams":false,"Mergeable":false,"AllChecks":false}}`
+	ownApprovals = `{"DNSApprovals":1,"EnvBranch":true,"EnvOnly":true,"Rules":{"Owners":false}}`
 )
 
 var conditions = []condition{
@@ -110,6 +112,9 @@ var conditions = []condition{
 	{name: "plan: newer than the comment", refusal: "before the plans were ready", setup: beforeMerge, steps: "plan steps=3; apply user=dan"},
 	{name: "none after a request before the comment", setup: `{"AutoMerge":false,"DNSApprovals":0,"WithholdSecrets":false,"Rules":{"Approvals":0,"Owners":false}}`,
 		steps: "tamper; early user=dan; plan"},
+	{name: "none after a request before the comment on a merge", setup: noRules, steps: "merge; tamper; early user=dan; direct-push variant=9"},
+	{name: "none after a request before the comment on an issue", setup: noRules, steps: "close; direct-push variant=9; tamper; early user=dan; direct-push variant=9"},
+	{name: "none after a pause of a branch's apply", setup: noRules, steps: "merge; pause; apply user=dan; resume"},
 	{name: "none after a pause", steps: "pause; apply user=dan; merge user=dan; resume; apply user=dan"},
 	{name: "plan: within its preview", refusal: "exceeds its preview", setup: `{"Replan":true}`, steps: "tamper"},
 	{name: "plan: shown before the merge", refusal: "differ from those before the merge", setup: `{"OnMerge":true,"AutoMerge":false,"UpToDate":true,"DNSApprovals":0,"Rules":{"Approvals":0,"Owners":false}}`,
