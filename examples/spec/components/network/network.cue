@@ -11,9 +11,9 @@ import "teahouse.example/platform"
 	name: #use.random.#Resource.random_pet & {length: 2, prefix: "net", keepers: owner: #owner}
 	gateway: #use.tf.#Resource.terraform_data & {input: {network: name.id, role: "gateway"}}
 	subnets: {
-		for i, zone in #zones {
-			(zone): #use.tf.#Resource.terraform_data & {
-				input: {network: name.id, zone: zone, range: "10.0.\(i).0/24"}
+		for i, z in #zones {
+			(z): #use.tf.#Resource.terraform_data & {
+				input: {network: name.id, zone: z, range: "10.0.\(i).0/24"}
 			}
 		}
 	}
