@@ -48,7 +48,7 @@ func newLocalDeployment(home, bin, tool string, mirrors ...string) (*deployment,
 		state, err := os.ReadFile(filepath.Join(d.root, stack, "terraform.tfstate"))
 		return string(state), err
 	}
-	return d, writeFiles(home, map[string]string{"tofurc": config + "}\n", "repo/.gitignore": ".terraform\n*.tfstate*\nout\n"})
+	return d, writeFiles(home, map[string]string{"tofurc": config + "}\n"})
 }
 
 func (d *deployment) runScript(script string) error {

@@ -58,6 +58,7 @@ func measureSmallStack(home, bin, tool string, n, runs int) (string, error) {
 		return "", err
 	}
 	err = writeFiles(d.root, map[string]string{
+		".gitignore":    ".terraform\n*.tfstate*\nout\n",
 		"assize.yaml":   "tool: " + tool + "\npolicies:\n  - path: rules.yaml\n",
 		"rules.yaml":    `- {id: keys, level: deny, type: tls_private_key, path: algorithm, op: matches, value: '^ED', message: use ED25519}`,
 		"app/main.tf":   fmt.Sprintf(smallStackText, n/4),
