@@ -48,3 +48,19 @@ func TestProviderEnvironKeepsLogLevels(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestProvisionerOutlastsAnotherHost(t *testing.T) {
+	f := newFixture(t)
+	f.request.DataDir = t.TempDir()
+	f.check(os.Mkdir(filepath.Join(f.request.DataDir, "providers"), 0o755))
+	first, second := f.startHost(), f.startHost()
+
+	second.Close(false)
+	if _, err := os.Stat(provisionerPath(f.request.DataDir)); err != nil {
+		t.Errorf("the first host has lost its plugin: %v", err)
+	}
+	first.Close(false)
+	if _, err := os.Lstat(provisionerPath(f.request.DataDir)); err == nil {
+		t.Error("the plugin is left behind")
+	}
+}

@@ -46,6 +46,7 @@ func serveHost() int {
 	defer startWatchdog()()
 	defer os.RemoveAll(request.SocketDir)
 	defer unlinkProvisioner(request.DataDir)
+	defer holdProvisioner(request.DataDir)()
 	if err := linkProvisioner(request.DataDir); err != nil {
 		_ = replies.Encode(greeting{Error: "its local-exec plugin cannot be installed: " + err.Error()})
 		return 1

@@ -2,6 +2,7 @@ package providerhost
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"os"
@@ -20,6 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/assize-iac/assize/internal/support/filelock"
 	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
@@ -48,23 +50,52 @@ func linkProvisioner(dataDir string) error {
 		return err
 	}
 	link := provisionerPath(dataDir)
-	_ = os.Remove(link) // a host that was killed leaves its link behind
 	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
 		return err
 	}
-	if err := os.Symlink(program, link); err != nil {
+	// Replace a link in one step, because another command may be using it.
+	staged := filepath.Join(filepath.Dir(link), ".link-"+rand.Text())
+	if err := os.Symlink(program, staged); err != nil {
 		return err
+	}
+	if err := os.Rename(staged, link); err != nil {
+		return errors.Join(err, os.Remove(staged))
 	}
 	// Check that the plugin's link resolves, because OpenTofu and Terraform would silently ignore a dangling link.
 	_, err = os.Stat(link)
 	return err
 }
 
-// unlinkProvisioner removes the local-exec provisioner plugin from the data directory. It also removes the plugin's
-// directories unless they have other files.
+// openProvisionerLock opens the directory on which each host that needs the plugin holds a shared lock.
+func openProvisionerLock(dataDir string) (*os.File, error) {
+	return os.Open(filepath.Join(dataDir, "providers"))
+}
+
+// holdProvisioner keeps the hosts of other commands from removing the plugin. It does nothing if dataDir is empty or
+// cannot be locked.
+func holdProvisioner(dataDir string) (release func()) {
+	if dataDir == "" {
+		return func() {}
+	}
+	lock, err := openProvisionerLock(dataDir)
+	if err != nil {
+		return func() {}
+	}
+	_ = filelock.Lock(lock, filelock.Shared)
+	return func() { lock.Close() }
+}
+
+// unlinkProvisioner removes the local-exec provisioner plugin from the data directory, unless another host holds it. It
+// also removes the plugin's directories unless they have other files.
 func unlinkProvisioner(dataDir string) {
 	if dataDir == "" {
 		return
+	}
+	if lock, err := openProvisionerLock(dataDir); err == nil {
+		defer lock.Close()
+		if errors.Is(filelock.TryLock(lock, filelock.Exclusive), filelock.ErrLocked) {
+			return
+		}
 	}
 	link := provisionerPath(dataDir)
 	platform := filepath.Dir(link)
