@@ -2,8 +2,10 @@ package tofu
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/tfconfig"
@@ -15,7 +17,7 @@ func (s Session) providerLocks() []providerhost.Lock {
 	return providerhost.ParseLocks(text)
 }
 
-// describeSelections lists the providers that were added to a lock file, or whose version in it has changed.
+// describeSelections lists the providers that were added to a lock file or removed from it, or whose version in it has changed.
 func describeSelections(before, after []providerhost.Lock) string {
 	versions := map[string]string{}
 	for _, lock := range before {
@@ -28,6 +30,10 @@ func describeSelections(before, after []providerhost.Lock) string {
 		} else if old != lock.Version {
 			changes = append(changes, fmt.Sprintf("%s goes from %s to %s", lock.Address, old, lock.Version))
 		}
+		delete(versions, lock.Address)
+	}
+	for _, address := range slices.Sorted(maps.Keys(versions)) {
+		changes = append(changes, address+" is no longer needed")
 	}
 	return strings.Join(changes, ", ")
 }
