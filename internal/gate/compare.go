@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Compare lists the plan's inputs that have changed. It leaves out Document and Outputs, known only
@@ -186,6 +188,9 @@ func variablesHint(was, now api.Binding) problem.Action {
 		}
 		if now.Unit != nil && v.Digest != "" && planned.Source == "" && v.Source == api.FromEnvironment {
 			return replan().Between("if extra_arguments set TF_VAR_"+name+` only for the apply, add "plan" to their commands; then run `, "")
+		}
+		if v.Digest != planned.Digest && v.File != planned.File && tfconfig.IsAutoVarFile(path.Base(v.File)) {
+			return replan().Between(fmt.Sprintf("%q now sets %s; remove that value, or run ", v.File, name), "")
 		}
 		if v.Digest != planned.Digest && (v.Source == api.FromArgument || v.File != "" && v.File != planned.File) {
 			return replan().Between("give both commands the same variables: repeat the plan's --var, or run ", " with those of the apply's flags and TF_CLI_ARGS_apply")
