@@ -1,6 +1,7 @@
 package tofu
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -106,8 +107,12 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 	}
 	// Hold back the errors, because they would mislead the user if the command is repeated without the provider host.
 	var errs buffer
+	shown := &notingWriter{to: c.out}
 	if !c.survives {
 		hosted.err = &errs
+	}
+	if !c.survives && c.out != nil && !outlivesProcess(c.out) { // the tool writes to a file directly
+		hosted.out = shown
 	}
 	stopSharing := shareTerminal(host.PID())
 	exit, err := s.executeCall(ctx, hosted)
@@ -132,7 +137,7 @@ func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 		}
 		return s.repeatWithoutHost(ctx, c, report)
 	case !c.survives && (report.Failed || hostSymptom().MatchString(output)):
-		return s.repeatAfterError(ctx, c, report, output)
+		return s.repeatAfterError(ctx, c, report, output, shown.wrote && !c.quick || s.missesHost())
 	}
 
 	if c.minimal != nil {
@@ -163,9 +168,8 @@ func quoteFirstError(output string) string {
 }
 
 // repeatAfterError repeats a command whose error the provider host may have caused. The cause is usually a mistake in the
-// configuration, so a repetition that takes little time is mentioned only if it succeeds.
-func (s Session) repeatAfterError(ctx context.Context, c call, report providerhost.Report, output string) (int, error) {
-	announced := s.missesHost()
+// configuration, so a repetition that the user would not notice is not announced, and is mentioned only if it succeeds.
+func (s Session) repeatAfterError(ctx context.Context, c call, report providerhost.Report, output string, announced bool) (int, error) {
 	if announced {
 		printNote(c, "repeating the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
 	}
@@ -174,6 +178,17 @@ func (s Session) repeatAfterError(ctx context.Context, c call, report providerho
 		printNote(c, "repeated the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
 	}
 	return exit, err
+}
+
+// A notingWriter notes whether anything but white space was written.
+type notingWriter struct {
+	to    io.Writer
+	wrote bool
+}
+
+func (w *notingWriter) Write(p []byte) (int, error) {
+	w.wrote = w.wrote || len(bytes.TrimSpace(p)) > 0
+	return w.to.Write(p)
 }
 
 func (s Session) repeatWithoutHost(ctx context.Context, c call, report providerhost.Report) (int, error) {
