@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/manual"
 )
 
 func (s *server) variableRoutes() []route {
@@ -190,7 +191,7 @@ func (s *server) describeSecretReaders(r *request, owner, subject string, kind r
 	}
 	var text string
 	for _, line := range report.DescribeSecretReaders(subject, kind, readers) {
-		text += " " + strings.TrimSuffix(line, ".") + "."
+		text += " " + strings.TrimSuffix(manual.WithCommands(line), ".") + "."
 	}
 	return text
 }
