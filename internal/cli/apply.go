@@ -120,7 +120,7 @@ func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) 
 	j, _ := o.at.openQuietly(g, settings.Apply) // the apply itself reports warnings and errors
 	defer g.printWarnings(c.unappliedWarning(cmd.Context(), g.owner))
 	o.quiet = c.quiet
-	if j != nil && o.file == "" && !j.Config.Settings.Apply.FromPlan.Value {
+	if j != nil && o.file == "" && !j.Config.Settings.Apply.FromPlan.Value && !savesInvocation(j) {
 		c.args = []string{globEscaper.Replace(j.Key.String())} // replan and compare, as in a rollout (docs/reference/rollouts.md#applying)
 		return applyMany(cmd, g, c, o)
 	}
@@ -134,6 +134,13 @@ func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) 
 	o.replanFlags = hintFlags(cmd, o.at, o.file)
 	o.command = applyCommandLine(o.file, o.at.withoutDir(), o.override...) + repeatFlags(cmd, everyName())
 	return runApply(cmd.Context(), g, o)
+}
+
+// savesInvocation reports whether the stack's saved plan only invokes an action. Such a plan is applied as it is, because
+// a rollout would refuse it whenever the stack has other work left, or the action has failed before.
+func savesInvocation(j *checkout.Job) bool {
+	saved, _ := j.SavedRun("") // the apply reports a plan that cannot be read
+	return rollout.Invokes(saved.Warrant)
 }
 
 // applyLastPlan applies one stack, which the last plan selects. That does not count as naming the stack.

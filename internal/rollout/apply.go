@@ -80,7 +80,7 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 		return problem.New(api.Stale, "its saved plan is for the workspace %q, but the rollout is for %q", saved.Binding.Workspace, last.Workspace).
 			WithRefusal("workspace").
 			WithAction(problem.Plan.Action().Between("", ", with TF_WORKSPACE="+problem.ShellWord(last.Workspace)))
-	case slices.ContainsFunc(saved.Binding.Flags, isInvoke):
+	case Invokes(saved):
 		return problem.New(api.Stale, "its saved plan only invokes an action, so it cannot replace the rollout's plan").
 			WithRefusal("replaced_plan").
 			WithAction(problem.Plan.Action().Between("", ", without --invoke; or name the stack to apply this plan alone"))
@@ -91,8 +91,6 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 	}
 	return nil
 }
-
-func isInvoke(flag string) bool { return strings.HasPrefix(flag, "-invoke=") }
 
 // StandsApart reports whether a finished stack has since been given a partial plan or a destroy plan. An ordinary
 // rollout applies such a plan only if the user names the stack.
@@ -173,6 +171,11 @@ func explainOrder(g stack.Graph, first stack.Key, keys []stack.Key) error {
 
 // Destroys reports whether a warrant is for a destroy plan.
 func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-destroy") }
+
+// Invokes reports whether a warrant is for a plan that was made with -invoke.
+func Invokes(w api.Warrant) bool {
+	return slices.ContainsFunc(w.Binding.Flags, func(flag string) bool { return strings.HasPrefix(flag, "-invoke=") })
+}
 
 // IsPartial reports whether a warrant's plan may leave some of a stack's changes out.
 func IsPartial(w api.Warrant) bool {
