@@ -3,6 +3,7 @@ package servercmd
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -12,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/manual"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // warnOfReaders says who can read a secret that the object owner has just got. It fails nothing, because the secret is stored.
@@ -31,11 +33,15 @@ func (r *connection) printReaders(subject string, kind report.SecretKind, reader
 }
 
 // warnOfVariableReaders is [connection.warnOfReaders] for those of an owner's variables that are secrets which plans get.
+// It also warns of a likely secret that was not stored as one.
 func (r *connection) warnOfVariableReaders(ctx context.Context, owner any, variables []v1.Variable) {
 	var names []string
 	for _, v := range variables {
 		if v.Sensitive && !v.ApplyOnly {
 			names = append(names, v.Key)
+		}
+		if !v.Sensitive && !strings.HasPrefix(v.Key, "TFC_") && redact.Setting.IsSecret(v.Key) {
+			report.Problem(r.g.Err, "warning", v.Key+" is named like a secret, but everyone who lists variables sees it; if it is one, set it again with --sensitive")
 		}
 	}
 	if len(names) == 0 {
