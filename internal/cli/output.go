@@ -24,13 +24,15 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/machine"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 const outputHelp = `Print the outputs in the states of stacks, or only the output NAME.
 
 Sensitive values are printed only with --show-sensitive, or for a NAME with --raw or
---json. For one stack, --json has the tool's format. For several, a pattern or
+--json. Without --json, outputs that hold a copy of a secret in the state are masked
+too. For one stack, --json has the tool's format. For several, a pattern or
 --environment, it is an object with that for each key.
 
 An argument is NAME unless it is a pattern, a key or a stack's directory.`
@@ -63,6 +65,7 @@ func newOutputCmd(g *globals) *cobra.Command {
 			if c.args = args; o.name == "" {
 				o.name, c.args = takeOutputName(c.dir, args)
 			}
+			c.args = slices.Concat(c.args, c.flagged)
 			maySelectOne := c.isSingleStack() || len(c.environments) > 0
 			if o.raw && (o.name == "" || !maySelectOne) {
 				return refuseRaw()
@@ -78,6 +81,7 @@ func newOutputCmd(g *globals) *cobra.Command {
 	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "do not mask sensitive values")
 	cmd.MarkFlagsMutuallyExclusive("json", "raw")
 	c.affectedFlags(cmd)
+	c.addStackFlag(cmd)
 	c.addFilterFlags(cmd)
 	g.addToolFlags(cmd, "var", "var-file", "reconfigure", "no-color")
 	return cmd
@@ -122,7 +126,7 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 		console.Plain = g.isColorless(g.Err)
 		console.Force = force
 		group.Go(func() (err error) {
-			if found[i], err = g.readOutputs(ctx, j); err != nil {
+			if found[i], err = g.readOutputs(ctx, j, o.isForPerson()); err != nil {
 				return fmt.Errorf("%s: %w", j.Key, err)
 			}
 			return nil
@@ -153,7 +157,7 @@ func mayBeModule(j *checkout.Job) bool {
 	return err == nil && kind == "local" && config == nil && !hasLocalState(j.Stack.Dir()) && !j.Stack.IsUnit()
 }
 
-func (g *globals) readOutputs(ctx context.Context, j *checkout.Job) (stackOutputs, error) {
+func (g *globals) readOutputs(ctx context.Context, j *checkout.Job, masksCopies bool) (stackOutputs, error) {
 	j.Stack.Spec.ReuseTags()
 	defer j.Stack.Wrapper.Stop()
 	scratch, err := os.MkdirTemp("", "assize-output-")
@@ -183,7 +187,23 @@ func (g *globals) readOutputs(ctx context.Context, j *checkout.Job) (stackOutput
 	if json.Unmarshal(text, &outputs) != nil { // its error may quote a secret
 		return nil, problem.New(api.Unavailable, "the tool's outputs are not JSON").WithHint("check with: assize exec%s -- output -json", quoteAll(j.Key.String()))
 	}
+	if masksCopies && len(outputs) > 0 {
+		outputs.markCopies(j.Stack.Secrets.OfState(ctx).ForLog())
+	}
 	return outputs, nil
+}
+
+// isForPerson reports whether the outputs are printed as masked text. A script's JSON has the tool's own marks.
+func (o outputOptions) isForPerson() bool { return !o.json && !o.raw && !o.showSensitive }
+
+// markCopies marks the outputs that hold a secret of the state, but have lost its mark on their way through a resource.
+func (outputs stackOutputs) markCopies(secrets *redact.Set) {
+	for name, v := range outputs {
+		if text := string(v.Value); secrets.Text(text) != text {
+			v.Sensitive = true
+			outputs[name] = v
+		}
+	}
 }
 
 // selectValues keeps the named output and the stacks that have it, and masks values.

@@ -37,7 +37,7 @@ Outside a stack's directory and without arguments, it covers the last assize pla
 func newShowCmd(g *globals) *cobra.Command {
 	var planFiles []string
 	var full, raw bool
-	var format string
+	var format, ownFile string
 	c := stackSelection{dir: ".", parallel: 1}
 	cmd := &cobra.Command{
 		Use:   "show [STACK | FILE [STACK] | PLAN.json]",
@@ -51,6 +51,11 @@ func newShowCmd(g *globals) *cobra.Command {
 			o, err := g.resolveShowOptions(format, full, raw)
 			if err != nil {
 				return err
+			}
+			args = slices.Concat(args, c.flagged)
+			if ownFile != "" {
+				c.args = args
+				args = slices.Concat([]string{c.locatePlanFile(ownFile)}, args)
 			}
 			if len(c.environments) > 0 {
 				c.args = args
@@ -94,7 +99,10 @@ func newShowCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&raw, "raw", false, "print the tool's own text of a stack's saved plan")
 	cmd.Flags().StringVar(&format, "format", "text", "output format: text or markdown")
 	cmd.MarkFlagsMutuallyExclusive("full", "raw")
+	c.addStackFlag(cmd)
+	cmd.Flags().Var(onceFlag{&ownFile}, "plan-file", "show the plan that assize plan --out saved in `FILE`")
 	c.addEnvironmentFlag(cmd)
+	cmd.MarkFlagsMutuallyExclusive("environment", "plan-file")
 	cmd.MarkFlagsMutuallyExclusive("environment", "show")
 	g.addToolFlags(cmd, "var", "var-file")
 	g.addExchangeFlag(cmd)
