@@ -21,8 +21,8 @@ func digestDestroys(members hosted.Members) (digests []string) {
 	return digests
 }
 
-// observeDestroys notes that the notice now shows these destroys, and no others.
-func (n *notice) observeDestroys(digests []string, now time.Time) {
+// observeDestroys notes that one of the branch's notices now shows these destroys, and no others.
+func (*Branch) observeDestroys(n *notice, digests []string, now time.Time) {
 	shown := map[string]time.Time{}
 	for _, digest := range digests {
 		since, known := n.Destroys[digest]
@@ -47,7 +47,7 @@ func (n *notice) lacksDestroy(digests []string) bool {
 func (b *Branch) adoptNotices(r *hosted.Rollout) {
 	for _, n := range b.Notices {
 		if n.Comment != 0 && n.Destroys == nil && r != nil {
-			n.observeDestroys(digestDestroys(r.Members), time.Time{})
+			b.observeDestroys(n, digestDestroys(r.Members), time.Time{})
 		}
 	}
 }

@@ -174,7 +174,7 @@ func (b *Branch) ObserveNotice(u NoticeUpdate, written bool, now time.Time) {
 	} else if written {
 		n.Comment = u.Comment
 		n.Body = rollout.ShortDigest(u.Body)
-		n.observeDestroys(u.destroys, now)
+		b.observeDestroys(n, u.destroys, now)
 	}
 }
 
