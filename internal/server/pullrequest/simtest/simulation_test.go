@@ -148,8 +148,8 @@ func TestDeletingAStackTakesOneReview(t *testing.T) {
 	}
 }
 
-// Narrations name times, the IDs of stacks and those of events, which derive from times. They are not part of a history.
-var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|\d{4}-\d\d-\d\dT[\d:]+Z|-[0-9a-f]{8}\b| [0-9a-f]+ -->`)
+// Narrations name times, the IDs of stacks and pauses, and those of events, which derive from times. They are not part of a history.
+var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|\d{4}-\d\d-\d\dT[\d:]+Z|-[0-9a-f]{8}\b| [0-9a-f]+ -->|run resume .*`)
 
 func compareNarrations(t *testing.T, h history, want, got string) {
 	t.Helper()
