@@ -45,6 +45,9 @@ type Hint struct {
 // ErrNotFound is returned for a pull request, comment or issue that does not exist.
 var ErrNotFound = errors.New("not found on the forge")
 
+// ErrNotYetMergeable is a refusal to merge that the forge may withdraw once it has processed the latest checks.
+var ErrNotYetMergeable = errors.New("does not allow the merge yet")
+
 // A Client accesses one repository. Lists are complete: it follows pagination. It also
 // paces writes, and returns an error instead of waiting long for a rate limit.
 type Client interface {
@@ -99,6 +102,11 @@ type Client interface {
 type MergeQueue interface {
 	// QueuedCommits returns the commits of a branch's first 100 merge groups.
 	QueuedCommits(ctx context.Context, branch string) ([]string, error)
+}
+
+// FixedChecks is implemented by a [Client] whose forge may be unable to change the text of a pending check.
+type FixedChecks interface {
+	HidesProgress() bool
 }
 
 // A Remote tells Git how to fetch a repository.

@@ -98,6 +98,8 @@ func ExplainWebhook(f WebhookFacts) *problem.Notice {
 		return explain("the last webhook had an invalid signature", describeSecretRepair(f))
 	case f.Failure == RejectedCertificate:
 		return explain("a client at the forge's address has rejected the server's certificate", trust)
+	case f.Disabled && f.Forge.Kind == GitLab:
+		return explain("GitLab has disabled the webhook, and a test event has not enabled it", "check that GitLab can reach "+f.ServerURL+", then run: assize forge sync")
 	case f.Disabled:
 		return explain("the forge has disabled the webhook", "enable it in the repository's settings, then run: assize forge sync")
 	case f.Received != nil:

@@ -82,6 +82,7 @@ func main() {
 		{"bumps", "Version bumps", flag.String("bumps", "10", "numbers of pull requests on three stacks"), 1, measureBumps},
 		{"base-push", "Push to the base", flag.String("base-push", "100,1000", "numbers of open pull requests"), affectedPulls, measureBasePush},
 		{"merge-requests", "Merge requests", flag.String("merge-requests", "250", "numbers of stacks in a merge request"), 5, measureMergeRequest},
+		{"forge-requests", "Requests to a forge", flag.String("forge-requests", "1", "numbers of stacks in a merge request that is applied and merged"), 1, measureForgeRequests},
 		{"review", "Review", flag.String("review", "500", "numbers of stacks in a comment; lists have ten times as many elements"), 2, measureReview},
 		{"reports", "Scanner reports", flag.String("reports", "50000", "numbers of results in a SARIF report"), resultsPerResource, measureReports},
 		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,

@@ -20,6 +20,13 @@ func (e rateLimitError) Error() string {
 	return "rate limit reached; requests resume at " + e.until.UTC().Format(time.TimeOnly) + " UTC"
 }
 
+// ResumeTime returns the time at which a request that failed for a rate limit may be sent. It reports false for any
+// other error.
+func ResumeTime(err error) (time.Time, bool) {
+	limit, ok := errors.AsType[rateLimitError](err)
+	return limit.until, ok
+}
+
 // Retry repeats an operation while the forge is unavailable or asks it to wait. It serves callers that cannot come back
 // later, as a server does. A failed write may have taken effect, so an operation must read before it creates.
 func Retry(ctx context.Context, operation func() error) error {
@@ -34,8 +41,8 @@ func Retry(ctx context.Context, operation func() error) error {
 		}
 
 		err := operation()
-		if limit, ok := errors.AsType[rateLimitError](err); ok {
-			resume = limit.until
+		if until, isLimited := ResumeTime(err); isLimited {
+			resume = until
 			return resume.Before(deadline), err
 		}
 		return err != nil && problem.Code(err) == api.Unavailable, err

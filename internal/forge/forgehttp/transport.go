@@ -19,45 +19,68 @@ const (
 	waitMax = 20 * time.Second
 )
 
-// A Transport serves one quota, such as a GitHub App installation's. It spaces writes,
-// revalidates reads by ETag, and sends nothing while the forge has asked it to wait.
+// A Transport serves one quota, such as a GitHub App installation's. It spaces writes, revalidates reads by ETag,
+// shares the quota among repositories, and sends nothing while the forge has asked it to wait.
 // It never repeats a request, because a failed write may have taken effect; see [Retry].
 type Transport struct {
-	Next http.RoundTripper
-	Pace time.Duration // the minimum interval between writes
+	Next        http.RoundTripper
+	Pace        time.Duration // the minimum interval between writes
+	HourlyPosts int           // the most POST requests in any hour, or 0
 
 	mu        sync.Mutex
 	nextWrite time.Time
 	blocked   time.Time
 	refusals  int // consecutive requests that the forge refused for a rate limit
-	cache     map[string]cached
+	budget    budget
+	creations creations
+	cache     map[string]response
 	cacheSize int
 }
 
-type cached struct {
+type response struct {
+	status int
 	header http.Header
 	body   []byte
 }
 
-// updateHeader returns the cached header, updated with the fields of a 304 response. An ETag covers only the body, so
+// updateHeader returns the cached response, updated with the fields of a 304 response. An ETag covers only the body, so
 // an unchanged page can have a new link to a next page.
-func (c cached) updateHeader(fresh http.Header) http.Header {
-	header := c.header.Clone()
-	maps.Copy(header, fresh)
-	header.Del("Content-Length")
-	return header
+func (c response) updateHeader(fresh http.Header) response {
+	c.header = c.header.Clone()
+	maps.Copy(c.header, fresh)
+	c.header.Del("Content-Length")
+	return c
 }
 
 // RoundTrip implements [http.RoundTripper].
-func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	known, wait, err := t.admitRequest(r)
+func (t *Transport) RoundTrip(r *http.Request) (_ *http.Response, err error) {
+	var res response
+	switch p := findPass(r.Context()); {
+	case r.Method == http.MethodGet:
+		res, err = p.readOnce(r, t.send)
+	case isQuery(r):
+		res, err = t.send(r)
+	default:
+		res, err = t.send(r)
+		p.expireReads() // even a failed write may have taken effect
+	}
 	if err != nil {
 		return nil, err
 	}
+	return &http.Response{Request: r, StatusCode: res.status, Status: fmt.Sprint(res.status, " ", http.StatusText(res.status)),
+		Header: res.header.Clone(), Body: io.NopCloser(bytes.NewReader(res.body)), ContentLength: int64(len(res.body))}, nil
+}
+
+func (t *Transport) send(r *http.Request) (response, error) {
+	known, wait, err := t.admitRequest(r)
+	if err != nil {
+		return response{}, err
+	}
+	defer t.endRequest()
 	select {
 	case <-time.After(wait):
 	case <-r.Context().Done():
-		return nil, r.Context().Err()
+		return response{}, r.Context().Err()
 	}
 	if known.header != nil {
 		r = r.Clone(r.Context())
@@ -65,7 +88,7 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	res, err := t.Next.RoundTrip(r)
 	if err != nil {
-		return nil, err
+		return response{}, err
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, responseMax+1))
@@ -76,32 +99,53 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		err = t.recordResponse(r, res, body)
 	}
 	if err != nil {
-		return nil, err
+		return response{}, err
 	}
 	if res.StatusCode == http.StatusNotModified && known.header != nil {
-		res.StatusCode, res.Header, body = http.StatusOK, known.updateHeader(res.Header), known.body
+		return known.updateHeader(res.Header), nil
 	}
-	res.Body, res.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-	return res, nil
+	return response{res.StatusCode, res.Header, body}, nil
 }
 
-func (t *Transport) admitRequest(r *http.Request) (known cached, wait time.Duration, err error) {
+func (t *Transport) admitRequest(r *http.Request) (known response, wait time.Duration, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Now().Before(t.blocked) {
+	defer func() {
+		if err == nil {
+			t.budget.sending++
+		}
+	}()
+	now := time.Now()
+	if now.Before(t.blocked) {
 		return known, 0, rateLimitError{t.blocked}
+	}
+	if isQuery(r) { // GraphQL has a quota of its own
+		return known, 0, nil
+	}
+	p := findPass(r.Context())
+	if retry, ok := t.budget.admit(p, now); !ok {
+		return known, 0, rateLimitError{retry}
 	}
 	if r.Method == http.MethodGet {
 		return t.cache[r.URL.String()], 0, nil
 	}
-	if isQuery(r) {
-		return known, 0, nil
-	}
-	if wait = max(time.Until(t.nextWrite), 0); wait > waitMax {
+
+	if wait = max(t.nextWrite.Sub(now), 0); wait > waitMax {
 		return known, 0, rateLimitError{t.nextWrite}
 	}
-	t.nextWrite = time.Now().Add(wait + t.Pace)
+	if r.Method == http.MethodPost && t.HourlyPosts > 0 && p != nil {
+		if retry, ok := t.creations.admit(p.repository, t.HourlyPosts, t.budget.isShared(now), now); !ok {
+			return known, 0, rateLimitError{retry}
+		}
+	}
+	t.nextWrite = now.Add(wait + t.Pace)
 	return known, wait, nil
+}
+
+func (t *Transport) endRequest() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.budget.sending--
 }
 
 // isQuery reports whether a request is for GraphQL, with which Assize only reads.
@@ -120,14 +164,15 @@ func (t *Transport) recordResponse(r *http.Request, res *http.Response, body []b
 	if isQuery(r) {
 		return nil
 	}
+	t.budget.observe(findPass(r.Context()), res.Header, time.Now())
 	if r.Method != http.MethodGet {
 		t.refusals = 0 // only a write resets it: reads succeed even under a limit on writes
 	} else if res.StatusCode == http.StatusOK && res.Header.Get("ETag") != "" {
 		t.cacheSize += len(body) + 2<<10
 		if t.cache == nil || t.cacheSize > cacheMax {
-			t.cache, t.cacheSize = map[string]cached{}, len(body)
+			t.cache, t.cacheSize = map[string]response{}, len(body)
 		}
-		t.cache[r.URL.String()] = cached{res.Header.Clone(), body}
+		t.cache[r.URL.String()] = response{res.StatusCode, res.Header, body}
 	}
 	return nil
 }

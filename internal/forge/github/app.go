@@ -135,7 +135,9 @@ func (a *App) tokenValidFor(ctx context.Context, installation int64, scope gh.In
 func (a *App) installationClient(id int64, scope gh.InstallationTokenOptions) *gh.Client {
 	quota := &forgehttp.Transport{Next: a.transport}
 	if _, hosted := apiURL(a.connection.URL); hosted {
-		quota.Pace = time.Second // pace only GitHub-hosted APIs; Enterprise Server has no limits by default
+		// Keep the secondary limits only of GitHub-hosted APIs; Enterprise Server has none by default.
+		quota.Pace = time.Second
+		quota.HourlyPosts = 500
 	}
 	shared, _ := a.quotas.LoadOrStore(id, quota)
 	return newAPI(a.connection.URL, bearer{next: shared.(*forgehttp.Transport), rejected: a.tokens.Clear,

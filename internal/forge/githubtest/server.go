@@ -48,6 +48,7 @@ type Server struct {
 	permissions   object // the App's permissions
 	visitor       object
 	counts        Counts
+	started       time.Time
 	created       []time.Time // when content was created, for the secondary rate limit
 	traffic       []Exchange
 	hooks         hooks
@@ -67,6 +68,7 @@ type Exchange struct {
 func Start(t T) *Server {
 	s := &Server{t: t, secret: rand.Text(), Mux: http.NewServeMux(), lastID: 1 << 32, installations: map[string]int64{}, tokens: map[string]token{},
 		codes: map[string]object{}, teams: map[string][]string{}, hooks: hooks{copies: 1}, tokenLife: time.Hour, permissions: grantedPermissions()}
+	s.started = time.Now()
 	s.appRoutes()
 	s.pullRoutes()
 	s.checkRoutes()
@@ -205,8 +207,9 @@ func (s *Server) enforceRateLimit(c *Call) (int, any) {
 		return 0, nil
 	}
 	left := 5000 - s.counts.Reads - s.counts.Writes
+	c.header.Set("X-RateLimit-Limit", "5000")
 	c.header.Set("X-RateLimit-Remaining", strconv.Itoa(left))
-	c.header.Set("X-RateLimit-Reset", strconv.FormatInt(time.Now().Add(time.Hour).Unix(), 10))
+	c.header.Set("X-RateLimit-Reset", strconv.FormatInt(s.started.Add(time.Hour).Unix(), 10))
 	if left == 0 {
 		return errorResponse(http.StatusForbidden, "API rate limit exceeded")
 	}

@@ -44,16 +44,26 @@ type host struct {
 	forgehttp.OAuth
 	connection forge.Connection
 	api        *gl.Client
+
+	userIDs         memory[string, int64] // by login, which may since have passed to another user
+	approvedCommits memory[approvalKey, string]
+	files           memory[fileKey, bool] // whether a commit has a file
 }
 
 func newHost(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) (*host, error) {
 	// GitLab accepts every kind of access token as an OAuth bearer token.
 	token := gl.OAuthTokenSource{TokenSource: oauth2.StaticTokenSource(&oauth2.Token{AccessToken: secrets.Token})}
 	client, err := gl.NewAuthSourceClient(token, gl.WithBaseURL(c.URL+"/api/v4"), gl.WithUserAgent("assize"), gl.WithoutRetries(),
-		gl.WithHTTPClient(forgehttp.Client(&forgehttp.Transport{Next: transport})))
+		gl.WithCustomLimiter(noLimiter{}), gl.WithHTTPClient(forgehttp.Client(&forgehttp.Transport{Next: transport})))
 	oauth := forgehttp.OAuth{AuthURL: c.URL + "/oauth/authorize", TokenURL: c.URL + "/oauth/token", Secrets: secrets, Scopes: []string{"read_user"}, Transport: transport}
 	return &host{OAuth: oauth, connection: c, api: client}, err
 }
+
+// noLimiter replaces the library's limiter, whose one queue would let a busy repository delay all others. The transport
+// keeps the limits instead.
+type noLimiter struct{}
+
+func (noLimiter) Wait(context.Context) error { return nil }
 
 // convertError converts the response and error that a call of the GitLab client returns to an error for users.
 func (h *host) convertError(res *gl.Response, err error) error {

@@ -21,10 +21,21 @@ func (c client) findUser(ctx context.Context, login string) (int64, error) {
 	if len(users) != 1 || !strings.EqualFold(users[0].Username, login) || users[0].State != "active" {
 		return 0, c.convertError(res, err)
 	}
+	c.userIDs.set(login, users[0].ID)
 	return users[0].ID, nil
 }
 
 func (c client) CanPush(ctx context.Context, login string) (bool, error) {
+	if id, isKnown := c.userIDs.get(login); isKnown {
+		m, res, err := c.api.ProjectMembers.GetInheritedProjectMember(c.project, id, gl.WithContext(ctx))
+		if err := forgehttp.IgnoreNotFound(c.convertError(res, err)); err != nil {
+			return false, err
+		}
+		if err == nil && strings.EqualFold(m.Username, login) && m.State == "active" {
+			return m.AccessLevel >= gl.DeveloperPermissions, nil
+		}
+	}
+
 	id, err := c.findUser(ctx, login)
 	if id == 0 {
 		return false, err

@@ -33,7 +33,7 @@ func (c client) readProject(ctx context.Context) (*gl.Project, error) {
 }
 
 func (c client) Remote(ctx context.Context) (forge.Remote, error) {
-	p, err := c.readProject(ctx)
+	p, err := c.readProject(forgehttp.AcceptExpired(ctx))
 	if err != nil {
 		return forge.Remote{}, err
 	}
@@ -121,7 +121,7 @@ func (c client) Merge(ctx context.Context, number int, head, method string) erro
 	options := &gl.AcceptMergeRequestOptions{SHA: &head, Squash: new(method == "squash")}
 	_, res, err := c.api.MergeRequests.AcceptMergeRequest(c.project, int64(number), options, gl.WithContext(ctx))
 	if res != nil && res.StatusCode == http.StatusMethodNotAllowed {
-		return problem.New(api.Refused, "GitLab does not allow the merge yet").WithHint("see its merge checks, and the statuses in the pipeline")
+		return problem.New(api.Refused, "GitLab %w", forge.ErrNotYetMergeable).WithHint("see its merge checks, and the statuses in the pipeline")
 	}
 	// Drop the error's hint, which is about credentials and does not fit a refused merge.
 	if err = c.convertError(res, err); err != nil && problem.Code(err) == api.Refused {

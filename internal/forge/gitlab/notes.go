@@ -18,6 +18,9 @@ func (c client) listNotes(ctx context.Context, number int) ([]*gl.Note, error) {
 		return c.api.Notes.ListMergeRequestNotes(c.project, int64(number), &gl.ListMergeRequestNotesOptions{ListOptions: page, Sort: new("asc")}, gl.WithContext(ctx))
 	})
 	slices.SortFunc(notes, func(a, b *gl.Note) int { return cmp.Compare(a.ID, b.ID) })
+	for _, n := range notes {
+		c.userIDs.set(n.Author.Username, n.Author.ID)
+	}
 	return notes, err
 }
 

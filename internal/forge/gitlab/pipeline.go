@@ -10,6 +10,7 @@ import (
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 )
 
 const (
@@ -64,7 +65,7 @@ func (p pipeline) isExternal() bool { return p.ID == 0 || p.Source == "external"
 // failedToStart reports whether the pipeline failed without a job, for example because of invalid YAML. Posting any
 // status erases that result, so [startStatus] is posted before all other statuses.
 func (p pipeline) failedToStart() bool {
-	untouched := len(p.own) == 0 && len(p.jobs) == 0
+	untouched := !p.isExternal() && len(p.own) == 0 && len(p.jobs) == 0
 	return untouched && isFailure(p.Status) || p.YamlErrors != "" || p.findStatus(startStatus) != nil
 }
 
@@ -137,6 +138,7 @@ func (c client) findNewestPipeline(ctx context.Context, commit string, refs ...s
 
 // expectsJobs reports whether any CI should report on a pipeline's commit.
 func (c client) expectsJobs(ctx context.Context, project *gl.Project, p pipeline) (bool, error) {
+	ctx = forgehttp.AcceptExpired(ctx) // only a push to the target branch changes the answer
 	configured, err := c.hasConfiguration(ctx, project, p)
 	if configured || err != nil || p.target == "" {
 		return configured, err
@@ -176,14 +178,27 @@ func (c client) hasConfiguration(ctx context.Context, project *gl.Project, p pip
 		return true, nil
 	}
 
-	for _, ref := range []string{p.SHA, p.target} {
-		if ref == "" {
-			continue
+	key := fileKey{c.project, p.SHA, file}
+	found, isKnown := c.files.get(key)
+	if !isKnown {
+		var err error
+		if found, err = c.hasFile(ctx, p.SHA, file); err != nil {
+			return false, err
 		}
-		_, res, err := c.api.RepositoryFiles.GetFile(c.project, file, &gl.GetFileOptions{Ref: &ref}, gl.WithContext(ctx))
-		if err = c.convertError(res, err); !errors.Is(err, forge.ErrNotFound) {
-			return err == nil, err
-		}
+		c.files.set(key, found)
 	}
-	return false, nil
+	if found || p.target == "" {
+		return found, nil
+	}
+	return c.hasFile(ctx, p.target, file)
+}
+
+type fileKey struct {
+	project      any
+	commit, path string
+}
+
+func (c client) hasFile(ctx context.Context, ref, file string) (bool, error) {
+	_, res, err := c.api.RepositoryFiles.GetFile(c.project, file, &gl.GetFileOptions{Ref: &ref}, gl.WithContext(ctx))
+	return err == nil, forgehttp.IgnoreNotFound(c.convertError(res, err))
 }

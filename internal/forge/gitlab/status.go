@@ -9,6 +9,7 @@ import (
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 )
 
 const unfinishedTitle = "Not finished; see Assize's comment, or follow this link"
@@ -21,7 +22,8 @@ func (c client) SetCheck(ctx context.Context, commit string, check forge.Check) 
 	if err != nil {
 		return err
 	}
-	if p.ID != 0 {
+	// A status has created an external pipeline, so that cannot have failed to start.
+	if p.ID != 0 && (!p.isExternal() || check.State == forge.Success) {
 		statuses, err := c.listStatuses(ctx, p.SHA)
 		if err != nil {
 			return err
@@ -49,12 +51,20 @@ func (c client) findCheckedPipeline(ctx context.Context, commit string, check fo
 	if check.PullRequest == 0 {
 		return c.findNewestPipeline(ctx, commit, check.Branch)
 	}
-	m, err := c.readMergeRequest(ctx, check.PullRequest)
+	// If a newer pipeline has started in the last seconds, its event has the checks written again. The absence of a
+	// pipeline must be current, because a status would then join whichever has started.
+	m, err := c.readMergeRequest(forgehttp.AcceptExpired(ctx), check.PullRequest)
+	if err == nil && (m.HeadPipeline == nil || m.HeadPipeline.SHA != commit) {
+		m, err = c.readMergeRequest(ctx, check.PullRequest)
+	}
 	if err != nil {
 		return pipeline{}, err
 	}
 	return c.findPipeline(ctx, m, commit)
 }
+
+// HidesProgress implements [forge.FixedChecks]; see [client.postPending].
+func (client) HidesProgress() bool { return true }
 
 // postPending posts a status that blocks the merge. In a pipeline that GitLab CI runs, the status is "canceled":
 // reports, failure mails and approval policies wait for the pipeline to end, and no other state blocks the merge and
@@ -87,7 +97,7 @@ func (c client) postSuccess(ctx context.Context, p pipeline, check forge.Check) 
 		return c.postSkipped(ctx, p, check)
 	}
 
-	project, err := c.readProject(ctx)
+	project, err := c.readProject(forgehttp.AcceptExpired(ctx))
 	if err != nil {
 		return err
 	}

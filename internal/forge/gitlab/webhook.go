@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
 
@@ -38,6 +39,7 @@ func (h *host) Subscribe(ctx context.Context, r forge.Repository, server, _ stri
 		}
 	}
 	if keep != nil && keep.URL == target {
+		keep.Disabled = keep.Disabled && !h.enableWebhook(ctx, r, keep.ID)
 		return *keep, nil
 	}
 
@@ -52,7 +54,14 @@ func (h *host) Subscribe(ctx context.Context, r forge.Repository, server, _ stri
 	if err != nil {
 		return forge.Webhook{}, h.explainRole(h.convertError(res, err))
 	}
-	return forge.Webhook{ID: saved.ID, URL: saved.URL, Changed: true}, nil
+	isDisabled := keep != nil && keep.Disabled && !h.enableWebhook(ctx, r, keep.ID)
+	return forge.Webhook{ID: saved.ID, URL: saved.URL, Changed: true, Disabled: isDisabled}, nil
+}
+
+// enableWebhook reports whether a test event has arrived. Nothing else enables a webhook that GitLab has disabled.
+func (h *host) enableWebhook(ctx context.Context, r forge.Repository, id int64) bool {
+	_, err := h.api.Projects.TriggerTestProjectHook(r.RemoteID, id, gl.ProjectHookEventPush, gl.WithContext(ctx))
+	return err == nil
 }
 
 // VerifyWebhook checks the plain token, which every version sends. An event is only a hint, so it needs no signature.
@@ -71,8 +80,9 @@ func (h *host) Event(_ http.Header, body []byte) (forge.Event, error) {
 			DefaultBranch string `json:"default_branch"`
 		}
 		Object struct {
-			IID int
-			SHA string
+			IID         int
+			SHA, Status string
+			Source      any // text for a pipeline, and a project for a merge request
 		} `json:"object_attributes"`
 		MergeRequest struct{ IID int } `json:"merge_request"`
 		Issue        struct{ IID int }
@@ -82,7 +92,12 @@ func (h *host) Event(_ http.Header, body []byte) (forge.Event, error) {
 	}
 
 	e := forge.Event{Repository: p.Project.ID}
+	// Assize's own pending status starts such a pipeline, and keeps it unfinished whatever other statuses do.
+	isEcho := p.Object.Source == "external" && p.User.Username == h.connection.Account &&
+		slices.Contains([]string{"created", "pending", "running"}, p.Object.Status)
 	switch ofMergeRequest := p.MergeRequest.IID != 0; {
+	case p.Kind == "pipeline" && isEcho:
+		e = forge.Event{}
 	case p.Kind == "merge_request":
 		e.Hint.PullRequest = p.Object.IID
 	case p.Kind == "note" && ofMergeRequest && p.User.Username != h.connection.Account, p.Kind == "pipeline" && ofMergeRequest:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
 )
@@ -56,6 +57,10 @@ func (p *Project) describeRequest(m *mergeRequest) *gl.MergeRequest {
 	current := p.findPipeline(m.SHA, m.SourceBranch, m.headRef())
 	if current != nil {
 		m.HeadPipeline, m.Pipeline = current, &gl.PipelineInfo{ID: current.ID, SHA: current.SHA, Ref: current.Ref, Status: current.Status}
+	}
+	m.Reviewers = nil
+	for _, r := range m.reviewers {
+		m.Reviewers = append(m.Reviewers, r.User)
 	}
 	_, err := p.TryGit(nil, "merge-tree", "--write-tree", m.TargetBranch, m.SHA)
 	switch m.HasConflicts = err != nil; {
@@ -221,4 +226,10 @@ func (s *Server) addMergeRequestRoutes() {
 		return c.project.setApproval(m, c.user.Username, true)
 	})
 	s.handleRequest("POST", "/unapprove", Developer, func(c *call, m *mergeRequest) any { return c.project.setApproval(m, c.user.Username, false) })
+}
+
+// MergedAt returns the time of a merge request's merge, or the zero time.
+func (p *Project) MergedAt(number int) time.Time {
+	defer p.server.lock()()
+	return *cmp.Or(p.requests[number-1].MergedAt, &time.Time{})
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
 )
@@ -65,6 +66,12 @@ func (p *Project) Status(commit, name string) string {
 	return ""
 }
 
+// DelayPipelines makes a pipeline's state follow its statuses only after a while, as GitLab's background job does.
+func (p *Project) DelayPipelines(delay time.Duration) {
+	defer p.server.lock()()
+	p.pipelineDelay = delay
+}
+
 var refusedTransitions = map[string][]string{"pending": {"pending"}, "running": {"pending", "running", "skipped"}}
 
 func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any {
@@ -75,7 +82,15 @@ func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any 
 	status.ID, status.PipelineID, status.SHA, status.Ref = p.server.newID(), pipeline.ID, pipeline.SHA, pipeline.Ref
 	p.statuses = append(slices.DeleteFunc(p.statuses, replaced), status)
 
-	p.setResult(pipeline, p.computeResult(pipeline))
+	if p.pipelineDelay == 0 {
+		p.setResult(pipeline, p.computeResult(pipeline))
+		return status
+	}
+	timer := time.AfterFunc(p.pipelineDelay, func() {
+		defer p.server.lock()()
+		p.setResult(pipeline, p.computeResult(pipeline))
+	})
+	p.server.t.Cleanup(func() { timer.Stop() })
 	return status
 }
 
@@ -93,7 +108,8 @@ func (p *Project) computeResult(pipeline *gl.Pipeline) string {
 func (p *Project) setResult(pipeline *gl.Pipeline, state string) {
 	if pipeline.Status != state {
 		pipeline.Status = state
-		p.emitEvent("pipeline", object{"object_attributes": object{"iid": pipeline.ID, "sha": pipeline.SHA}, "merge_request": nil})
+		attributes := object{"iid": pipeline.ID, "sha": pipeline.SHA, "source": pipeline.Source, "status": state}
+		p.emitEvent("pipeline", object{"object_attributes": attributes, "user": pipeline.User, "merge_request": nil})
 	}
 }
 
@@ -127,6 +143,7 @@ func (p *Project) postStatus(c *call) any {
 	} else if pipeline == nil {
 		branch, _, _ := strings.Cut(branches, "\n")
 		pipeline = p.addPipeline(commit, cmp.Or(ref, branch), "external")
+		pipeline.User = &c.user.BasicUser
 	}
 	return p.setStatus(pipeline, &gl.CommitStatus{Name: c.param("name"), Status: c.param("state"), Description: c.param("description"), TargetURL: c.param("target_url")})
 }

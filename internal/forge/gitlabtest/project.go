@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
 
@@ -22,6 +23,8 @@ type Project struct {
 	// RequiredApprovals and ResetApprovals are approval settings of the Premium edition.
 	RequiredApprovals int
 	ResetApprovals    bool
+
+	pipelineDelay time.Duration
 
 	server     *Server
 	hooks      []hook
@@ -130,6 +133,36 @@ func (p *Project) receivePush(w http.ResponseWriter, r *http.Request, name, logi
 	}
 }
 
+// DisableHooks disables the webhooks, as GitLab does after 40 failures in a row.
+func (p *Project) DisableHooks() {
+	defer p.server.lock()()
+	for i := range p.hooks {
+		p.hooks[i].AlertStatus = "disabled"
+	}
+}
+
+// testHook sends an event at once, even to a disabled webhook. Only a success enables it.
+func (p *Project) testHook(id int64) any {
+	i := slices.IndexFunc(p.hooks, func(h hook) bool { return h.ID == id })
+	if i < 0 {
+		return errNotFound
+	}
+	r, err := p.newDelivery(p.hooks[i], "push", object{"ref": "refs/heads/" + p.DefaultBranch})
+	if err != nil {
+		return failure{http.StatusUnprocessableEntity, err.Error()}
+	}
+	res, err := p.server.Webhooks.Do(r)
+	if err != nil {
+		return failure{http.StatusUnprocessableEntity, err.Error()}
+	}
+	defer res.Body.Close()
+	if res.StatusCode >= http.StatusBadRequest {
+		return failure{http.StatusUnprocessableEntity, res.Status}
+	}
+	p.hooks[i].AlertStatus = "executable"
+	return object{"message": "201 Created"}
+}
+
 func (s *Server) addProjectRoutes() {
 	s.handle("GET /projects/{project}/events", Reporter, func(c *call) any { return selectPage(c, c.project.pushes) })
 	s.handle("GET /projects", 0, func(c *call) any {
@@ -161,6 +194,7 @@ func (s *Server) addProjectRoutes() {
 		h.URL, h.token = c.param("url"), c.param("token") // a new URL resets the token
 		return *h
 	})
+	s.handle("POST /projects/{project}/hooks/{hook}/test/push_events", Maintainer, func(c *call) any { return c.project.testHook(c.number("hook")) })
 	s.handle("GET /projects/{project}/repository/files/{file}", Reporter, func(c *call) any {
 		blob, err := c.project.TryGit(nil, "rev-parse", "--verify", c.param("ref")+":"+c.param("file"))
 		if err != nil {

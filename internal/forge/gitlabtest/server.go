@@ -41,11 +41,15 @@ type Server struct {
 	outbox   []*http.Request
 	writes   int
 	actions  []string
+	limits   []Limit
+	requests map[string][]Request // by login
 }
 
 // Start starts a fake on a loopback port.
 func Start(t gittest.T) *Server {
 	s := &Server{t: t, Webhooks: http.DefaultClient, mux: http.NewServeMux(), users: map[string]*user{}, groups: map[string]map[string]gl.AccessLevelValue{}}
+	s.limits = defaultLimits()
+	s.requests = map[string][]Request{}
 	s.addUserRoutes()
 	s.addSignInRoutes()
 	s.addProjectRoutes()
@@ -57,7 +61,7 @@ func Start(t gittest.T) *Server {
 	s.addStateRoutes()
 	s.mux.HandleFunc("/", s.serveGit)
 
-	server := httptest.NewServer(s.mux)
+	server := httptest.NewServer(http.HandlerFunc(s.serveWithinLimits))
 	t.Cleanup(server.Close)
 	s.URL, s.Host = server.URL, server.Listener.Addr().String()
 	return s
@@ -189,15 +193,22 @@ func selectPage[T any](c *call, all []T) []T {
 	return append([]T{}, all[min((page-1)*size, len(all)):min(page*size, len(all))]...)
 }
 
-// emitEvent queues an event for the hooks that subscribe to its kind.
+// emitEvent queues an event for the enabled hooks that subscribe to its kind.
 func (p *Project) emitEvent(kind string, event object) {
-	event["object_kind"], event["project"] = kind, object{"id": p.ID, "default_branch": p.DefaultBranch}
-	body, _ := json.Marshal(event) // it has only plain values
 	for _, h := range p.hooks {
 		subscribed := map[string]bool{"push": h.PushEvents, "tag_push": h.TagPushEvents, "merge_request": h.MergeRequestsEvents, "note": h.NoteEvents, "pipeline": h.PipelineEvents}
-		if r, err := http.NewRequest(http.MethodPost, h.URL, bytes.NewReader(body)); err == nil && subscribed[kind] {
-			r.Header = http.Header{"Content-Type": {"application/json"}, "X-Gitlab-Token": {h.token}, "Idempotency-Key": {rand.Text()}}
+		if r, err := p.newDelivery(h, kind, event); err == nil && subscribed[kind] && h.AlertStatus != "disabled" {
 			p.server.outbox = append(p.server.outbox, r)
 		}
 	}
+}
+
+func (p *Project) newDelivery(h hook, kind string, event object) (*http.Request, error) {
+	event["object_kind"], event["project"] = kind, object{"id": p.ID, "default_branch": p.DefaultBranch}
+	body, _ := json.Marshal(event) // it has only plain values
+	r, err := http.NewRequest(http.MethodPost, h.URL, bytes.NewReader(body))
+	if err == nil {
+		r.Header = http.Header{"Content-Type": {"application/json"}, "X-Gitlab-Token": {h.token}, "Idempotency-Key": {rand.Text()}}
+	}
+	return r, err
 }

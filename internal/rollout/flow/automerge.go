@@ -19,6 +19,8 @@ type pendingMerge struct {
 	Refused  string    `json:"refused,omitempty"`  // the digest of the reasons for which the last attempt to merge was refused
 	Reported string    `json:"reported,omitempty"` // the digest of the reasons that were last reported in a reply
 
+	RefusedSince time.Time `json:"refused_since,omitzero"` // the first attempt that met the reasons in Refused
+
 	// The merge was triggered by an approval of the pull request, and not by an apply.
 	WithoutApply bool `json:"without_apply,omitempty"`
 }
@@ -116,6 +118,13 @@ func (st *State) ObserveMergeAttempt(refusals []problem.Notice) {
 // repeats that check for every pull request after each merge.
 const uncheckedAttempts = 10
 
+// MergeLags is the code of a refusal to merge that may only mean that the forge has not yet processed the checks.
+const MergeLags problem.NoticeCode = "merge_lags"
+
+// forgeLag is how long a forge may refuse a merge before a person is told. GitLab derives a pipeline's result from its
+// statuses in the background.
+const forgeLag = 15 * time.Second
+
 // countMergeAttempt doubles the delay before the next attempt to merge, and reports whether the refusals need a reply.
 // The forge may need a moment to notice that assize/apply has passed, so only a repeated refusal needs a reply.
 func (g *Gate) countMergeAttempt(f Facts, refusals []problem.Notice) (needsReply bool) {
@@ -123,7 +132,11 @@ func (g *Gate) countMergeAttempt(f Facts, refusals []problem.Notice) (needsReply
 	m.Next = f.Now.Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*f.Poll))
 	m.Attempts++
 	reasons := rollout.ShortDigest(problem.Refusals(refusals))
-	isPassing := hosted.OnlyUnchecked(refusals) && m.Attempts < uncheckedAttempts
+	if reasons != m.Refused {
+		m.RefusedSince = f.Now
+	}
+	mayLag := len(refusals) == 1 && refusals[0].Code == MergeLags && f.Now.Sub(m.RefusedSince) < min(forgeLag, rereadPolls*f.Poll)
+	isPassing := mayLag || (hosted.OnlyUnchecked(refusals) && m.Attempts < uncheckedAttempts)
 	needsReply = len(refusals) > 0 && !isPassing && reasons == m.Refused && reasons != m.Reported
 	if needsReply {
 		m.Reported = reasons

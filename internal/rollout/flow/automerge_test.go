@@ -2,6 +2,7 @@ package flow
 
 import (
 	"testing"
+	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
@@ -52,4 +53,15 @@ func TestUncheckedMergeTellsNobodyAtFirst(t *testing.T) {
 		}
 		expectEqual(t, "attempts before the reply for "+string(code), st.Merge.Attempts, want)
 	}
+}
+
+func TestLaggingForgeTellsNobodyAtFirst(t *testing.T) {
+	st := setup{}.build()
+	st.Poll = time.Minute
+	start := st.Now
+	for len(st.Published.Replies) == 0 && st.Merge.Attempts < 100 {
+		st.Now = st.Now.Add(time.Second)
+		st.ObserveMergeAttempt([]problem.Notice{{Code: MergeLags, What: "merge", Message: "not yet"}})
+	}
+	expectEqual(t, "time until the reply", st.Now.Sub(start), time.Second+forgeLag)
 }

@@ -33,7 +33,14 @@ func (st *State) ListChecks() []forge.Check {
 		checks[0].Summary = checkSummary(r)
 		annotateCheck(&checks[0], r)
 	}
-	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.Published.stackChecks(st.Rollout))
+	checks = slices.Concat(checks, namedChecks(r.ReportedChecks()), st.Published.stackChecks(st.Rollout))
+	for i, c := range checks {
+		if st.HidesProgress && c.State == forge.Pending { // a new text would only cost a request
+			checks[i].Title = ""
+			checks[i].Summary = ""
+		}
+	}
+	return checks
 }
 
 // checkTitle returns the rollout's headline. While plans run it names their stacks, because there may be no comment yet.

@@ -70,7 +70,7 @@ func (st *State) CheckMerge(facts approvalrule.MergeFacts) MergeStep {
 	}
 	switch hold := facts.CheckHold(); hold.Kind {
 	case v1.HoldChecksPending:
-		return refuse(hold.Reason, "wait for them")
+		return MergeStep{Refusals: []problem.Notice{{Code: MergeLags, What: "merge", Message: hold.Reason, Hint: "wait for them"}}}
 	case v1.HoldChecksFailed:
 		return refuse(hold.Reason, "fix them, or run them again")
 	case v1.HoldUnmergeable:

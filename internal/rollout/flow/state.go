@@ -40,6 +40,8 @@ type Facts struct {
 	Now        time.Time
 	Poll       time.Duration // the interval at which the server polls the forge to make up for lost webhooks
 
+	HidesProgress bool // the forge shows no text of a pending check; see [forge.FixedChecks]
+
 	Commands    []hosted.Command // the commands queued for this pull request or branch by the API, or by another pull request or branch
 	Hinted      bool             // an event has announced a change on the forge
 	Failures    int              // the number of recent passes that failed

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -85,6 +86,7 @@ func (rd *reader) withRemote(ctx context.Context, fn func(m *mirror, address, br
 		return err
 	}
 	defer relay.stop()
+	defer forgehttp.ExpireReads(ctx) // no later answer of the API may be older than the refs
 	if err := rd.withMirror(ctx, func(m *mirror) error { return fn(m, relay.address, remote.DefaultBranch) }); err != nil {
 		return problem.New(api.Unavailable, "%s", strings.ReplaceAll(err.Error(), relay.address, remote.URL))
 	}

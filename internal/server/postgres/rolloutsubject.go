@@ -30,6 +30,9 @@ type Subject struct {
 	Failures   int
 	Resumed    *time.Time // when the pause after the last restore ended
 	Abandoned  bool       // the last lease expired
+
+	// Postponed tells [Store.ReleaseSubject] that a rate limit has stopped the work, which does not count as a failure.
+	Postponed bool `db:"-"`
 }
 
 // ErrLeaseLost means that another replica has taken over the lease on a [Subject].
@@ -125,14 +128,17 @@ func (s *Store) AddRepositorySubjects(ctx context.Context) error {
 const sqlClaimSubject = `
 	UPDATE rollout_subjects s SET lease = @lease, leased_until = now() + make_interval(secs => @seconds), due_at = NULL, hinted = false
 	FROM (SELECT repository, name, hinted OR lease IS NOT NULL AS hinted, lease IS NOT NULL AS abandoned FROM rollout_subjects
-		WHERE coalesce(leased_until, due_at) <= now() AND NOT restore_paused() ORDER BY coalesce(leased_until, due_at) LIMIT 1 FOR UPDATE SKIP LOCKED) due
+		WHERE coalesce(leased_until, due_at) <= now() AND NOT restore_paused() AND repository <> ALL(@except)
+		ORDER BY coalesce(leased_until, due_at) LIMIT 1 FOR UPDATE SKIP LOCKED) due
 	WHERE s.repository = due.repository AND s.name = due.name
 	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures, (SELECT resumed_at FROM launch_controls), abandoned`
 
 // ClaimSubject leases a unit of reconciliation, such as a pull request or branch, that is due or whose last lease has
-// expired. The result's Lease is "" if there is none, and while the server is paused after a restore.
-func (s *Store) ClaimSubject(ctx context.Context, lease time.Duration) (Subject, error) {
-	found, err := queryRows(ctx, s, sqlClaimSubject, pgx.NamedArgs{"lease": newID(""), "seconds": lease.Seconds()}, pgx.RowToStructByPos[Subject])
+// expired. The result's Lease is "" if there is none, and while the server is paused after a restore. It skips the
+// repositories in except.
+func (s *Store) ClaimSubject(ctx context.Context, lease time.Duration, except ...string) (Subject, error) {
+	args := pgx.NamedArgs{"lease": newID(""), "seconds": lease.Seconds(), "except": append([]string{}, except...)}
+	found, err := queryRows(ctx, s, sqlClaimSubject, args, pgx.RowToStructByPos[Subject])
 	if err != nil || len(found) == 0 {
 		return Subject{}, err
 	}
@@ -153,14 +159,15 @@ func (s *Store) RenewSubject(ctx context.Context, subject Subject, lease time.Du
 
 const sqlReleaseSubject = `
 	UPDATE rollout_subjects SET lease = NULL, leased_until = NULL, error = @error, hinted = hinted OR @error <> '',
-		failures = CASE WHEN @error = '' THEN 0 ELSE failures + 1 END,
+		failures = CASE WHEN @error = '' THEN 0 WHEN @postponed THEN failures ELSE failures + 1 END,
 		due_at = least(CASE WHEN @error = '' OR hinted THEN due_at END, now() + make_interval(secs => nullif(@seconds::float8, 0)))
 	WHERE repository = @repository AND name = @name AND lease = @lease`
 
 // ReleaseSubject ends the lease on a unit of reconciliation, such as a pull request or branch. It is due again after
 // next, unless next is 0. After a failure, it is due sooner only if an event arrived during the lease.
 func (s *Store) ReleaseSubject(ctx context.Context, subject Subject, next time.Duration, failure string) error {
-	_, err := s.pool.Exec(ctx, sqlReleaseSubject, subject.args(pgx.NamedArgs{"seconds": next.Seconds(), "error": clipForAudit(failure)}))
+	args := pgx.NamedArgs{"seconds": next.Seconds(), "error": clipForAudit(failure), "postponed": subject.Postponed}
+	_, err := s.pool.Exec(ctx, sqlReleaseSubject, subject.args(args))
 	return translateError(err)
 }
 

@@ -38,3 +38,21 @@ func TestWakeAroundFailedPass(t *testing.T) {
 	dueAfter("an event during a successful retry", true, wake(), release(""))
 	dueAfter("a quiet pass", false, release(""))
 }
+
+func TestPostponedAndSkippedSubjects(t *testing.T) {
+	t.Parallel()
+	store, _ := openStore(t)
+	ctx := t.Context()
+	_, _, subject := newRollout(t, store, newWorld(t, store))
+	for i, want := range []int{1, 1, 2} {
+		subject.Postponed = i == 1
+		errRelease := store.ReleaseSubject(ctx, subject, time.Hour, "outage")
+		errHint := store.QueueSubject(ctx, subject.Repository, subject.Name)
+		skipped, errSkip := store.ClaimSubject(ctx, time.Hour, subject.Repository)
+		claimed, errClaim := store.ClaimSubject(ctx, time.Hour, "another")
+		if err := cmp.Or(errRelease, errHint, errSkip, errClaim); err != nil || skipped.Lease != "" || claimed.Failures != want {
+			t.Fatalf("pass %d: claimed %q despite the exception, and then one with %d failures (%v)", i, skipped.Name, claimed.Failures, err)
+		}
+		subject = claimed
+	}
+}

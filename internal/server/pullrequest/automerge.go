@@ -19,7 +19,7 @@ func (p *pass) readMergeFacts(ctx context.Context, known *forge.MergeStatus, wit
 	if known != nil {
 		facts.Status = *known
 	} else {
-		facts.Status, err = p.client.MergeStatus(ctx, pr)
+		facts.Status, err = p.readMergeStatus(ctx, pr)
 	}
 	if err == nil && withOutlook {
 		var outlook forge.MergeOutlook
@@ -58,6 +58,9 @@ func (p *pass) autoMerge(ctx context.Context) error {
 		}
 		if isRefusal(err) {
 			refusals = []problem.Notice{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}
+			if errors.Is(err, forge.ErrNotYetMergeable) {
+				refusals[0].Code = flow.MergeLags
+			}
 		} else if err != nil {
 			return err
 		}

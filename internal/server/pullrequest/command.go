@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
@@ -23,6 +24,9 @@ func (p *pass) fetchCommands(ctx context.Context, lastRead time.Time) ([]flow.Co
 		return nil, err
 	}
 	commands := p.state.ReadCommands(comments, p.newPeople(ctx), lastRead)
+	if len(commands) > 0 {
+		forgehttp.ExpireReads(ctx) // a command is judged by what the forge has said since
+	}
 	for _, c := range p.state.Audit {
 		p.engine.Metrics.commands.WithLabelValues(c.Verb, strconv.FormatBool(c.Accepted)).Inc()
 	}

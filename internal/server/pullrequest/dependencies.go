@@ -36,7 +36,7 @@ type Store interface {
 type subjectStore interface {
 	Listen(topics ...string) (wake <-chan struct{}, stop func())
 	PollDelay(interval time.Duration) time.Duration
-	ClaimSubject(ctx context.Context, lease time.Duration) (postgres.Subject, error)
+	ClaimSubject(ctx context.Context, lease time.Duration, except ...string) (postgres.Subject, error)
 	RenewSubject(ctx context.Context, subject postgres.Subject, lease time.Duration) error
 	ReleaseSubject(ctx context.Context, subject postgres.Subject, next time.Duration, failure string) error
 	SaveProgress(ctx context.Context, repository forge.Repository, subject postgres.Subject, p postgres.Progress) error

@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -38,7 +40,7 @@ type Engine struct {
 }
 
 const (
-	workers     = 8
+	workers     = 12
 	leaseTime   = 20 * time.Second
 	passTimeout = 15 * time.Minute
 )
@@ -47,34 +49,51 @@ const (
 func (e *Engine) Run(ctx context.Context) {
 	wake, stop := e.Store.Listen(postgres.SubjectsTopic)
 	defer stop()
-	busy := 0
-	done := make(chan struct{})
+	var busy []string // the repository of each running pass
+	done := make(chan string)
 	for ctx.Err() == nil {
-		for ; busy < workers; busy++ {
-			s, err := e.Store.ClaimSubject(ctx, leaseTime)
+		for len(busy) < workers {
+			s, err := e.Store.ClaimSubject(ctx, leaseTime, listSaturated(busy)...)
 			if err != nil && ctx.Err() == nil {
 				e.Log.Warn("cannot claim rollout work", "error", err)
 			}
 			if s.Lease == "" {
 				break
 			}
+			busy = append(busy, s.Repository)
 			go func() {
 				e.workOnSubject(ctx, s)
-				done <- struct{}{}
+				done <- s.Repository
 			}()
 		}
 		select {
-		case <-done:
-			busy--
+		case repository := <-done:
+			i := slices.Index(busy, repository)
+			busy = slices.Delete(busy, i, i+1)
 		case <-wake:
 		case <-time.After(min(e.Poll, e.Store.PollDelay(time.Second))):
 		case <-ctx.Done():
 		}
 	}
-	for ; busy > 0; busy-- {
+	for range busy {
 		<-done
 	}
 	e.Mirrors.Close()
+}
+
+// listSaturated returns the repositories that have twice as many running passes as there are free workers. They get no
+// more, so that a slow repository leaves workers for the others.
+func listSaturated(busy []string) (saturated []string) {
+	passes := map[string]int{}
+	for _, repository := range busy {
+		passes[repository]++
+	}
+	for repository, n := range passes {
+		if n >= 2*(workers-len(busy)) {
+			saturated = append(saturated, repository)
+		}
+	}
+	return saturated
 }
 
 // workOnSubject reconciles a leased repository, pull request or branch, and schedules its next reconciliation.
@@ -103,6 +122,10 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 		failure = control.Describe(err)
 		result = "error"
 	}
+	if resume, isLimited := forgehttp.ResumeTime(err); isLimited {
+		s.Postponed = true
+		next = max(time.Until(resume), time.Second)
+	}
 	e.Metrics.passes.WithLabelValues(result).Observe(time.Since(started).Seconds())
 
 	release, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
@@ -115,6 +138,8 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 // Reconcile reconciles a leased repository, pull request or branch once. It returns the time until the next
 // reconciliation, or 0 to wait for an event.
 func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.Duration, err error) {
+	ctx, endPass := forgehttp.BeginPass(ctx, s.Repository)
+	defer endPass()
 	p := e.newPass(s)
 	if err = withRecovery(func() error { return p.reconcileSubject(ctx) }); err == nil {
 		return p.state.Next, nil

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -67,6 +68,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 func (p *pass) awaitMergeable(ctx context.Context) {
 	for i := 0; i < 3 && p.state.PullRequest.Open && p.state.PullRequest.Mergeable == nil; i++ {
 		p.engine.System.Sleep(time.Second)
+		forgehttp.ExpireReads(ctx)
 		if pr, err := p.client.PullRequest(ctx, p.state.PullRequest.Number); err == nil && pr.Head == p.state.PullRequest.Head {
 			p.state.PullRequest.Mergeable = pr.Mergeable
 		}
@@ -85,7 +87,7 @@ func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, review
 		return facts, nil
 	}
 
-	switch status, err := p.client.MergeStatus(ctx, pr); {
+	switch status, err := p.readMergeStatus(ctx, pr); {
 	case err == nil:
 		facts.Status = &status
 	case problem.Code(err) == api.Refused:
@@ -94,6 +96,12 @@ func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, review
 		return facts, err
 	}
 	return facts, nil
+}
+
+// readMergeStatus reuses nothing that the pass has read, because the result can allow an apply or a merge.
+func (p *pass) readMergeStatus(ctx context.Context, pr forge.PullRequest) (forge.MergeStatus, error) {
+	forgehttp.ExpireReads(ctx)
+	return p.client.MergeStatus(ctx, pr)
 }
 
 // evaluatePushGate re-evaluates the gate of a branch's apply in progress, and carries out the given commands.

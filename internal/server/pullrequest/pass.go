@@ -64,6 +64,9 @@ func (p *pass) openRepository(ctx context.Context, id string) (err error) {
 	if p.client, err = p.Control.ForgeClient(ctx, p.state.Repository); err != nil {
 		return err
 	}
+	if checks, ok := p.client.(forge.FixedChecks); ok {
+		p.state.HidesProgress = checks.HidesProgress()
+	}
 	p.source = p.engine.Mirrors.Open(p.state.Repository, p.client, p.state.Failures)
 
 	p.subjects = &subjectReader{Store: p.Store, repository: id}

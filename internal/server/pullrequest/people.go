@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
@@ -19,6 +20,7 @@ type people struct {
 // newPeople returns a cache of the forge's answers about write access and team membership. A trusted bot counts as
 // having write access, and as the only member of a team with its name.
 func (p *pass) newPeople(ctx context.Context) *people {
+	ctx = forgehttp.AcceptExpired(ctx) // a pass asks about a user only after it has read their command or review
 	return &people{known: map[[2]string]bool{}, lookUp: func(team, login string) (yes bool, err error) {
 		if team == "" {
 			yes, err = p.client.CanPush(ctx, login)

@@ -156,7 +156,8 @@ func (p *publisher) publishPush(ctx context.Context) (err error) {
 
 // worthRetrying is false for a comment that keeps failing, as on a locked conversation.
 func (p *publisher) worthRetrying(err error) bool {
-	return forgehttp.IgnoreNotFound(err) != nil && p.state.MayRetry()
+	_, isLimited := forgehttp.ResumeTime(err)
+	return isLimited || (forgehttp.IgnoreNotFound(err) != nil && p.state.MayRetry())
 }
 
 // publishDrift records a finished drift check, and keeps one issue open for each stack that

@@ -8,6 +8,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
@@ -139,6 +140,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 // confirmUnmerged returns an error if the pull request has been merged since it was read. Call it after a fetch: the
 // new tip could be this pull request's own merge commit, which must not supply the settings that govern it.
 func (p *pass) confirmUnmerged(ctx context.Context) error {
+	forgehttp.ExpireReads(ctx)
 	now, err := p.client.PullRequest(ctx, p.state.PullRequest.Number)
 	if err == nil && now.Merged != p.state.PullRequest.Merged {
 		return errors.New("the pull request was merged while it was being read")
