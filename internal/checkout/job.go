@@ -230,7 +230,7 @@ func (j *Job) addUnlockHint(err error) {
 	id := diagnostic.LockID(j.report.Diagnostics[i])
 	if e, ok := errors.AsType[*problem.Error](err); ok && j.driver.InPipeline {
 		e.Advice = "wait for the lock's holder; if it has ended, start a manual run with stacks set to " + j.Key.String() +
-			", recover set to unlock, and accept set to " + cmp.Or(id, "LOCK_ID") + "; or in a clone, run assize exec" +
+			", recover set to the choice that unlocks its environment, and accept set to " + cmp.Or(id, "LOCK_ID") + "; or in a clone, run assize exec" +
 			shellWords([]string{j.Key.String()}) + " -- force-unlock " + cmp.Or(id, "LOCK_ID")
 	} else if unlock := j.Stack.Work.UnlockCommand(id); unlock != "" {
 		appendHint(err, "if the lock's holder has ended, release it with: "+unlock)

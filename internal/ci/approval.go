@@ -54,7 +54,7 @@ func (j *Job) CheckApproval(ctx context.Context, environment string, manual Manu
 	case err != nil:
 		return "", problem.New(api.Refused, "cannot tell whether anybody has approved %s: %v", environment, err).
 			WithRefusal("unapproved_environment").
-			WithHint("give the job the permission actions: read, and run it again; or %s", way)
+			WithHint("%s; or %s", adviseOnFailure(err, "give the job the permission actions: read, and run it again"), way)
 	case !facts.isApproved() && facts.HasReviewers:
 		return "", problem.New(api.Refused, "no reviewer of the environment %s has approved this job", environment).
 			WithRefusal("unapproved_environment").

@@ -14,7 +14,17 @@ import (
 // ReadContinuation gathers the facts that decide what is left of an apply job's work.
 func (j *Job) ReadContinuation(ctx context.Context, h History, m Manifest) (rollout.ContinuationFacts, error) {
 	f := rollout.ContinuationFacts{PipelineFacts: h.PipelineFacts, ID: m.Rollout.ID, Seen: m.Seen, Work: m.Work, Due: m.Work.Selected}
-	if reflect.DeepEqual(m.Seen, h.Record) || m.Work.DestroyAt != "" || f.IsDone() {
+	if f.IsDone() {
+		return f, nil
+	}
+	if m.Work.DestroyAt != "" {
+		return f, j.checkStillDeleted(ctx, m.Work)
+	}
+	var err error
+	if f.Overtaken, err = j.findOvertaken(ctx, m); err != nil {
+		return f, err
+	}
+	if len(f.Overtaken) == 0 && reflect.DeepEqual(m.Seen, h.Record) {
 		return f, nil
 	}
 

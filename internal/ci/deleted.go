@@ -30,6 +30,8 @@ type Deletions struct {
 	Selects   func(key string) bool
 	PullState func(context.Context, repo.Config, stack.Key) ([]byte, error)
 
+	Kept []stack.Key // the stacks whose resources [Deletions.Review] has left in place, as a code has asked
+
 	graphs map[string]stack.Graph // the dependency graphs of earlier commits, by commit
 }
 
@@ -87,8 +89,11 @@ func (d *Deletions) Review(ctx context.Context, branch, accepted []string) (rele
 			released = append(released, key)
 		case len(progress.Unsaved) > 0:
 			left = append(left, key+" is deleted, but has an unsaved state; "+discardHint(key))
-		case progress.Destroyed || slices.Contains(accepted, code):
+		case progress.Destroyed:
 			released = append(released, key)
+		case slices.Contains(accepted, code):
+			released = append(released, key)
+			d.Kept = append(d.Kept, k)
 		default:
 			if remains := d.examineLast(ctx, k); remains.AreLeft() {
 				left = append(left, fmt.Sprintf("%s is deleted, but %s; to destroy them, start a manual run with stacks set to %[1]s; "+

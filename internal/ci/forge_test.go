@@ -57,7 +57,7 @@ func TestComments(t *testing.T) {
 		for _, j := range []Job{{PullRequest: 7, Head: "old"}, {PullRequest: 7, Head: "new"}, {Branch: "main", Commit: "m"}} {
 			j.Dir, j.Forge = ".", connectForge(t, kind, server.URL)
 			j.Checkout = git.At(t.TempDir())
-			if err := j.Comment(t.Context(), Report{Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); (err != nil) != (j.Head == "old") {
+			if err := j.Comment(t.Context(), Report{Stage: Done, Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); (err != nil) != (j.Head == "old") {
 				t.Errorf("%s: %v", kind, err)
 			}
 		}
@@ -142,5 +142,21 @@ func TestOnlyTheAppliedBranchApplies(t *testing.T) {
 		if j.Branch != c.branch || j.Target != c.target || (err != nil) != (c.branch+c.target == "") {
 			t.Errorf("%+v: applies %q, targets %q (%v)", c, j.Branch, j.Target, err)
 		}
+	}
+}
+
+func TestAdviceFollowsTheCause(t *testing.T) {
+	for status, want := range map[int]string{401: "replace " + TokenVariable, 403: "otherwise", 429: "run the job again after "} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Retry-After", "3000")
+			w.WriteHeader(status)
+		}))
+		for _, kind := range []string{forge.GitHub, forge.GitLab} {
+			_, err := connectForge(t, kind, server.URL).findMerges(t.Context(), []string{"m"})
+			if got := adviseOnFailure(err, "otherwise"); !strings.HasPrefix(got, want) {
+				t.Errorf("%s, status %d: got %q for %v", kind, status, got, err)
+			}
+		}
+		server.Close()
 	}
 }

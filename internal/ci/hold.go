@@ -109,19 +109,20 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 	base := h.History.Base(k.String())
 	reviewed, recorded, err := h.Reviews.Since(ctx, base, k)
 	if err == nil && !recorded && !needsRecord {
+		if losses, _ := shown.Unreviewed(reviewed, changes); len(losses) > 0 {
+			h.Notes = append(h.Notes, fmt.Sprintf("%s: no review is recorded for this, which only --require-review would hold: %s", k, listChanges(losses)))
+		}
 		return nil
 	}
 
 	cause, alternative := "no merged pull request showed", "merge a fix"
 	if err != nil {
-		cause, alternative = fmt.Sprintf("the forge cannot be read (%v), so there is no review of", err), "run the pipeline again"
+		cause, alternative = fmt.Sprintf("the forge cannot be read (%v), so there is no review of", err), adviseOnFailure(err, "run the pipeline again")
 	} else if h.Job.Forge.Token == "" {
 		cause, alternative = "without "+TokenVariable+" there is no review of", "give all jobs that token for future changes"
 	}
 	losses, others := shown.Unreviewed(reviewed, changes)
-	if len(others) > 0 {
-		h.Notes = append(h.Notes, fmt.Sprintf("%s: %s these changes: %s", k, cause, listChanges(others)))
-	}
+	h.noteUnreviewed(k, cause, reviewed, others)
 	if len(losses) == 0 {
 		return nil
 	}
@@ -139,6 +140,24 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 	return problem.New(api.Refused, "%s this: %s", cause, listChanges(losses)).
 		WithRefusal("unreviewed_destroy").
 		WithHint("%s; or, to accept exactly this, start a manual run with accept set to %s (%s=%[2]s)", alternative, code, AcceptVariable)
+}
+
+// noteUnreviewed reports the changes that cause no hold, although no review covers them.
+func (h *Holds) noteUnreviewed(k stack.Key, cause string, reviewed, changes []shown.Change) {
+	var altered, unseen []shown.Change
+	for _, c := range changes {
+		if slices.ContainsFunc(reviewed, func(r shown.Change) bool { return r.String() == c.String() }) {
+			altered = append(altered, c)
+		} else {
+			unseen = append(unseen, c)
+		}
+	}
+	if len(unseen) > 0 {
+		h.Notes = append(h.Notes, fmt.Sprintf("%s: %s these changes: %s", k, cause, listChanges(unseen)))
+	}
+	if len(altered) > 0 {
+		h.Notes = append(h.Notes, fmt.Sprintf("%s: the merged pull requests showed these changes with other old or new values: %s", k, listChanges(altered)))
+	}
 }
 
 func listChanges(changes []shown.Change) string {

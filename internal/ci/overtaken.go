@@ -17,12 +17,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// CheckLossesStand refuses plans that destroy objects of a stack which the branch has changed since.
+// findOvertaken returns a refusal for each plan that destroys objects of a stack which the branch has changed since.
 // That change may be a revert, and its pipeline could not bring the objects back.
-func (j *Job) CheckLossesStand(ctx context.Context, m Manifest) error {
-	if m.Work.DestroyAt != "" {
-		return j.checkStillDeleted(ctx, m.Work)
-	}
+func (j *Job) findOvertaken(ctx context.Context, m Manifest) (map[string]error, error) {
 	var destroying []string
 	for _, s := range m.Rollout.Stacks {
 		if s.Summary != nil && s.Summary.Destroy > 0 && slices.Contains(m.Work.Changing, s.Key) {
@@ -30,33 +27,34 @@ func (j *Job) CheckLossesStand(ctx context.Context, m Manifest) error {
 		}
 	}
 	if len(destroying) == 0 || j.Tip == j.Commit {
-		return nil
+		return nil, nil
 	}
 
 	r, err := repo.Open(ctx, filepath.Join(j.Top, j.Dir))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	freshness := r.Freshness(ctx, j.Tip)
 	if freshness.Err != nil {
-		return fmt.Errorf("cannot compare the plans with the newest commit of %s: %w", j.Branch, freshness.Err)
+		return nil, fmt.Errorf("cannot compare the plans with the newest commit of %s: %w", j.Branch, freshness.Err)
 	}
+	overtaken := map[string]error{}
 	for _, k := range r.Keys() {
 		if !slices.Contains(destroying, k.String()) || !isOvertaken(r.Graph, freshness, k) {
 			continue
 		}
 		retired, err := j.isRetired(ctx, r, k)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if retired { // the branch has deleted the stack, so no later pipeline could empty its state
 			continue
 		}
-		return problem.New(api.Stale, "the plan of %s destroys objects, but %s has newer changes to that stack or its dependencies", k, j.Branch).
+		overtaken[k.String()] = problem.New(api.Stale, "the plan of %s destroys or replaces objects, but %s has newer changes to that stack or its dependencies", k, j.Branch).
 			WithRefusal("outdated_pipeline").
 			WithHint("use the pipeline of the newest commit, %.8s, which includes this one", j.Tip)
 	}
-	return nil
+	return overtaken, nil
 }
 
 func isOvertaken(g stack.Graph, freshness repo.Freshness, k stack.Key) bool {

@@ -48,6 +48,7 @@ type Manifest struct {
 	Left     []string `json:"left,omitempty"` // describes each deleted stack that has or may have resources
 
 	Approval ManualApproval `json:"approval,omitzero"`
+	Audience Audience       `json:"audience,omitzero"`
 }
 
 // LacksWork reports whether the manifest is in the format of an earlier release, which has no Work field.
@@ -68,9 +69,12 @@ type PlanFile struct{ Path, Key string }
 
 // CheckKey refuses a key that could be guessed.
 func (f PlanFile) CheckKey() error {
+	const hint = `store the output of "openssl rand -hex 32" as that secret, for the plan and apply jobs`
+	if f.Key == "" {
+		return problem.New(api.Invalid, "%s is not set, and must have at least %d characters", KeyVariable, keyMin).WithHint(hint)
+	}
 	if len(f.Key) < keyMin {
-		return problem.New(api.Invalid, "%s must have at least %d characters", KeyVariable, keyMin).
-			WithHint("store the output of `openssl rand -hex 32` as that secret, for the plan and apply jobs")
+		return problem.New(api.Invalid, "%s must have at least %d characters", KeyVariable, keyMin).WithHint(hint)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci/shown"
@@ -17,7 +18,7 @@ import (
 // changes that it shows. The result is nil only if the job after the merge will find that record.
 func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 	if j.Forge.Token == "" {
-		return problem.New(api.Invalid, "%s is not set", TokenVariable).WithHint("%s", j.Forge.adviseOnToken())
+		return j.Forge.newTokenError()
 	}
 	var head string
 	err := forgehttp.Retry(ctx, func() (err error) {
@@ -32,7 +33,9 @@ func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 	if !whole {
 		r.Warnings = append(r.Warnings, "there are too many changes to record them all, so some will count as unreviewed after the merge")
 	}
-	if err := j.saveComment(ctx, j.PullRequest, "", record+"\n", r); err != nil {
+	marker := j.marker("")
+	text := record + "\n" + j.renderComment(r, len(marker)+len(record)+1)
+	if err := j.Forge.saveComment(ctx, j.PullRequest, marker, text, r.hasNews()); err != nil {
 		return err
 	}
 	if len(r.Shown) == 0 {
@@ -41,7 +44,7 @@ func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 	if kept, _, _ := shown.Decode(record); kept.Stacks == nil {
 		return problem.New(api.TooLarge, "its destroys and replacements do not fit into a comment").WithHint("split the change into several pull requests")
 	}
-	return forgehttp.Retry(ctx, func() error { return j.checkRecorded(ctx, j.marker("")+"\n"+record+"\n") })
+	return forgehttp.Retry(ctx, func() error { return j.checkRecorded(ctx, marker+"\n"+record+"\n") })
 }
 
 // checkHead returns the head of the job's pull request, if that is what the job has planned. The error has the code
@@ -87,6 +90,21 @@ func (j *Job) checkRecorded(ctx context.Context, start string) error {
 	return nil
 }
 
+func (f Forge) newTokenError() error {
+	return problem.New(api.Invalid, "%s is not set", TokenVariable).WithHint("%s", f.adviseOnToken())
+}
+
+// adviseOnFailure returns the next step after a failed request. It is otherwise if the failure does not show its cause.
+func adviseOnFailure(err error, otherwise string) string {
+	if resume, isLimited := forgehttp.ResumeTime(err); isLimited {
+		return "run the job again after " + resume.UTC().Format(time.TimeOnly) + " UTC"
+	}
+	if forgehttp.IsInvalidToken(err) {
+		return "replace " + TokenVariable + ", which is invalid or has expired, and run the job again"
+	}
+	return otherwise
+}
+
 // adviseOnToken says how a job gets a token that may comment.
 func (f Forge) adviseOnToken() string {
 	switch f.Kind {
@@ -111,6 +129,7 @@ func (j *Job) JudgeUnrecorded(cause error, r Report, requireReview bool) (warnin
 	if forgehttp.IsUnauthorized(cause) {
 		hint = j.Forge.adviseOnToken()
 	}
+	hint = adviseOnFailure(cause, hint)
 
 	var losses []shown.Change
 	for _, key := range slices.Sorted(maps.Keys(r.Shown)) {

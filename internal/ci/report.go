@@ -29,6 +29,14 @@ type Report struct {
 	Shown      map[string][]shown.Change // the changes that the job shows for review, by stack
 	Variables  shown.Variables
 	HasNotices bool // a change is not planned, which deserves a comment even without stacks
+
+	// The following fields are for a job after the merge.
+	Stage    Stage
+	Audience Audience
+}
+
+func (r Report) hasNews() bool {
+	return r.HasNotices || len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed)+len(r.Diagnostics) > 0
 }
 
 // MaskMessages applies mask to the report's errors and warnings.
@@ -124,9 +132,6 @@ func (j *Job) qualityIssue(key string, v api.Verdict, f api.Finding) map[string]
 	}
 }
 
-// caughtUpMax limits the number of commits whose pull requests get a comment about an apply.
-const caughtUpMax = 20
-
 // markerStart begins the first line of a job's comment.
 const markerStart = "<!-- assize:ci "
 
@@ -145,34 +150,14 @@ func (j *Job) Comment(ctx context.Context, r Report) error {
 	return nil
 }
 
-// commentOnMerges comments on the merged pull requests that the job applies. Each applied commit gets a new comment, so
-// that the comments with the reviewed plan and any earlier failure are not overwritten.
-func (j *Job) commentOnMerges(ctx context.Context, r Report) error {
-	commits, err := j.commitsSince(ctx, r.BaseCommit, caughtUpMax)
-	if err != nil {
-		return err
-	}
-	numbers, err := j.Forge.findMerges(ctx, commits)
-	if len(numbers) > 1 {
-		r.Verdict += fmt.Sprintf(" (%d merges together)", len(numbers))
-	}
-	for _, n := range numbers {
-		err = errors.Join(err, j.saveComment(ctx, n, j.Commit, "", r))
-	}
-	return err
-}
-
 // marker returns the first line of the job's comment about an applied commit, or about the review for "".
 func (j *Job) marker(commit string) string {
 	return markerStart + url.QueryEscape(commit+":"+j.Dir+j.Selection) + " -->"
 }
 
-func (j *Job) saveComment(ctx context.Context, number int, commit, record string, r Report) error {
-	marker := j.marker(commit)
-	text := record + comment.PullRequestWithin(r.Rollout, comment.PullRequestMax-len(marker)-len(record))
-	text = j.Manual.LinkMarkdown(text, comment.LinkedMax-len(marker))
-	hasNews := r.HasNotices || len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed)+len(r.Diagnostics) > 0
-	return j.Forge.saveComment(ctx, number, marker, text, hasNews)
+// renderComment returns the visible part of a comment whose hidden lines have a number of bytes.
+func (j *Job) renderComment(r Report, hidden int) string {
+	return j.Manual.LinkMarkdown(comment.PullRequestWithin(r.Rollout, comment.PullRequestMax-hidden), comment.LinkedMax-hidden)
 }
 
 // commitsSince returns the branch's newest commits after base, or without a base only the newest.

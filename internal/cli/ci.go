@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/support/machine"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -62,7 +63,7 @@ func newCICmd(g *globals) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newCILoginCmd(g), newCIPlanCmd(g), newCIApplyCmd(g), newCIRecoverCmd(g), newCIRenewalCmd())
+	cmd.AddCommand(newCILoginCmd(g), newCIPlanCmd(g), newCIApplyCmd(g), newCIReportCmd(g), newCIRecoverCmd(g), newCIRenewalCmd())
 	return cmd
 }
 
@@ -100,6 +101,7 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 	r := &c.report
 	r.Commit, r.URL = cmp.Or(c.job.Head, c.job.Commit), c.job.URL
 	if err != nil {
+		r.Stage = ci.Failed
 		r.Verdict, r.NextStep = failed, cmp.Or(c.nextStep, "Follow the hints, push a fix, or run the whole pipeline again.")
 		if slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Status == api.StackRefused }) {
 			r.Verdict = "Denied"
@@ -148,7 +150,14 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 		}
 	}
 	c.job.Selection = c.describeSelection()
-	return c.job.Fetch(ctx, c.choice.dir)
+	if err := c.job.Fetch(ctx, c.choice.dir); err != nil {
+		return err
+	}
+	if named := splitList(c.stacks); len(named) > 0 && c.job.Branch != "" { // such a run has comments of its own
+		c.job.Selection += formatFlag("--stacks", rollout.ShortDigest(named))
+		c.report.Audience.NamesStacks = true
+	}
+	return nil
 }
 
 func (c *ciCommand) requireBranch() error {
@@ -185,7 +194,7 @@ func explainInPipeline(j *checkout.Job, result *api.StackResult, err error) erro
 	case result.NeedsOverride || isDenial(err) && result.Hint != "":
 		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
 	case j.Stack.LockWasHeld() && err != nil:
-		return adviseRerun(err)
+		return adviseRepeat(err)
 	}
 	return replaceCommands(err)
 }

@@ -48,6 +48,8 @@ func newCIApplyCmd(g *globals) *cobra.Command {
 		Example: "  assize ci apply\n  assize ci apply --branch main",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.choice.args = args
+			c.stacks = os.Getenv(ci.StacksVariable)
+			c.report.Stage = ci.Done
 			return c.run(cmd.Context(), "Not fully applied", c.applyMerge)
 		},
 	}
@@ -63,6 +65,7 @@ type ciApply struct {
 	manifest ci.Manifest
 	limit    ci.TimeLimit
 	next     rollout.Continuation // what is left of the manifest's work
+	skipped  []string             // the stacks in next.Applied that another pipeline has finished
 
 	approvalFor string // the forge's environment whose approval the job needs, or ""
 
@@ -80,7 +83,11 @@ func (c *ciApply) applyMerge(ctx context.Context) error {
 	}
 	m := c.manifest
 	m.Rollout.Verdict, m.Rollout.NextStep = "Applied", ""
+	if len(m.Work.Changing) == 0 {
+		m.Rollout.Verdict = "No changes"
+	}
 	c.report.Rollout, c.job.Selection = m.Rollout, m.Selection
+	c.report.Audience = m.Audience
 	if err := c.checkApproval(ctx); err != nil {
 		return err
 	}
@@ -94,6 +101,7 @@ func (c *ciApply) applyMerge(ctx context.Context) error {
 
 	c.reportContinuation()
 	finished, failure := c.applyReady(ctx)
+	c.reportSkipped()
 	err := c.job.UpdateRecord(context.WithoutCancel(ctx), &c.history, func() (rollout.PipelineRecord, error) {
 		return c.history.Record.FinishWork(c.job.Commit, c.next.Work, finished), nil
 	})
@@ -168,16 +176,23 @@ func (c *ciApply) recordStart(ctx context.Context) error {
 		if c.next, err = facts.Continue(); err != nil {
 			return record, err
 		}
+		c.skipped = slices.DeleteFunc(slices.Clone(c.next.Applied), func(key string) bool { return facts.Record.Of(key).Rollout == facts.ID })
 		m.Work = c.next.Work
-		return c.history.Start(m.Rollout.ID, m.Seen, m.Work), c.job.CheckLossesStand(ctx, m)
+		return c.history.Start(m.Rollout.ID, m.Seen, m.Work), nil
 	})
 }
 
 // reportContinuation reports the stacks that the job leaves out because of what other jobs have done.
 func (c *ciApply) reportContinuation() {
-	if len(c.next.Applied) > 0 {
-		c.addNote("skipped, because they have been applied since the plan: " + stack.Abbreviate(c.next.Applied, 10))
+	own := slices.DeleteFunc(slices.Clone(c.next.Applied), func(key string) bool { return slices.Contains(c.skipped, key) })
+	note := func(text string, keys []string) {
+		if len(keys) > 0 {
+			c.addNote(text + ": " + stack.Abbreviate(keys, 10))
+		}
 	}
+	note("skipped, because they have been applied since the plan", own)
+	note("skipped, because another pipeline has left nothing to do for them", c.skipped)
+	note("planned again, because a job has changed them or their dependencies since the approved plan", c.next.Replan)
 	r := &c.report
 	for _, key := range slices.Sorted(maps.Keys(c.next.Held)) {
 		if !slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Key == key }) {
@@ -192,6 +207,17 @@ func (c *ciApply) reportContinuation() {
 		} else if slices.Contains(c.next.Applied, s.Key) {
 			s.Status, s.GateRefused, s.Error = api.StackApplied, false, ""
 		}
+	}
+}
+
+// reportSkipped takes the plans that another pipeline has made needless out of the report. That pipeline may have
+// applied other changes, or after a revert none.
+func (c *ciApply) reportSkipped() {
+	r := &c.report
+	r.Stacks = slices.DeleteFunc(slices.Clone(r.Stacks), func(s v1.RolloutStack) bool { return slices.Contains(c.skipped, s.Key) })
+	isOwn := func(key string) bool { return !slices.Contains(c.skipped, key) }
+	if changing := c.manifest.Work.Changing; len(changing) > 0 && !slices.ContainsFunc(changing, isOwn) {
+		r.Verdict = "Nothing left to apply"
 	}
 }
 
@@ -240,7 +266,11 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		r.Driver.IgnoreDependents = work.DestroyAt != ""
 		r.CheckStart = func() error { return c.limit.CheckStart(c.g.Now()) }
 		r.explain = func(j *checkout.Job, result *api.StackResult, err error) error {
-			return c.concludeStack(ctx, j, explainInPipeline(j, result, err))
+			explained := explainInPipeline(j, result, err)
+			if len(problem.Actions(err)) > 0 && command.ExitCode(err) == command.ExitError {
+				explained = adviseRepeat(err)
+			}
+			return c.concludeStack(ctx, j, explained)
 		}
 
 		keys := keysNamed(r.Repository, work.Ready)
@@ -255,6 +285,14 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 	// The rollout does not have an applied stack whose plan had failed in the plan job.
 	unplanned := slices.DeleteFunc(slices.Clone(c.next.Applied), func(key string) bool { return slices.Contains(work.Ready, key) })
 	return append(finished, unplanned...), err
+}
+
+// adviseRepeat is [adviseRerun] for a failed apply, which a repetition of the job continues.
+func adviseRepeat(err error) error {
+	if advice := problem.Advice(err); advice != "" {
+		return replaceHint(err, advice+"; then run the failed job again")
+	}
+	return replaceHint(err, "run the failed job again")
 }
 
 // concludeStack handles a stack's failed apply. It saves any state that the tool could not write to its backend, before
@@ -305,6 +343,7 @@ func (c *ciApply) reportLeft(finished []string, failure error) error {
 	case isComplete && len(c.manifest.Left) == 0:
 		return nil
 	case isComplete:
+		c.report.Verdict += ", but deleted stacks have resources"
 		c.report.NextStep = "Destroy or keep the resources of the deleted stacks with a manual run."
 		fmt.Fprintln(c.g.Out, "Next: destroy or keep them with a manual run.")
 		return nil
@@ -324,6 +363,12 @@ func (c *ciApply) reportLeft(finished []string, failure error) error {
 	}
 	if failure == nil && len(c.next.Held) > 0 {
 		failure = &command.Exit{Code: command.ExitRefused}
+	}
+	isRefused := command.ExitCode(failure) == command.ExitRefused
+	if failure != nil && !isRefused && len(c.next.Held) == 0 && len(work.Ready) == len(work.Planned) && !work.Incomplete {
+		c.nextStep = "Follow the hints, and run the failed job again, which continues; or merge a fix."
+		fmt.Fprintln(c.g.Out, "Next: follow the hints above, and run the failed job again, which continues; or merge a fix.")
+		return failure
 	}
 	fmt.Fprintln(c.g.Out, "Next: follow the hints above, run the whole pipeline again, or merge a fix. The next pipeline plans what is left.")
 	return cmp.Or[error](failure, &command.Exit{Code: command.ExitError})

@@ -101,7 +101,15 @@ func (c *ciCommand) reviewDeletions(ctx context.Context, r *repo.Repository, h c
 	if len(splitList(c.stacks)) > 0 { // a manual run that names stacks does not review deleted stacks
 		return nil, nil, nil
 	}
-	return c.newDeletions(r, h, pending).Review(ctx, keyNames(s.branch), c.holds.Accepted)
+	d := c.newDeletions(r, h, pending)
+	released, left, err := d.Review(ctx, keyNames(s.branch), c.holds.Accepted)
+	for _, k := range d.Kept {
+		c.addNote("this run keeps the resources of the deleted " + k.String() + ", and no later pipeline warns of them")
+		if commit, err := d.FindLastCommit(ctx, k); err == nil { // otherwise only the log has the note
+			c.report.Audience.BeforeDeletions = append(c.report.Audience.BeforeDeletions, commit)
+		}
+	}
+	return released, left, err
 }
 
 const missingFilesNote = "the files that the pipeline's own steps write are missing from the deleted stack's commit; " +
@@ -125,6 +133,7 @@ func (c *ciCommand) planDestroy(ctx context.Context, current *repo.Repository, h
 	if err != nil {
 		return err
 	}
+	c.report.Audience.BeforeDeletions = []string{commit}
 
 	former, err := c.job.CheckOutFormer(ctx, commit)
 	if err != nil {

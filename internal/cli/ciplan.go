@@ -43,6 +43,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 		Example: "  assize ci plan\n  assize ci plan --environment dev\n  assize ci plan --target main",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.choice.args = args
+			c.report.Stage = ci.Planned
 			c.applyCommand = ciApplyCommandLine(cmd, args)
 			c.stacks = cmp.Or(c.stacks, os.Getenv(ci.StacksVariable))
 			c.holds.Accepted = splitList(strings.ReplaceAll(cmp.Or(accept, os.Getenv(ci.AcceptVariable)), ",", " "))
@@ -128,7 +129,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 		keys = s.selected
 	}
 
-	if c.job.ByHand && len(keys) == 0 && c.stacks == "" {
+	if c.job.ByHand && len(keys)+len(c.holds.Accepted) == 0 && c.stacks == "" {
 		report.Problem(c.g.Err, "note", "a changed variable affects no stack; to apply it, start a manual run with stacks set to the stacks that use it")
 	}
 
@@ -285,6 +286,7 @@ func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, top string, befo
 	if err != nil {
 		return err
 	}
+	m.Audience = c.report.Audience
 	m.Approval = c.job.FindManualApproval(m.Work.Changing, c.report.Shown, len(splitList(c.stacks)) > 0, c.holds.Accepted)
 	if err := c.plans.Write(m, os.DirFS(top), names); err != nil {
 		return err

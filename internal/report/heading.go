@@ -28,17 +28,18 @@ func Symbol(r v1.Rollout) string {
 	})
 	destroys := slices.ContainsFunc(left, func(s v1.RolloutStack) bool { return s.Summary != nil && s.Summary.Destroy > 0 })
 	rule := r.ApprovalRule
-	isJob := r.Status == "" // the report of a CI job has no status, and its blockers say why the job has failed
+	isJob := r.Status == "" // the report of a CI job has no status
+	hasFailed := func(s v1.RolloutStack) bool { return s.Status == api.StackFailed || s.Status == api.StackRefused }
 	switch {
 	case r.Status == v1.RolloutClosed || r.Status == v1.RolloutSuperseded:
 		return SymbolEnded
 	case r.Status == v1.RolloutPlanning || r.Status == v1.RolloutApplying:
 		return SymbolWaiting
-	case r.Status == v1.RolloutFailed || (isJob && len(r.Blockers) > 0):
+	case r.Status == v1.RolloutFailed || (isJob && (len(r.Blockers) > 0 || slices.ContainsFunc(left, hasFailed))):
 		return SymbolFailed
 	case len(r.Blockers) > 0 || (rule != nil && rule.Hold != "" && rule.Hold != v1.HoldChecksPending):
 		return SymbolBlocked
-	case destroys || len(r.Removed) > 0 || (len(left) > 0 && len(r.Risks) > 0):
+	case destroys || len(r.Removed) > 0 || (len(r.Risks) > 0 && (len(left) > 0 || (isJob && r.NextStep != ""))):
 		return SymbolLoss
 	case len(left) > 0:
 		return SymbolPlanned

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -19,6 +20,8 @@ type ContinuationFacts struct {
 
 	Due    []string // the selected stacks that a new pipeline of the job's commit would plan now
 	Moving []string // the stacks whose plans move objects between states
+	// Overtaken has a refusal for each plan that destroys objects of a stack which a newer commit has changed.
+	Overtaken map[string]error
 	// Dependencies has the direct and indirect dependencies of each stack. Predecessors also has the stacks that are only
 	// ordered before it.
 	Dependencies, Predecessors map[string][]string
@@ -52,6 +55,7 @@ func (f ContinuationFacts) Continue() (Continuation, error) {
 	f.reopenDependents(&c)
 	f.holdMoves(&c)
 	f.holdSuccessors(&c)
+	leftAlone := f.holdOvertaken(&c)
 	c.Replan = slices.DeleteFunc(c.Replan, func(key string) bool { return c.Held[key] != nil })
 	for _, key := range f.Work.Selected {
 		// The graph of today's commit does not order deleted stacks, so their destroy goes on only as a whole.
@@ -59,7 +63,7 @@ func (f ContinuationFacts) Continue() (Continuation, error) {
 			return c, c.Held[key]
 		}
 	}
-	c.Work = f.narrowWork(c)
+	c.Work = f.narrowWork(c, leftAlone)
 	return c, nil
 }
 
@@ -162,10 +166,26 @@ func (f ContinuationFacts) holdSuccessors(c *Continuation) {
 	}
 }
 
-// narrowWork leaves the stacks of newer jobs alone, and keeps each held stack pending.
-func (f ContinuationFacts) narrowWork(c Continuation) PipelineWork {
+// holdOvertaken returns the stacks that are held only because of a newer commit. The job does not record them, or it
+// would outdate the plans of that commit's pipeline.
+func (f ContinuationFacts) holdOvertaken(c *Continuation) (keys []string) {
+	before := maps.Clone(c.Held)
+	for key, refusal := range f.Overtaken {
+		if c.Held[key] == nil && !slices.Contains(c.Applied, key) {
+			c.Held[key] = refusal
+		}
+	}
+	f.holdMoves(c)
+	f.holdSuccessors(c)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Held)), func(key string) bool { return before[key] != nil })
+}
+
+// narrowWork leaves out the stacks of newer jobs and those in leftAlone, and keeps each other held stack pending.
+func (f ContinuationFacts) narrowWork(c Continuation, leftAlone []string) PipelineWork {
 	selectedWhere := func(test func(string) bool) []string {
-		return slices.DeleteFunc(slices.Clone(f.Work.Selected), func(key string) bool { return f.isTakenOver(key) || !test(key) })
+		return slices.DeleteFunc(slices.Clone(f.Work.Selected), func(key string) bool {
+			return f.isTakenOver(key) || slices.Contains(leftAlone, key) || !test(key)
+		})
 	}
 	w := f.Work
 	w.Selected = selectedWhere(func(string) bool { return true })

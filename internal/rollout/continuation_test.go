@@ -21,10 +21,10 @@ func TestContinue(t *testing.T) {
 	)
 	type entries = map[string]StackProgress
 	for _, c := range []struct {
-		name, planned, changing, due, moving string
-		now                                  entries
-		forced                               bool
-		want                                 string // applied, replanned, held and still changing
+		name, planned, changing, due, moving, overtaken string
+		now                                             entries
+		forced                                          bool
+		want                                            string // applied, replanned, held and still changing
 	}{
 		{name: "no other job", planned: "dns net", changing: "dns net", due: "dns net", want: "[] [] [] [dns net]"},
 		{name: "an earlier merge is applied", planned: "dns edge", changing: "dns edge", now: entries{"edge": byOlder}, due: "dns", want: "[edge] [] [] [dns]"},
@@ -38,6 +38,8 @@ func TestContinue(t *testing.T) {
 		{name: "an unsaved state", planned: "app dns net", changing: "app dns net", now: entries{"net": unsaved}, due: "app dns net", want: "[] [] [app net] [dns]"},
 		{name: "a newer job has finished", planned: "dns net", changing: "dns net", now: entries{"net": byNewer}, due: "dns", want: "[net] [] [] [dns]"},
 		{name: "a newer job has failed", planned: "dns edge net", changing: "dns edge net", now: entries{"net": newerFails}, due: "dns edge net", want: "[] [] [edge net] [dns]"},
+		{name: "an overtaken destroy", planned: "app dns edge net", changing: "dns edge net", overtaken: "net", due: "app dns edge net", want: "[] [] [app edge net] [dns]"},
+		{name: "an overtaken move", planned: "dns edge net", changing: "dns edge net", moving: "dns edge", overtaken: "dns", due: "dns edge net", want: "[] [] [dns edge] [net]"},
 		{name: "half a move", planned: "dns edge", changing: "dns edge", moving: "dns edge", now: entries{"dns": ownFails}, due: "dns edge", want: "[] [] [dns edge] []"},
 		{name: "a finished move", planned: "dns edge net", changing: "dns edge net", moving: "dns edge", now: entries{"dns": byOlder, "edge": byOlder}, due: "net", want: "[dns edge] [] [] [net]"},
 	} {
@@ -54,14 +56,21 @@ func TestContinue(t *testing.T) {
 			Work:         PipelineWork{Branch: all, Selected: all, Planned: planned, Ready: planned, Changing: strings.Fields(c.changing), Forced: c.forced},
 			Dependencies: map[string][]string{"app": {"net"}}, Predecessors: map[string][]string{"app": {"net"}, "edge": {"net"}},
 		}
+		if c.overtaken != "" {
+			f.Overtaken = map[string]error{c.overtaken: newOutdatedError(c.overtaken)}
+		}
 		next, err := f.Continue()
+		if slices.Contains(next.Work.Selected, c.overtaken) {
+			t.Errorf("%s: the job would record %s", c.name, c.overtaken)
+		}
 		if got := fmt.Sprint(next.Applied, next.Replan, slices.Sorted(maps.Keys(next.Held)), next.Work.Changing); err != nil || got != c.want {
 			t.Errorf("%s: got %s (%v), want %s", c.name, got, err, c.want)
 		}
 
 		finished := f.Start("own", seen, next.Work).Finish("2", next.Work.Ready)
 		for _, key := range all {
-			if p := finished.Of(key); p.Pending != (next.Held[key] != nil) || now.Of(key).Started == "3" && p.Started != "3" {
+			isPending := next.Held[key] != nil && c.overtaken == ""
+			if p := finished.Of(key); p.Pending != isPending || now.Of(key).Started == "3" && p.Started != "3" {
 				t.Errorf("%s: the record has %+v for %s", c.name, p, key)
 			}
 		}

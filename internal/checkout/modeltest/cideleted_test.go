@@ -3,6 +3,7 @@
 package modeltest
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -79,15 +80,16 @@ func (s *service) retireExtra(way int) {
 	deploy("disk")
 
 	s.extra.isPushed = false
+	var deleting *pullRequest
 	if way == pushedDeletion {
 		s.push(nil)
 	} else {
-		p := s.open(nil)
+		deleting = s.open(nil)
 		if way == outgrownDeletion {
 			deploy("backup")
 			s.extra.isPushed = false
 		}
-		s.merge(p)
+		s.merge(deleting)
 	}
 	objects := countObjects()
 	for range 2 {
@@ -97,6 +99,11 @@ func (s *service) retireExtra(way int) {
 	}
 	expect(countObjects() == objects && objects > 0, "consent: a merge has destroyed a deleted stack")
 
+	unrelated := s.open(nil)
+	s.merge(unrelated)
+	s.runExtra()
+	comments := fmt.Sprint(unrelated.comments)
+	s.runExtra("--stacks", "dev/typo")
 	planned, exit := s.runExtra("--stacks", extraKey)
 	if way != reviewedDeletion {
 		code := acceptHint.FindStringSubmatch(planned.output)
@@ -106,6 +113,10 @@ func (s *service) retireExtra(way int) {
 		}
 	}
 	expect(exit == 0 && countObjects() == 0, "progress: deleted stack")
+	expect(fmt.Sprint(unrelated.comments) == comments, "truth: a manual run has reported on another pull request")
+	if deleting != nil {
+		s.expectLastComment(deleting, "destroyed")
+	}
 	_, exit = s.runExtra()
 	expect(exit == 0, "no needless work: merge after a destroy")
 }

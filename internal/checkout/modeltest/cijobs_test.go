@@ -23,6 +23,7 @@ type pipeline struct {
 	accepted    []loss
 	planned     *command
 	hasStarted  bool // its apply job
+	hasApplied  bool // a plan, in any attempt
 	applyExit   int
 }
 
@@ -88,16 +89,20 @@ func (s *service) applyJob(p *pipeline, killed bool) {
 	s.shown, s.broken = p.planned.plans, p.planned.broken
 	record, earlier := s.git("origin", "for-each-ref", ref), s.listAppliedPlans()
 
+	known := len(s.comments)
 	c := s.runJob(s.commits[p.commit], p.environment, "apply", "--out", p.out)
 	if killed && s.git("origin", "for-each-ref", ref) != record {
 		s.git("origin", "update-ref", ref, ref+"^")
 	}
 	s.noteReached()
 	for _, applied := range s.listAppliedPlans() {
-		if !slices.Contains(earlier, applied) && applied.hasChanges() {
+		isNew := !slices.Contains(earlier, applied)
+		p.hasApplied = p.hasApplied || isNew
+		if isNew && applied.hasChanges() {
 			s.checkDeployed(p, applied)
 		}
 	}
+	s.checkComments(p, c.exit, known)
 
 	// A newer pipeline can also finish without changes, as after a revert.
 	overtaken := slices.ContainsFunc(s.pipelines, func(other *pipeline) bool { return other.commit > p.commit && other.hasStarted })

@@ -21,6 +21,8 @@ type service struct {
 	commits   []commit // of main
 	pulls     []*pullRequest
 	pipelines []*pipeline
+	comments  []document // of all pull requests, by ID less one
+	written   []string   // the texts that the last job has posted or edited
 
 	extra extraStack
 
@@ -131,7 +133,8 @@ func (s *service) runJob(at commit, environment string, args ...string) *command
 	must(os.Setenv("ASSIZE_FORGE_TOKEN", "token"))
 
 	s.stacks = at.stacks
-	c := s.parseCommand([]string{args[0], environment + "/**"})
+	s.written = nil
+	c := s.parseCommand([]string{strings.Replace(args[0], "report", "plan", 1), environment + "/**"})
 	defer s.includeExtra(c)()
 	s.running = c
 	common := []string{"--environment", environment, "--branch=main", "--forge=github", "--repository=a/b", "--api-url=" + s.forgeURL}
@@ -140,7 +143,7 @@ func (s *service) runJob(at commit, environment string, args ...string) *command
 	return c
 }
 
-// forgeHandler serves the part of GitHub's API that a job uses. Comments after a merge are dropped.
+// forgeHandler serves the part of GitHub's API that a job uses.
 func (s *service) forgeHandler() http.Handler {
 	self, mux := document{"login": "ci"}, http.NewServeMux()
 	handle := func(pattern string, respond func(*http.Request, *pullRequest) any) {
@@ -156,12 +159,20 @@ func (s *service) forgeHandler() http.Handler {
 	handle("GET /repos/a/b/pulls/{number}", func(_ *http.Request, p *pullRequest) any { return document{"head": document{"sha": p.head}} })
 	handle("GET /repos/a/b/issues/{number}/comments", func(_ *http.Request, p *pullRequest) any { return p.comments })
 	handle("POST /repos/a/b/issues/{number}/comments", func(r *http.Request, p *pullRequest) any {
-		comment := document{"user": self}
+		comment := document{"id": len(s.comments) + 1, "user": self}
 		must(json.NewDecoder(r.Body).Decode(&comment))
-		if p.merge == "" {
-			p.comments = append(p.comments, comment)
-		}
+		p.comments = append(p.comments, comment)
+		s.comments = append(s.comments, comment)
+		s.written = append(s.written, textOf(comment))
 		return comment
+	})
+	handle("PATCH /repos/a/b/issues/comments/{id}", func(r *http.Request, _ *pullRequest) any {
+		var edit document
+		must(json.NewDecoder(r.Body).Decode(&edit))
+		id, err := strconv.Atoi(r.PathValue("id"))
+		must(err)
+		s.editComment(id-1, edit)
+		return edit
 	})
 	handle("GET /repos/a/b/commits/{commit}/pulls", func(r *http.Request, _ *pullRequest) any {
 		for i, p := range s.pulls {

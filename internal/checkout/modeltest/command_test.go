@@ -146,7 +146,7 @@ func (w *world) execute(args []string) (output string, exit int) {
 	defer serving.Wait()
 	defer listener.Close()
 
-	if args[0] != "discard" { // a history must repeat exactly
+	if args[0] != "discard" && !slices.Contains(args, "report") { // a history must repeat exactly
 		args = append(slices.Clone(args), "--parallel=1")
 	}
 	must(os.Chdir(filepath.Join(w.root, w.dir)))

@@ -73,6 +73,9 @@ func (j Job) ApplyCommand() string {
 	return j.Command("ci apply", "--require-approval", j.Name)
 }
 
+// ReportCommand returns the command that comments on an apply job that has failed without a comment.
+func (j Job) ReportCommand() string { return j.Command("ci report", j.selection()...) }
+
 // DriftCommand returns the command that checks the environment's stacks of the default branch.
 func (j Job) DriftCommand() string {
 	args := []string{"--lock=false"}

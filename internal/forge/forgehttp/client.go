@@ -59,6 +59,12 @@ func IsUnauthorized(err error) bool {
 	return ok && (e.status == http.StatusUnauthorized || e.status == http.StatusForbidden)
 }
 
+// IsInvalidToken reports whether a forge has rejected the token itself.
+func IsInvalidToken(err error) bool {
+	e, ok := errors.AsType[responseError](err)
+	return ok && e.status == http.StatusUnauthorized
+}
+
 const itemsMax = 50_000
 
 // List reads pages, numbered from 1, until page reports that there are no more.

@@ -101,6 +101,12 @@ func (c *Checkout) FirstParents(ctx context.Context, base, tip string, limit int
 	return strings.Fields(out), err
 }
 
+// ListRecent returns up to limit of a branch's own commits up to tip, newest first.
+func (c *Checkout) ListRecent(ctx context.Context, tip string, limit int) ([]string, error) {
+	out, err := c.runGit(ctx, "rev-list", "--first-parent", "-n", strconv.Itoa(limit), "--end-of-options", tip, "--")
+	return strings.Fields(out), err
+}
+
 // CountSince returns the number of commits that HEAD has and base lacks.
 func (c *Checkout) CountSince(ctx context.Context, base string) (int, error) {
 	count, err := c.gitLine(ctx, "rev-list", "--count", "--end-of-options", base+"..HEAD")
