@@ -37,6 +37,8 @@ func (s *source) hintFor(e errors.Error, message string) string {
 		return "the optional field is not set; set it, or refer to another field"
 	case slices.Contains(path, "#name") && strings.Contains(message, `conflicting values "$`):
 		return "declare each provider in one $ field and pass it to components through a definition, as in #random: rnd.#Provider"
+	case strings.Contains(message, "incompatible list lengths"):
+		return "give the list as many elements as it declares, or declare an open list, as in [...string]"
 	case strings.Contains(message, "mismatched types"):
 		return mismatchHint(message)
 	case strings.Contains(message, "structural cycle"):

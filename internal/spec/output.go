@@ -23,6 +23,9 @@ func (c *compiler) emitOutputs() error {
 		return c.src.valueError(v, "the names of the outputs cannot depend on values known only after apply").WithHint("write: $output: NAME: VALUE")
 	}
 	it, err := v.Fields()
+	if v.Err() != nil {
+		return c.src.convertError(v.Err())
+	}
 	if err != nil || v.IncompleteKind() != cue.StructKind {
 		return c.src.valueError(v, "must be a struct of named outputs").WithHint("write: $output: NAME: VALUE")
 	}

@@ -99,6 +99,10 @@ func (s *source) selectRefusals(first, last, strict error) error {
 			all[i].hint = cmp.Or(all[i].hint, conflictHint)
 		}
 	}
+	// A conflict outside the resources, as in a parameter, makes all its users fail too.
+	if causes := s.findSharedConflicts(first, all); len(causes) > 0 {
+		return s.joinRefusals(causes)
+	}
 	for _, r := range refusalsOf(strict) {
 		isKnown := slices.ContainsFunc(all, func(known refusal) bool {
 			return known.overlaps(r) || known.path == "" || known.firstLine() == r.firstLine()
@@ -108,6 +112,23 @@ func (s *source) selectRefusals(first, last, strict error) error {
 		}
 	}
 	return s.joinRefusals(all)
+}
+
+// findSharedConflicts returns the refusals that are conflicts of the first attempt too, if one is outside the resources.
+func (s *source) findSharedConflicts(first error, all []refusal) []refusal {
+	conflicts := slices.DeleteFunc(slices.Clone(all), func(r refusal) bool {
+		return !r.isConflict || !slices.ContainsFunc(refusalsOf(first), r.isSameCUEError)
+	})
+	isShared := func(r refusal) bool { return len(s.found.enclosingResource(strings.Split(r.path, ".")).path) == 0 }
+	if !slices.ContainsFunc(conflicts, isShared) {
+		return nil
+	}
+	if len(s.Tags) > 0 {
+		for i := range conflicts {
+			conflicts[i].hint = "check that each --var has a value that the field with its @tag allows"
+		}
+	}
+	return conflicts
 }
 
 // joinRefusals returns one error for all refusals, or nil if there is none.

@@ -93,6 +93,9 @@ func (s *Source) Evaluate(ctx context.Context) (*spec.Specification, error) {
 }
 
 func (s *Source) compileSpecification(ctx context.Context) (compiled *spec.Specification, err error) {
+	if err := s.checkTags(); err != nil {
+		return nil, err
+	}
 	err = evaluateSpecification(ctx, s.specificationRoot(), func(e *spec.Evaluation) error {
 		if _, err := s.provideSchemas(ctx, e); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package specdir
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"maps"
@@ -8,10 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // This file gives a specification's @tag attributes their values (docs/reference/spec.md#tags).
@@ -74,4 +77,21 @@ func (s *Source) resolveTags() map[string]string {
 	declared := spec.DeclaredTags(s.work.Own())
 	maps.DeleteFunc(tags, func(name, _ string) bool { return !slices.Contains(declared, name) })
 	return tags
+}
+
+// checkTags refuses a --var of a new plan that sets no tag, for which the tool would ask for a variable block.
+func (s *Source) checkTags() error {
+	assignments := s.options().Values("-var")
+	if len(assignments) == 0 || s.earlierTags != nil {
+		return nil
+	}
+	declared := slices.Compact(slices.Sorted(slices.Values(spec.DeclaredTags(s.work.Own()))))
+	for _, assignment := range assignments {
+		name, _, _ := strings.Cut(assignment, "=")
+		if !slices.Contains(declared, name) {
+			return problem.New(api.Invalid, "--var sets %.100q, but no field of the specification has that @tag", name).
+				WithHint("check its spelling; the tags are: %s", cmp.Or(strings.Join(declared, ", "), "none"))
+		}
+	}
+	return nil
 }
