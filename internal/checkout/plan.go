@@ -149,6 +149,9 @@ func (j *Job) recordLostPlan(p PlanResult, cause error) {
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
 	defer func() { o.Forecast.observe(j, r, err) }()
+	if o.File == "" {
+		j.forgetDeniedReview()
+	}
 	if r.Voided, err = j.Stack.Discard(o.File); err != nil {
 		return r, err
 	}
@@ -196,6 +199,9 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 
 	review := &planReview{job: j, options: o, source: source, policies: policies, results: results, planned: planned, result: &r}
 	if err := j.Stack.FinishPlan(ctx, review.steps()); err != nil {
+		if _, denied := errors.AsType[*run.PolicyError](err); denied && o.File == "" {
+			j.storeDeniedReview(planned.Plan, review.verdicts)
+		}
 		return r, err
 	}
 	r.Saved = true

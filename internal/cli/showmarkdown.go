@@ -31,22 +31,12 @@ func newMarkdownReview() *markdownReview { return &markdownReview{diffs: groupin
 
 // addPlan adds a plan with its verdicts. j is the plan's stack, or nil for a plan that belongs to none.
 func (m *markdownReview) addPlan(name string, j *checkout.Job, p *plan.Plan, verdicts []api.Verdict) *v1.RolloutStack {
-	options, summaryOnly := review.Options{Folds: true}, false
+	s := v1.RolloutStack{Key: name, Status: api.StackPlanned, Summary: new(p.Summary())}
 	if j != nil {
-		secrets := p.ExceptClearText(j.Stack.Secrets.Given())
-		p = p.WithSecrets(secrets)
-		options.Scrub = plan.Scrubber(secrets, p)
-		effective, _, err := j.Config.Effective(j.Key)
-		summaryOnly = err != nil || effective.PlanOutput == "summary"
+		s = j.DescribePlan(p, verdicts, m.diffs)
+	} else {
+		s.Review = &v1.StackReview{Changes: m.diffs.Add(review.Items(p, nil, review.Options{Folds: true}), false)}
 	}
-
-	items := review.Items(p, nil, options)
-	s := v1.RolloutStack{Key: name, Status: api.StackPlanned, Summary: new(p.Summary()), Moves: p.Flags.Moves, Cost: api.CostOf(verdicts)}
-	s.Review = &v1.StackReview{Changes: m.diffs.Add(items, summaryOnly)}
-	if len(items) == 0 {
-		s.Status = api.StackUnchanged
-	}
-	report.StoreFindings(&s, report.FindingLines(verdicts))
 	if len(p.Flags.Targets)+len(p.Flags.Exclude) > 0 {
 		m.warnings = append(m.warnings, name+": made with --target or --exclude, so this is not the whole change")
 	}
@@ -54,8 +44,27 @@ func (m *markdownReview) addPlan(name string, j *checkout.Job, p *plan.Plan, ver
 	return &m.stacks[len(m.stacks)-1]
 }
 
+// addDenied adds the stack's last plan if a policy has denied it, and reports whether that is so.
+func (m *markdownReview) addDenied(j *checkout.Job) bool {
+	denied, found := j.ReadDeniedReview()
+	if !found || j.HasSavedPlan() {
+		return false
+	}
+	// The IDs of diffs are unique only within the set that gave them.
+	listed := denied.Stack.Review.Changes.Listed
+	for i, use := range listed {
+		listed[i].Diff = denied.Stack.Key + " " + use.Diff
+		m.diffs[listed[i].Diff] = denied.Diffs[use.Diff]
+	}
+	m.stacks = append(m.stacks, denied.Stack)
+	return true
+}
+
 // addSavedPlan adds the plan or preview that assize plan has saved for a stack.
 func (g *globals) addSavedPlan(ctx context.Context, m *markdownReview, j *checkout.Job) error {
+	if m.addDenied(j) {
+		return nil
+	}
 	ctx, _, stop := g.attachJob(ctx, j, true)
 	defer stop()
 	p, preview, err := j.SavedPlan(ctx)
@@ -102,7 +111,7 @@ func (g *globals) showLastPlan(ctx context.Context) error {
 		return err
 	}
 	if later, found := checkout.ReadLaterPlan(cfg); found {
-		if !later.Saved {
+		if later.Stack == "" {
 			return problem.New(api.NotFound, "the last plan command saved no plan, so there is no review").WithHint("correct what assize plan reports, and run it again")
 		}
 		return g.showSaved(ctx, stackRef{dir: cfg.Root, key: later.Stack}, showOptions{markdown: true})
@@ -118,13 +127,19 @@ func (g *globals) showLastPlan(ctx context.Context) error {
 			m.warnings = append(m.warnings, result.Stack+": "+warning)
 		}
 		hasPlan := result.Status == api.StackPlanned || result.Status == api.StackConditional || result.NeedsOverride
-		if !hasPlan {
+		if !hasPlan && result.Status != api.StackRefused {
 			m.addResult(result)
 			continue
 		}
 		j, err := stackRef{dir: cfg.Root, key: result.Stack}.openJob(g, settings.Plan)
 		if err != nil {
 			return err
+		}
+		if !hasPlan {
+			if !m.addDenied(j) {
+				m.addResult(result)
+			}
+			continue
 		}
 		j.Stack.Variables.DropUndeclared()
 		if err := g.addSavedPlan(ctx, m, j); err != nil {

@@ -3,7 +3,14 @@ package cli
 import (
 	"cmp"
 	"context"
+	"crypto/md5"
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/sha512"
+	"encoding/base64"
+	"encoding/hex"
 	"fmt"
+	"hash"
 	"os"
 	"path/filepath"
 
@@ -12,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/policy/suite"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -60,7 +68,7 @@ func (g *globals) addFixture(cmd *cobra.Command, o testOptions, path string, how
 	if err != nil {
 		return err
 	}
-	data, err := original.WithoutSecrets()
+	data, err := original.WithSecrets(digestSecrets(original)).WithoutSecrets()
 	if err != nil {
 		return problem.New(api.Internal, "cannot remove the plan's secrets: %w", err)
 	}
@@ -103,6 +111,9 @@ func (g *globals) readFixtureSource(cmd *cobra.Command, o testOptions) (*plan.Pl
 			return nil, problem.New(api.Invalid, "no plan was named, and the working directory is not a stack").
 				WithHint("add --from STACK, or --from FILE for a saved plan")
 		}
+		if ext := filepath.Ext(file); err != nil && (ext == ".json" || ext == ".tfplan") {
+			return nil, problem.New(api.NotFound, "%s does not exist", o.source).WithHint("assize plan STACK --out FILE saves the file in the stack's directory: --from STACK/FILE")
+		}
 		return g.readStackPlan(cmd.Context(), stackRef{dir: o.dir, key: o.source}, (*checkout.Job).PlanUnsaved)
 	}
 
@@ -130,5 +141,18 @@ func (g *globals) readStackPlan(ctx context.Context, at stackRef, read func(*che
 	if err != nil {
 		return nil, err
 	}
-	return p.WithSecrets(j.Stack.Secrets.Given().With(j.Stack.Secrets.Known())), nil
+	return p.WithSecrets(j.Stack.Secrets.Given()), nil
+}
+
+// digestSecrets returns the unsalted digests of a plan's secrets, as providers compute them. A fixture is committed, and
+// a weak password could be guessed from one.
+func digestSecrets(p *plan.Plan) secret.Catalog {
+	var digests []string
+	for _, text := range p.Secrets().Texts() {
+		for _, h := range []hash.Hash{md5.New(), sha1.New(), sha256.New(), sha512.New()} {
+			h.Write([]byte(text))
+			digests = append(digests, hex.EncodeToString(h.Sum(nil)), base64.StdEncoding.EncodeToString(h.Sum(nil)))
+		}
+	}
+	return secret.Given(digests...)
 }
