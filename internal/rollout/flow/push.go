@@ -117,7 +117,7 @@ func (b *Branch) pendingOf(key string) *pendingStack { return cmp.Or(b.Pending[k
 func (st *State) pushNeedsForge() bool {
 	r := st.Rollout
 	hasNews := st.Hinted || len(st.Commands) > 0
-	if hasNews || st.Push.Due || st.Diverged || st.hasUnsettledIssues() {
+	if hasNews || st.Push.Due || st.Diverged || st.hasUnsettledIssues() || st.hasQueuedApply() {
 		return true
 	}
 	if r == nil {
@@ -222,6 +222,9 @@ func (st *State) ObservePush() (requests []hosted.Command, needsForge bool) {
 	s.completeRequests(st.Rollout)
 	s.dropFinished(st.Rollout)
 	requests = st.readPushCommands()
+	if st.hasQueuedApply() {
+		st.ScheduleAfter(st.Poll)
+	}
 	return requests, s.Scanned != "" && st.pushNeedsForge()
 }
 

@@ -110,7 +110,8 @@ func (p *pass) summariseCommits(ctx context.Context) error {
 // readBranchChecks adds the checks of the rollout's commit to the facts, if the gate of an issue may need them.
 func (p *pass) readBranchChecks(ctx context.Context, facts *flow.PushFacts) error {
 	r := p.state.Rollout
-	if !r.NeedsBranchChecks() || len(r.Unapplied()) == 0 {
+	mayApply := r.Selected != nil || len(r.Unapplied()) > 0
+	if !r.NeedsBranchChecks() || !mayApply {
 		return nil
 	}
 	facts.BranchChecks, facts.BranchChecksError = p.client.BranchChecks(ctx, r.BaseBranch(p.state.DefaultBranch), r.Commit)
