@@ -81,7 +81,7 @@ func findGist(r *hosted.Rollout) gist {
 		if n.What == hosted.LayerLock || slices.Contains(passingBlockers, n.Code) {
 			continue
 		}
-		g.Needs[n.What+" "+string(n.Code)]++
+		g.Needs[describeNeed(n)]++
 		if n.What == hosted.LayerPlan {
 			g.Faults++
 		}
@@ -95,6 +95,14 @@ func findGist(r *hosted.Rollout) gist {
 	g.Automatic = r.Status == v1.RolloutPlanned && r.AwaitsRuleApply()
 	g.noteLocks(r)
 	return g
+}
+
+// describeNeed returns the kind of a blocker. Those of the check layer have no code, and differ by the step that resolves them.
+func describeNeed(n problem.Notice) string {
+	if n.What == hosted.LayerCheck {
+		return n.What + " " + string(n.Code) + string(n.Action.Verb)
+	}
+	return n.What + " " + string(n.Code)
 }
 
 func (g *gist) noteLocks(r *hosted.Rollout) {

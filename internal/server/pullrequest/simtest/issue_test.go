@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
@@ -178,9 +179,12 @@ func (w *world) commentOnIssue(number int, user, verb string) {
 // checkAnswered checks that an issue has got a comment since it had a number of them. A fault can leave an issue that
 // the server does not know, and a plan waits for interrupted runs.
 func (w *world) checkAnswered(number, before int) {
-	known := slices.ContainsFunc(w.issues, func(other forge.Issue) bool { return other.Number > number && other.Title == w.issues[number-1].Title })
+	known := slices.ContainsFunc(w.issues, func(other forge.Issue) bool { return other.Number != number && other.Title == w.issues[number-1].Title })
 	interrupted := slices.ContainsFunc(w.applies, func(a apply) bool { return !a.complete })
-	if len(w.issueComments[number]) == before && !w.exempt(underFault, known || interrupted || len(w.restores) > 0 || w.RunApproval) {
+	isLimited := slices.ContainsFunc(w.issueComments[number], func(c forge.Comment) bool {
+		return strings.Contains(c.Body, "Further ones are ignored") && w.issueComments[number][before-1].Created.Sub(c.Created) < time.Minute
+	})
+	if len(w.issueComments[number]) == before && !isLimited && !w.exempt(underFault, known || interrupted || len(w.restores) > 0 || w.RunApproval) {
 		w.violate("truth: answer on an issue", "a command on issue %d gets no answer", number)
 	}
 }

@@ -166,7 +166,7 @@ func (r *reader) knows(seen impression) bool {
 	}
 	if last.isClosing() {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
-		return isDone(last) && isDone(seen) && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
+		return isDone(last) && isDone(seen) && len(seen.stacks) == 0 && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
 	}
 	sameApplier := containsAny(last.next, "other tool", "applies the plans") == containsAny(seen.next, "other tool", "applies the plans")
 	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && sameApplier
