@@ -42,10 +42,12 @@ func (n closingComment) render(r *hosted.Rollout) string {
 	destroys := v1.Rollout{URL: r.URL, Diffs: r.Diffs}
 	for i, m := range r.Members {
 		isDeferred := m.Is(api.StackDeferred) && !m.IsSkipped() // the error of its first plan is the cause of the deferral
-		if hasProblem(m) || m.FailedInApply() || m.Is(v1.StackUncertain) || isDeferred {
-			problems.Stacks = append(problems.Stacks, m.RolloutStack)
-		} else if m.HasPlan() && !m.IsSkipped() && len(listDestroys(m)) > 0 {
+		isStopped := hasFailed(m) || m.FailedInApply() || m.Is(v1.StackUncertain) || isDeferred
+		switch {
+		case !isStopped && m.HasPlan() && !m.IsSkipped() && len(listDestroys(m)) > 0: // its summary has any denials too
 			destroys.Stacks = append(destroys.Stacks, doc.Stacks[i])
+		case isStopped || m.NeedsOverride():
+			problems.Stacks = append(problems.Stacks, m.RolloutStack)
 		}
 	}
 	refusals, _ := rollout.Limit(n.refusals, closingRefusalsMax)
