@@ -27,6 +27,12 @@ func (r *Rollout) basisOf(members []*Member) planBasis {
 	return b
 }
 
+// hasOtherTarget reports whether the pull request has got another base branch, with which the causes of its changes
+// must be found again. A rollout of an older release may have no target.
+func (r *Rollout) hasOtherTarget(next *Rollout) bool {
+	return r.Target != "" && next.Target != "" && r.Target != next.Target
+}
+
 // Rebase copies the gate settings from next, a newer resolution of the same change, into r. If the plans or
 // policy results of r do not hold for next, Rebase changes nothing and reports false.
 func (r *Rollout) Rebase(next *Rollout) bool {
@@ -36,7 +42,7 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 	if r.isMerged() {
 		members = r.Members.ownMembers()
 	}
-	if !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
+	if r.hasOtherTarget(next) || !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
 		return false
 	}
 

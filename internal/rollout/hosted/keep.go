@@ -89,7 +89,7 @@ func (r *Rollout) HasSameBasis(was *Member, next *Rollout, m *Member) bool {
 	before.commit = after.commit
 	before.mergedWith = after.mergedWith
 	runsAlike := was.Stack == m.Stack && was.Tool == m.Tool && was.MinimalRefresh == m.MinimalRefresh
-	return runsAlike && reflect.DeepEqual(before, after)
+	return runsAlike && !r.hasOtherTarget(next) && reflect.DeepEqual(before, after)
 }
 
 // KeepPlan makes a stack reuse the run that the previous rollout offers, instead of starting a new plan.

@@ -75,12 +75,13 @@ func (r *Rollout) awaitsComment(m *Member) bool {
 // Held returns the keys of the stacks whose first plan waits for an approval or a comment.
 func (r *Rollout) Held() []string { return r.Members.matchingKeys(r.Holds) }
 
-// ListAwaitedConsents names what the held stacks wait for, each once.
+// ListAwaitedConsents names what the held stacks wait for, each once. Nobody is asked to consent for a skipped stack.
 func (r *Rollout) ListAwaitedConsents() (consents []string) {
-	if slices.ContainsFunc(r.Members, r.awaitsApproval) {
+	members := slices.DeleteFunc(slices.Clone(r.Members), (*Member).IsSkipped)
+	if slices.ContainsFunc(members, r.awaitsApproval) {
 		consents = append(consents, "plan_approval")
 	}
-	if slices.ContainsFunc(r.Members, r.awaitsComment) {
+	if slices.ContainsFunc(members, r.awaitsComment) {
 		consents = append(consents, "plan_comment")
 	}
 	return consents
