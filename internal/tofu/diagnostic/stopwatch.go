@@ -136,7 +136,11 @@ func (w *Stopwatch) Timings() *api.Timings {
 		return nil
 	}
 	s := func(stage Stage) float64 { return w.spent[stage].Seconds() }
-	return addTimings(nil, &api.Timings{Download: s(Download), Init: s(Init), Refresh: s(Refresh), Plan: s(Plan), Policy: s(Policy), Apply: s(Apply)})
+	refresh := s(Refresh)
+	if refresh > 0 { // a busy machine delivers the first and last lines of a refresh together, and rounding would drop it
+		refresh = max(refresh, time.Millisecond.Seconds())
+	}
+	return addTimings(nil, &api.Timings{Download: s(Download), Init: s(Init), Refresh: refresh, Plan: s(Plan), Policy: s(Policy), Apply: s(Apply)})
 }
 
 // secondsMax limits the duration of a stage, because user code in a sandbox could have forged the timings.

@@ -45,6 +45,20 @@ func TestStopwatch(t *testing.T) {
 	}
 }
 
+func TestRefreshIsReportedIfItsLinesArriveTogether(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	w := NewStopwatch(func() time.Time {
+		now = now.Add(time.Microsecond)
+		return now
+	})
+	stop := w.StartCommand(StepPlan)
+	fmt.Fprint(w.Watch(StepPlan), "a.b: Refreshing state... [id=1]\n\nNo changes.\n")
+	stop()
+	if got := w.Timings(); got == nil || got.Refresh != 0.001 {
+		t.Errorf("got %+v, want a refresh of one millisecond", got)
+	}
+}
+
 func TestTimingsOfAttemptsAreAddedAndBounded(t *testing.T) {
 	first, forged := Report{Timings: &api.Timings{Init: 0.1, Plan: 2}}, Report{Timings: &api.Timings{Init: 0.2, Plan: -5, Apply: 1e308}}
 	if got, want := first.Merge(forged).Limit(RunBytes).Timings, (api.Timings{Init: 0.3, Plan: 2, Apply: secondsMax}); *got != want {
