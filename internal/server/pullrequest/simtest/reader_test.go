@@ -20,6 +20,7 @@ type mail struct {
 type impression struct {
 	text     string
 	failed   bool
+	stopped  bool // an apply has stopped at a plan that nobody has reviewed
 	waits    bool // the runs wait for someone
 	working  bool
 	paused   bool // an apply waits, or would wait, for a pause
@@ -54,6 +55,7 @@ func readComment(body string) (seen impression) {
 		return impression{}
 	}
 	seen.failed = headline[1] == "❌"
+	seen.stopped = strings.HasPrefix(headline[2], "Stopped:")
 	seen.waits = strings.HasPrefix(headline[2], "Waiting") && !strings.HasPrefix(headline[2], "Waiting to plan again")
 	seen.working = headline[1] == "⚪" || (headline[1] == "⏳" && !seen.waits)
 	seen.paused = strings.Contains(seen.text, pauseReason)
@@ -169,7 +171,7 @@ func (r *reader) knows(seen impression) bool {
 		return isDone(last) && isDone(seen) && len(seen.stacks) == 0 && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
 	}
 	sameApplier := containsAny(last.next, "other tool", "applies the plans") == containsAny(seen.next, "other tool", "applies the plans")
-	sameVerdict := last.failed == seen.failed && last.waits == seen.waits && sameApplier
+	sameVerdict := last.failed == seen.failed && last.stopped == seen.stopped && last.waits == seen.waits && sameApplier
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
 	sameCause := !seen.waits || last.next == seen.next
 	if strings.Contains(last.next, "Assize applies the plans") && strings.Contains(seen.next, "`assize apply`") {
@@ -249,7 +251,7 @@ func (r *reader) findUnknown(now impression, onMerge bool) string {
 	case last.isClosing():
 	case now.faults < last.faults:
 		return "the end of a blocker"
-	case now.failed != last.failed:
+	case now.failed != last.failed, now.stopped != last.stopped:
 		return "the verdict"
 	case findMissing(last.destroys, now.destroys) != "":
 		return "the end of " + findMissing(last.destroys, now.destroys)
