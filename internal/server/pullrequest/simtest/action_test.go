@@ -246,7 +246,7 @@ func (w *world) perform(a action) bool {
 		w.expectKeptPlans([]int{a.Stack}, nil)
 		w.pushBranch(branch, w.addCommit(w.edit(tip.tree, a), tip))
 		w.noteDirectPush(branch, user)
-	case "plan-issue", "approve-issue", "apply-issue", "cancel-issue", "follow-issue", "branch-check":
+	case "plan-issue", "approve-issue", "apply-issue", "cancel-issue", "override-issue", "follow-issue", "branch-check":
 		return w.performOnIssue(a)
 	case "direct-rule":
 		w.pushBranch(mainBranch, w.addCommit(w.edit(w.tip(mainBranch).tree, a), w.tip(mainBranch)))

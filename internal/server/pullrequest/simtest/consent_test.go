@@ -86,7 +86,8 @@ func (w *world) hasExpiredOverride() bool {
 }
 
 // checkPolicyOwner runs before an override without a user on the server, by a pass that began at a moment.
-// The default branch must name the owner, and must have done so before it got the pull request's own commits.
+// The default branch must name the owner, and must have done so before it got the pull request's own commits. p is nil
+// for a branch.
 func (w *world) checkPolicyOwner(p *pull, who identity.Principal, began moment) {
 	user, _, _ := strings.Cut(who.Name, " ")
 	wasOwner := func(from, to moment) bool {
@@ -98,9 +99,9 @@ func (w *world) checkPolicyOwner(p *pull, who identity.Principal, began moment) 
 		return slices.Contains(teamMembers, user)
 	}
 	asked := slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == p && r.verb == "override" && r.user == user })
-	addedByMerge := p.merge != nil && !wasOwner(0, p.merged-1)
+	addedByMerge := p != nil && p.merge != nil && !wasOwner(0, p.merged-1)
 	if !asked || !wasOwner(began, w.moment) || addedByMerge {
-		w.violate("consent: policy owner", "%q overrides a policy on #%d", user, p.number)
+		w.violate("consent: policy owner", "%q overrides a policy, but has not asked to or is no owner", user)
 	}
 	w.count("outcome", "overridden by a policy owner")
 }

@@ -18,7 +18,7 @@ import (
 
 // issueWeights are the further actions of the histories whose users work on issues.
 var issueWeights = map[string]int{
-	"plan-issue": 6, "approve-issue": 14, "apply-issue": 14, "cancel-issue": 2, "follow-issue": 20, "branch-check": 4,
+	"plan-issue": 6, "approve-issue": 14, "apply-issue": 14, "cancel-issue": 2, "override-issue": 4, "follow-issue": 20, "branch-check": 4,
 	"direct-push": 10, "close": 8, "drift": 4, "tamper": 4,
 }
 
@@ -31,7 +31,7 @@ func addIssues(seed int, s *setup) (choices []string) {
 	if r := rand.New(rand.NewPCG(uint64(seed), 3)); r.IntN(2) == 0 {
 		s.Rules.Approvals = 1
 	}
-	for _, name := range []string{"plan-issue", "approve-issue", "apply-issue", "cancel-issue", "follow-issue", "branch-check", "direct-push", "close", "drift", "tamper"} {
+	for _, name := range []string{"plan-issue", "approve-issue", "apply-issue", "cancel-issue", "override-issue", "follow-issue", "branch-check", "direct-push", "close", "drift", "tamper"} {
 		choices = append(choices, slices.Repeat([]string{name}, issueWeights[name])...)
 	}
 	return choices
@@ -164,7 +164,7 @@ func (w *world) listLinkedRuns(number int) (ids []string) {
 func (w *world) commentOnIssue(number int, user, verb string) {
 	at := w.nextMoment()
 	w.issueRequests = append(w.issueRequests, issueRequest{verb: verb, user: user, issue: number, at: at, shown: w.readIssue(number), runs: w.listLinkedRuns(number)})
-	if verb == "apply" {
+	if verb == "apply" || verb == "override" {
 		w.requests = append(w.requests, &request{verb: verb, user: user, issue: number, slot: noSlot, at: at, written: w.clock, shown: []string{w.readIssue(number)}})
 	}
 	answers := len(w.issueComments[number]) + 1
@@ -172,7 +172,11 @@ func (w *world) commentOnIssue(number int, user, verb string) {
 		w.expected = append(w.expected, func() { w.checkAnswered(number, answers) })
 	}
 	w.idle = false
-	w.addIssueComment(number, forge.Comment{Author: user, Body: "assize " + verb})
+	command := verb
+	if verb == "override" {
+		command = comments[verb]
+	}
+	w.addIssueComment(number, forge.Comment{Author: user, Body: "assize " + command})
 	w.sendWebhook(forge.Hint{Issue: number})
 }
 
@@ -235,6 +239,8 @@ func (w *world) followIssue(branch string) bool {
 		return false
 	case strings.Contains(text, "Resolve the blockers below"):
 		return false
+	case strings.Contains(text, "get an override"):
+		w.commentOnIssue(number, "gus", "override")
 	case strings.Contains(text, "Have a reviewer comment `assize approve`"):
 		w.commentOnIssue(number, "fay", "approve")
 		w.commentOnIssue(number, "dan", "approve")
@@ -365,6 +371,23 @@ func TestEarlyCommandOnADriftIssue(t *testing.T) {
 	w.work(0, 0)
 	if w.failed() || len(w.issueComments[2]) != 2 {
 		t.Errorf("the command waits for a poll:\n%s", w.log)
+	}
+}
+
+func TestOverrideOnAnIssue(t *testing.T) {
+	const denied = "direct-push user=ann variant=1; "
+	for steps, want := range map[string]bool{
+		denied + "apply-issue":                                                 false,
+		denied + "override-issue user=bob; apply-issue":                        true,
+		denied + "override-issue user=ann; apply-issue":                        false, // not a policy owner
+		denied + "override-issue user=bob; wait; wait; apply-issue":            false, // expired
+		denied + "override-issue user=bob; direct-push variant=1; apply-issue": false,
+	} {
+		w := newWorld(setup{Policy: softPolicy, NoSignIn: true}, newMemory, &observer{log: &strings.Builder{}})
+		w.takeSteps(steps, dns)
+		if applied := len(w.applies) > 0; w.failed() || applied != want {
+			t.Errorf("after %s, applied must be %t:\n%s", steps, want, w.log)
+		}
 	}
 }
 
