@@ -82,9 +82,7 @@ func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
 		return err
 	}
 	u.notifyListeners(QueueTopic(""))
-	if err := u.wakePullRequests(ctx); err != nil {
-		return err
-	}
+	u.editsPauses = true
 	var unknown bool
 	err := u.tx.QueryRow(ctx, sqlPreparePause, pgx.NamedArgs{"stacks": l.OnlyStacks, "suspended": l.Suspended}).Scan(&unknown)
 	if unknown {
@@ -214,6 +212,7 @@ func (u *Update) EndPause(ctx context.Context, who identity.Principal, id string
 		if _, err := u.tx.Exec(ctx, sqlEndPause, pgx.NamedArgs{"id": id}); err != nil {
 			return err
 		}
-		return u.wakePullRequests(ctx)
+		u.editsPauses = true
+		return nil
 	})
 }

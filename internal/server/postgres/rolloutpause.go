@@ -17,15 +17,17 @@ func (s *Store) ApplyPauses(ctx context.Context, stacks []string) ([]v1.Pause, e
 	return queryRows(ctx, s, sqlApplyPauses, pgx.NamedArgs{"stacks": stacks}, pgx.RowTo[v1.Pause])
 }
 
-// Only a pull request that can still be applied has a pass scheduled or running. Locked rows are skipped, so that a
-// pause never waits for a pass.
+// Only a pull request that can still be applied has a pass scheduled or running.
 const sqlWakePullRequests = `
 	UPDATE rollout_subjects SET due_at = now() WHERE (repository, name) IN (SELECT repository, name FROM rollout_subjects
-		WHERE (due_at > now() OR lease IS NOT NULL) AND failures = 0 AND split_part(name, '/', 1) = 'pull_request' FOR UPDATE SKIP LOCKED)`
+		WHERE (due_at > now() OR lease IS NOT NULL) AND failures = 0 AND split_part(name, '/', 1) = 'pull_request' ORDER BY 1, 2 FOR UPDATE)`
 
-// wakePullRequests has the comments of pull requests brought up to date, because a pause has begun or ended.
-func (u *Update) wakePullRequests(ctx context.Context) error {
-	u.notifyListeners(SubjectsTopic)
-	_, err := u.tx.Exec(ctx, sqlWakePullRequests)
-	return err
+// wakePullRequests has the comments of pull requests brought up to date, because a pause has begun or ended. It
+// runs after the commit, so that a pause never waits for a pass. If it fails, each comment follows at its next pass.
+func (s *Store) wakePullRequests(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTime)
+	defer cancel()
+	if _, err := s.pool.Exec(ctx, sqlWakePullRequests); err == nil {
+		s.Notify(ctx, SubjectsTopic)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -37,6 +38,44 @@ func TestWakeAroundFailedPass(t *testing.T) {
 	dueAfter("a hint during a failed retry", true, hint(), release("outage"))
 	dueAfter("an event during a successful retry", true, wake(), release(""))
 	dueAfter("a quiet pass", false, release(""))
+}
+
+func TestPauseWakesAPullRequestWhosePassIsSaving(t *testing.T) {
+	t.Parallel()
+	store, conn := openStore(t)
+	ctx := t.Context()
+	w := newWorld(t, store)
+	_, _, subject := newRollout(t, store, w)
+	saving, err := conn.Begin(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := saving.Exec(ctx, "SELECT FROM rollout_subjects FOR UPDATE"); err != nil {
+		t.Fatal(err)
+	}
+
+	paused := make(chan error, 1)
+	go func() {
+		paused <- store.Update(ctx, func(u *postgres.Update) error {
+			_, err := u.CreatePause(ctx, w.owner, v1.CreatePause{LaunchControls: v1.LaunchControls{PauseApplies: true}})
+			return err
+		})
+	}()
+	for isInForce := false; !isInForce && len(paused) == 0; time.Sleep(time.Millisecond) { // the pause does not wait for the pass
+		pauses, err := store.Pauses(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		isInForce = len(pauses) > 0
+	}
+
+	errCommit := saving.Commit(ctx)
+	errPause := <-paused
+	errRelease := store.ReleaseSubject(ctx, subject, time.Hour, "")
+	claimed, errClaim := store.ClaimSubject(ctx, time.Hour)
+	if err := cmp.Or(errCommit, errPause, errRelease, errClaim); err != nil || claimed.Name != subject.Name {
+		t.Errorf("claimed %q, want %q (%v)", claimed.Name, subject.Name, err)
+	}
 }
 
 func TestPostponedAndSkippedSubjects(t *testing.T) {

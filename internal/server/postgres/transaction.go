@@ -40,6 +40,7 @@ type Update struct {
 	locked      map[string]bool // organisations whose exclusive lock it holds (true) or has tried to take
 	lockedStack string          // ID, in UpdateStack
 	topics      []string        // to notify on commit
+	editsPauses bool
 }
 
 const (
@@ -186,6 +187,9 @@ func (s *Store) updateWithRetry(ctx context.Context, level pgx.TxIsoLevel, queue
 		})
 		if err == nil {
 			s.Notify(ctx, last.topics...)
+		}
+		if err == nil && last.editsPauses {
+			s.wakePullRequests(ctx)
 		}
 		if !isRetryable(err) || try == tries {
 			return last, err
