@@ -76,7 +76,7 @@ func hasFailed(m *hosted.Member) bool {
 func (st *State) describeApply() hosted.OpenApply {
 	r := st.Rollout
 	a := hosted.OpenApply{
-		ID:            rollout.ShortDigest(r.ID, st.Now.UnixNano(), r.Applies, r.Selected),
+		ID:            rollout.ShortDigest(r.ID, st.Now.UnixNano(), r.Applies, r.Selected, st.Published.Known),
 		Selected:      r.Selected,
 		AppliesBefore: r.Applies,
 		Login:         r.AppliedBy,

@@ -96,7 +96,11 @@ func (st *State) selectUnfinished(keys []string) []string {
 // issue, or on a merged pull request that can still apply them.
 func (st *State) listUnattended() []string {
 	r := st.Rollout
-	asked := slices.DeleteFunc(r.Keys(), func(key string) bool { return !st.Push.pendingOf(key).Requested })
+	asked := slices.DeleteFunc(r.Keys(), func(key string) bool {
+		pending := st.Push.pendingOf(key)
+		isAwaited := pending.By != nil || st.Issues.isRepairing(key) // the issue that has asked may be closed by now
+		return !pending.Requested || !isAwaited
+	})
 	asked = r.Members.WithDependents(asked)
 	return slices.DeleteFunc(r.Unfinished(), func(key string) bool {
 		m := r.Member(key)

@@ -73,8 +73,14 @@ func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contribu
 	})
 }
 
+// HoldsTurn reports whether later merges may wait for this pull request: its merge is unread, or its apply has not started.
+func (st *State) HoldsTurn() bool {
+	r := st.Rollout
+	return r != nil && r.Kind == v1.RolloutPullRequest && r.Rules.OnMerge && (!st.MergeSeen || st.MergeApply)
+}
+
 // turnPoll is the interval at which a pull request checks whether the pull requests ahead of
-// it have finished. It must poll, because a refused apply sends no event.
+// it have finished. It must poll, because one that keeps failing sends no event.
 const turnPoll = 10 * time.Second
 
 // turnInterval returns the time until a merged pull request checks its turn again. It grows with the wait, because each

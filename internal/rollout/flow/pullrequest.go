@@ -19,17 +19,10 @@ func (st *State) rereadInterval() time.Duration {
 	if interval, waits := st.ruleInterval(); waits {
 		return interval
 	}
-	if st.ChecksBlock || st.Waiting != nil || st.hasQueuedApply() {
+	if st.ChecksBlock || st.Waiting != nil || st.Rollout.HasQueuedApply() {
 		return st.Poll
 	}
 	return rereadPolls * st.Poll
-}
-
-// hasQueuedApply reports whether an accepted apply waits, as for the end of a pause. It starts by itself however late
-// that is, so every poll must check that the gate still allows it.
-func (st *State) hasQueuedApply() bool {
-	r := st.Rollout
-	return r != nil && r.Selected != nil && r.Members.Waits()
 }
 
 // NeedsForge reports whether the pass must read the pull request from the forge. The mere progress

@@ -117,7 +117,7 @@ func (b *Branch) pendingOf(key string) *pendingStack { return cmp.Or(b.Pending[k
 func (st *State) pushNeedsForge() bool {
 	r := st.Rollout
 	hasNews := st.Hinted || len(st.Commands) > 0
-	if hasNews || st.Push.Due || st.Diverged || st.hasUnsettledIssues() || st.hasQueuedApply() {
+	if hasNews || st.Push.Due || st.Diverged || st.hasUnsettledIssues() || st.Rollout.HasQueuedApply() {
 		return true
 	}
 	if r == nil {
@@ -222,7 +222,7 @@ func (st *State) ObservePush() (requests []hosted.Command, needsForge bool) {
 	s.completeRequests(st.Rollout)
 	s.dropFinished(st.Rollout)
 	requests = st.readPushCommands()
-	if st.hasQueuedApply() {
+	if st.Rollout.HasQueuedApply() {
 		st.ScheduleAfter(st.Poll)
 	}
 	return requests, s.Scanned != "" && st.pushNeedsForge()

@@ -35,6 +35,12 @@ func (r *Rollout) HasEndedApply() bool {
 	return !replans || r.Stale || r.Members.Waits()
 }
 
+// HasQueuedApply reports whether an accepted apply waits, as for the end of a pause. It starts by itself however late
+// that is, so the gate must be checked again meanwhile. r may be nil.
+func (r *Rollout) HasQueuedApply() bool {
+	return r != nil && r.Selected != nil && r.Members.Waits()
+}
+
 // FailedInApply reports whether the stack's run has failed after its apply was granted.
 func (m *Member) FailedInApply() bool {
 	granted := m.Granted || m.PartlyApplied || m.Apply != nil // older releases did not store Granted

@@ -159,6 +159,16 @@ func (p *pass) readOtherMerges(ctx context.Context) error {
 	return nil
 }
 
+// passTurnOn wakes the later merges when a merged pull request no longer holds them up. Call it after saving the record.
+func (p *pass) passTurnOn(ctx context.Context) error {
+	held := p.heldTurn
+	p.heldTurn = p.state.HoldsTurn()
+	if !held || p.heldTurn || p.state.Rollout == nil {
+		return nil
+	}
+	return p.Store.WakeRollouts(ctx, p.state.Rollout)
+}
+
 // addUnreadMerges updates those of the other pull requests that have been merged without the server having seen it yet,
 // as when a webhook is late.
 func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) error {

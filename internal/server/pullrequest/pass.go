@@ -29,6 +29,8 @@ type pass struct {
 	client  forge.Client
 	source  commits.Source
 
+	heldTurn bool // the result of HoldsTurn for the record as last saved
+
 	// openRepository sets the following helpers.
 	subjects  *subjectReader
 	plans     *planReader
@@ -90,6 +92,7 @@ func (p *pass) loadSubject(ctx context.Context) (err error) {
 			return err
 		}
 		p.state.SavedStatus = p.state.Rollout.Status
+		p.heldTurn = p.state.HoldsTurn()
 	}
 
 	return nil
@@ -150,6 +153,9 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	}
 	p.state.Consumed = 0
 	p.state.Audit = nil
+	if err := p.passTurnOn(ctx); err != nil {
+		return err
+	}
 	if r == nil || r.Status == p.state.SavedStatus {
 		return nil
 	}

@@ -28,10 +28,14 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 		return err
 	}
 
-	if newTip, newSettings := p.state.Push.ObserveTips(p.state.Rollout, p.state.Facts, &p.state.Issues); newTip {
+	newTip, newSettings := p.state.Push.ObserveTips(p.state.Rollout, p.state.Facts, &p.state.Issues)
+	if newTip {
 		err = p.followTip(ctx)
 	} else if newSettings {
 		err = p.followSettings(ctx)
+	}
+	if err == nil && (newTip || newSettings) {
+		err = p.wakeQueuedMerges(ctx)
 	}
 	if err != nil {
 		return err

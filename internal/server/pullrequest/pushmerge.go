@@ -56,6 +56,28 @@ func (p *pass) wakeOutdatedMerges(ctx context.Context, contributors []flow.Contr
 	return err
 }
 
+// wakeQueuedMerges schedules the merged pull requests whose applies wait, because the branch's new commit may have
+// removed the rule that approved them.
+func (p *pass) wakeQueuedMerges(ctx context.Context) error {
+	all, err := p.subjects.readPullRequests(ctx, p.state.Push.Commits)
+	if err != nil {
+		return err
+	}
+	for _, c := range all {
+		if !c.PullRequest.Merged || c.ByRule == nil {
+			continue
+		}
+		r, err := p.subjects.readRolloutOrEmpty(ctx, c.RolloutID)
+		if err == nil && r.HasQueuedApply() {
+			err = p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: c.PullRequest.Number})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, settled bool, _ error) {
 	all, err := p.subjects.readPullRequests(ctx, p.state.Push.Commits)
 	if err != nil || len(all) == 0 {

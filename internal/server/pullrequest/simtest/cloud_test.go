@@ -173,6 +173,7 @@ func (w *world) planRun(x *postgres.Run) {
 		v := api.Verdict{Path: policy.Name, Engine: api.Rules, Digest: policy.Digest, Input: document.Digest, Enforcement: policy.Enforcement, Outcome: api.Passed}
 		if p.violatesPolicy() {
 			v.Outcome = api.Failed
+			v.Findings = []api.Finding{{Policy: policy.Name, Engine: api.Rules, Rule: "input", Level: api.Deny, Address: "thing.main", Action: "update", Message: "is forbidden"}}
 		}
 		p.verdicts = append(p.verdicts, v)
 	}

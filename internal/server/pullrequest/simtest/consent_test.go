@@ -356,7 +356,10 @@ func (w *world) findUnmet(a apply, t moment) string {
 	if p != nil && !isMerged {
 		current, _ = w.mergeCommits(tip, a.commit)
 	} else if w.exempt(mergesInTurn, isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot]) {
-		current = w.branches[w.branchOf(a.slot)].at(max(a.requested, p.merged)).tree
+		// Its plans are of the tip at the time of the request, or of a later one if it had to wait.
+		for since := max(a.requested, p.merged); since <= t && current.stacks[a.slot] != a.commit.stacks[a.slot]; since++ {
+			current = w.branches[w.branchOf(a.slot)].at(since).tree
+		}
 	}
 
 	switch {

@@ -180,8 +180,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{
 		name: "every change of the base is planned again",
 		file: "hosted/basis.go",
-		old:  "if !reflect.DeepEqual",
-		new:  "if FAULT && r.Tip != next.Tip || !reflect.DeepEqual",
+		old:  "if r.hasOtherTarget(next)",
+		new:  "if FAULT && r.Tip != next.Tip || r.hasOtherTarget(next)",
 	},
 	{
 		name: "a change supplies its own requirements",
