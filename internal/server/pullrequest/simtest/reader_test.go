@@ -132,9 +132,10 @@ type reader struct {
 // deliverMail checks that a new comment is needed.
 func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 	r := &p.reader
+	isCopy := slices.ContainsFunc(r.mails, func(m mail) bool { return m.body == body })
 	r.mails = append(r.mails, mail{body, w.moment})
 	seen := readComment(body)
-	if seen.text == "" || strings.HasPrefix(body, "**Merged without applying") {
+	if seen.text == "" || strings.HasPrefix(body, "**Merged without applying") || w.exempt(commentLags, isCopy && overtaken) {
 		return
 	}
 
@@ -195,6 +196,7 @@ func (w *world) checkReader(p *pull) {
 	if now.working {
 		return
 	}
+	r.noteResolved(p.sticky()) // a mail that a fault has delayed may ask for a step that was taken meanwhile
 	for _, q := range w.requests {
 		answers := func(m mail) bool {
 			isLimited := strings.Contains(m.body, "Further ones are ignored") && q.written.Sub(w.times[m.at]) < time.Minute
