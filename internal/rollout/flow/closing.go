@@ -46,7 +46,7 @@ func (n closingComment) render(r *hosted.Rollout) string {
 		switch {
 		case !isStopped && m.HasPlan() && !m.IsSkipped() && len(listDestroys(m)) > 0: // its summary has any denials too
 			destroys.Stacks = append(destroys.Stacks, doc.Stacks[i])
-		case isStopped || m.NeedsOverride():
+		case isStopped || m.NeedsOverride() || m.IsDeniedPreview():
 			problems.Stacks = append(problems.Stacks, m.RolloutStack)
 		}
 	}
@@ -56,12 +56,21 @@ func (n closingComment) render(r *hosted.Rollout) string {
 		beginNotification(n.event, n.symbol, n.headline),
 		strings.Join(n.items, "\n"),
 		"**Next:** " + n.next,
+		explainRuleHold(r),
 		report.GateRefusals(problem.Refusals(labelPauses(refusals))),
 		strings.TrimSpace(comment.Problems(problems)),
 		strings.TrimSpace(comment.Summary(destroys)),
 		fmt.Sprintf("Commit `%.8s`%s · [Plans and logs](%s)", r.Commit, n.origin, r.URL),
 	}
 	return strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n")
+}
+
+// explainRuleHold says what keeps an approval rule from applying the remaining plans, or returns "".
+func explainRuleHold(r *hosted.Rollout) string {
+	if d := r.ApprovalRule; d == nil || d.Hold == "" || d.Hold == v1.HoldApplyFailed || len(r.Unapplied()) == 0 {
+		return ""
+	}
+	return report.DescribeRule(r.ApprovalRule)
 }
 
 // hasProblem reports whether a stack's own run has failed or was denied.

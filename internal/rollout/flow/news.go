@@ -21,6 +21,8 @@ type gist struct {
 	Stacks   string `json:"stacks,omitempty"`   // the digest of the stacks that are not finished
 	Destroys string `json:"destroys,omitempty"` // the digest of their destroys and replacements
 	Errors   string `json:"errors,omitempty"`   // the digest of the errors and denials
+	// AllErrors also covers the overridden denials, so an override does not change it.
+	AllErrors string `json:"all_errors,omitempty"`
 
 	// Needs counts, by kind, what people must do before the next step, such as an approval. The reader sees on the
 	// forge when that is done, so only a new need is news.
@@ -59,7 +61,7 @@ func findGist(r *hosted.Rollout) gist {
 		g.Status = v1.RolloutPlanned // with nothing left, the next step is the same
 	}
 
-	var stacks, destroys []string
+	var stacks, destroys, overridden []string
 	errors := describeRolloutErrors(r)
 	unapplied := r.Unapplied()
 	for _, m := range r.Members {
@@ -69,6 +71,7 @@ func findGist(r *hosted.Rollout) gist {
 		stacks = append(stacks, m.Key)
 		destroys = append(destroys, listDestroys(m)...)
 		errors = append(errors, describeErrors(m)...)
+		overridden = append(overridden, describeFindings(m, report.FindingLine.IsOverridden)...)
 	}
 	for _, s := range r.Removed {
 		stacks = append(stacks, "removed "+s.Key)
@@ -76,6 +79,7 @@ func findGist(r *hosted.Rollout) gist {
 	g.Stacks = digestSet(stacks)
 	g.Destroys = digestSet(destroys)
 	g.Errors = digestSet(errors)
+	g.AllErrors = digestSet(append(errors, overridden...))
 
 	for _, n := range r.Blockers {
 		if n.What == hosted.LayerLock || slices.Contains(passingBlockers, n.Code) {
@@ -153,8 +157,7 @@ func describeRolloutErrors(r *hosted.Rollout) []string {
 	return errors
 }
 
-// describeErrors identifies a stack's errors and denials. An overridden denial stays among them, because the override
-// is a step that the reader was asked for.
+// describeErrors identifies a stack's errors and denials.
 func describeErrors(m *hosted.Member) (errors []string) {
 	errors = describeDiagnostics(m.Key, m.Diagnostics) // a deferred stack can have some too
 	if m.Is(api.StackFailed, v1.StackUncertain) {
@@ -166,13 +169,18 @@ func describeErrors(m *hosted.Member) (errors []string) {
 	if m.Difference != "" {
 		errors = append(errors, rollout.ShortDigest(m.Key, m.Run))
 	}
+	return append(errors, describeFindings(m, report.FindingLine.Blocks)...)
+}
+
+// describeFindings identifies the selected findings of a stack, alike before and after an override.
+func describeFindings(m *hosted.Member, selects func(report.FindingLine) bool) (findings []string) {
 	for _, f := range report.StoredFindings(&v1.RolloutStack{Findings: m.Findings, FindingLayout: m.FindingLayout}) {
-		if f.Blocks() || f.IsOverridden() {
+		if selects(f) {
 			_, unlabelled, _ := strings.Cut(f.Shorten().Text, " ")
-			errors = append(errors, m.Key+"\n"+unlabelled)
+			findings = append(findings, m.Key+"\n"+unlabelled)
 		}
 	}
-	return errors
+	return findings
 }
 
 // describeDiagnostics leaves out the line numbers, because an error that has only moved is the same error.
@@ -189,7 +197,8 @@ func (g gist) isLocked() bool { return g.Queued || len(g.Holders) > 0 }
 
 // isNewsAfter reports whether g differs from what a reader knows, other than by a step that the reader was asked for.
 func (g gist) isNewsAfter(known gist) bool {
-	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && g.Errors == known.Errors
+	sameErrors := g.Errors == known.Errors || g.AllErrors == known.AllErrors // an override is a step that the reader was asked for
+	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && sameErrors
 	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
 	isReleased := (known.Queued && !g.Queued) || (known.Paused && !g.Paused)
 	isRepaired := g.Faults < known.Faults && !known.Adopted

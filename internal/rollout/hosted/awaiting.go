@@ -22,8 +22,11 @@ func (members Members) listNeedingOverride() []string {
 
 // listDeniedPreviews returns the keys of the stacks with a soft denial that cannot be overridden yet, because their plans cannot be applied.
 func (members Members) listDeniedPreviews() []string {
-	return members.matchingKeys(func(m *Member) bool { return m.OnlySoft && m.HasPlan() && !m.IsSkipped() })
+	return members.matchingKeys((*Member).IsDeniedPreview)
 }
+
+// IsDeniedPreview reports whether the stack will need an override once it has a plan that can be applied.
+func (m *Member) IsDeniedPreview() bool { return m.OnlySoft && m.HasPlan() && !m.IsSkipped() }
 
 // HasFailure reports whether the rollout has failed, or a denial that nobody has overridden holds it back.
 func (r *Rollout) HasFailure() bool {
