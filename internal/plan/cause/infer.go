@@ -15,7 +15,8 @@ func (f *finder) inferEdit(c change, e edit) verdict {
 	isExplained := origin.Source != ""
 	// Without a history, the planned outputs of a dependency and the first apply of a stack leave a doubt too.
 	lacksHistory := !f.History.Known && !isExplained && (link&ReadsState != 0 || !f.hasObjects)
-	isUntouched := isTraced && !f.Reach.Opaque && len(f.plan.Flags.Moves) == 0 && !lacksHistory
+	isMoved := len(f.plan.Flags.Moves) > 0 && isRefactored(c.Change)
+	isUntouched := isTraced && !f.Reach.Opaque && !isMoved && !lacksHistory
 	isSibling := link&Keyed != 0 || link&Follows != 0 && e.Unknown
 
 	switch {

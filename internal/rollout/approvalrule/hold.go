@@ -25,6 +25,7 @@ type MergeFacts struct {
 type Hold struct {
 	Kind   string // one of the holds of [v1.RuleDecision]
 	Reason string
+	Unmet  int // the number of the forge's requirements that the reason names
 }
 
 // CheckHold returns the hold that the forge's required checks cause. It ignores the checks that wait for the apply.
@@ -57,7 +58,7 @@ func (f MergeFacts) FindHold(rule settings.ApprovalRule) Hold {
 	default:
 		reason += "; with forge_review, the rule can give one"
 	}
-	return Hold{Kind: v1.HoldUnmergeable, Reason: reason}
+	return Hold{Kind: v1.HoldUnmergeable, Reason: reason, Unmet: len(unmet)}
 }
 
 // listUnmet returns the forge's requirements for the merge that remain after any review that the rule supplies.

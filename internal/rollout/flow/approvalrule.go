@@ -75,14 +75,15 @@ func (st *State) checkRules(tipRules []settings.ApprovalRule, users People) {
 	st.Reviews.observeRule(d, commit)
 
 	var shown *v1.RuleDecision
+	var unmet int
 	if d.Rule.ID != "" && d.Outcome != v1.RuleUndecided {
 		shown = new(d.Document(commit))
 		if !d.Approves() {
 			shown.Outcome = v1.RuleNeedsReview
 		}
-		st.describeRuleApply(shown, d, users)
+		unmet = st.describeRuleApply(shown, d, users)
 	}
-	r.ObserveRuleDecision(shown)
+	r.ObserveRuleDecision(shown, unmet)
 	st.ruleWaits = d.Waits
 }
 

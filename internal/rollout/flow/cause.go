@@ -30,6 +30,9 @@ func (st *State) DescribeHistory(m *hosted.Member, base *Record) (h plancause.Hi
 	h.UpstreamVariables = m.Inputs.Variables
 	for _, key := range slices.Concat(m.Reads, m.After) {
 		upstream := r.Member(key)
+		if upstream != nil && upstream.Destroys() && !slices.Contains(m.Reads, key) {
+			continue // a destroy reverses the order, so this is a reader of the stack
+		}
 		h.UpstreamApplied = h.UpstreamApplied || slices.Contains(r.AppliedBefore, key) || upstream != nil && upstream.AppliedAt > 0
 		h.UpstreamChanged = h.UpstreamChanged || h.UpstreamApplied || upstream != nil && causesOutputChanges(upstream)
 		h.UpstreamInDoubt = h.UpstreamInDoubt || upstream != nil && mayCauseOutputChanges(upstream)

@@ -94,7 +94,7 @@ func findGist(r *hosted.Rollout) gist {
 		g.Needs[consent]++
 	}
 	if d := r.ApprovalRule; d != nil && d.Hold != "" && d.Hold != v1.HoldChecksPending {
-		g.Needs["rule "+d.Hold]++
+		g.Needs["rule "+d.Hold] = max(r.RuleUnmet, 1)
 	}
 	g.Automatic = r.Status == v1.RolloutPlanned && r.AwaitsRuleApply()
 	g.noteLocks(r)

@@ -45,15 +45,16 @@ func (st *State) NeedsMergeFacts(users People) (needed, withOutlook bool) {
 }
 
 // describeRuleApply adds to the public form of a decision whether the rule starts the apply, and what holds that back.
-func (st *State) describeRuleApply(shown *v1.RuleDecision, d approvalrule.Decision, users People) {
+// It returns the number of the forge's requirements that do.
+func (st *State) describeRuleApply(shown *v1.RuleDecision, d approvalrule.Decision, users People) (unmet int) {
 	r := st.Rollout
 	if !d.Rule.AutoApply || !st.PullRequest.Open {
-		return
+		return 0
 	}
 	if st.hasFailedBefore() && (d.Approves() || r.AppliedByRule != "") {
 		shown.Hold = v1.HoldApplyFailed
 		shown.HoldReason = "an apply of these changes has failed, and the rule does not repeat it"
-		return
+		return 0
 	}
 	// After a user's cancel, an approval rule may not start an apply even for a later push, because bots rebase
 	// their branches without being asked.
@@ -63,7 +64,9 @@ func (st *State) describeRuleApply(shown *v1.RuleDecision, d approvalrule.Decisi
 		hold := facts.FindHold(d.Rule)
 		shown.Hold = hold.Kind
 		shown.HoldReason = hold.Reason
+		unmet = hold.Unmet
 	}
+	return unmet
 }
 
 // requesterRefusals returns the reasons why the user or approval rule that started the apply in progress may no longer

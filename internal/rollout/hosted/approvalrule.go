@@ -49,7 +49,11 @@ func (r *Rollout) ObserveNewDependent(key string) { r.RuleFacts.NewDependent = k
 func (r *Rollout) ObserveBranchPushes(pushers approvalrule.Pushers) { r.RuleFacts.Pushers = pushers }
 
 // ObserveRuleDecision records what the approval rules have decided. It is nil if no rule concerns the pull request.
-func (r *Rollout) ObserveRuleDecision(d *v1.RuleDecision) { r.ApprovalRule = d }
+// unmet is the number of the forge's requirements that the rule's apply waits for.
+func (r *Rollout) ObserveRuleDecision(d *v1.RuleDecision, unmet int) {
+	r.ApprovalRule = d
+	r.RuleUnmet = unmet
+}
 
 // PrepareReplay keeps a replay of the approval rules from holding against a past rollout what its plans no longer tell.
 func (r *Rollout) PrepareReplay() {

@@ -52,6 +52,8 @@ type Rollout struct {
 	// AppliedBefore are the stacks that earlier rollouts of the pull request have applied.
 	AppliedBefore []string `json:"applied_before,omitempty"`
 
+	// RuleUnmet is the number of the forge's requirements that hold back an approval rule's apply.
+	RuleUnmet int `json:"rule_unmet,omitempty"`
 	// OpenApply is the apply whose closing comment is still to be written, or nil.
 	OpenApply *OpenApply `json:"open_apply,omitempty"`
 	// Recorded means that an apply has got its closing comment. It keeps a replica of an older release from reporting the apply again.

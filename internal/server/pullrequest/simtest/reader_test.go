@@ -92,7 +92,11 @@ func (seen *impression) readStacks(text string) {
 			if strings.HasPrefix(asked, "this repository withholds secrets") { // another reason for the same approval
 				asked = "these plans need"
 			}
-			seen.blockers = append(seen.blockers, asked)
+			if _, requirements, isHold := strings.Cut(asked, "could not follow, because the forge requires "); isHold {
+				seen.blockers = append(seen.blockers, strings.Split(strings.TrimSuffix(requirements, "."), ", and ")...)
+			} else {
+				seen.blockers = append(seen.blockers, asked)
+			}
 			seen.faults += strings.Count(line, "- **plan:**")
 		}
 		if holder := holderText.FindStringSubmatch(line); holder != nil && strings.HasPrefix(line, "- **lock:**") && !seen.waits {
@@ -171,7 +175,8 @@ func (r *reader) knows(seen impression) bool {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
 		return isDone(last) && isDone(seen) && len(seen.stacks) == 0 && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
 	}
-	sameApplier := containsAny(last.next, "other tool", "applies the plans") == containsAny(seen.next, "other tool", "applies the plans")
+	bothSay := func(text string) bool { return strings.Contains(last.next, text) == strings.Contains(seen.next, text) }
+	sameApplier := bothSay("other tool") && bothSay("applies the plans")
 	sameVerdict := last.failed == seen.failed && last.stopped == seen.stopped && last.waits == seen.waits && sameApplier
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
 	sameCause := !seen.waits || last.next == seen.next
