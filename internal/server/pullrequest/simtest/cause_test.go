@@ -114,7 +114,7 @@ func (w *world) findTruths(p *savedPlan, base *commit) (main, extra truth) {
 	}
 	note(&main, p.before.main != p.after.main, was.main != files.main)
 	restores := !base.has(p.slot) // it brings back a deleted stack, and so the code of every attribute
-	note(&main, p.before.limit != p.after.limit, restores && p.storedLimit == p.before.limit)
+	note(&main, p.before.limit != p.after.limit, restores && p.storedLimit != p.after.limit)
 	note(&extra, p.changesExtra(), was.extra != files.extra)
 
 	up := w.upstreamOf(p.slot)

@@ -39,7 +39,7 @@ var (
 	statusText   = regexp.MustCompile("^(?:- )?\\*\\*`([^`]+)`\\*\\*(?: in `[^`]+`)? · \\[?([a-z]+)")
 	destroyText  = regexp.MustCompile(`^- (?:destroy|replace)(?:, \w+)* thing\.\w+`)
 	errorText    = regexp.MustCompile(`^- (?:Error: .*|DENY .*|the \w+ (?:failed|was interrupted).*)`)
-	choreText    = regexp.MustCompile(`\S+ is removed from|assize run recover \w+`)
+	choreText    = regexp.MustCompile(`\S+ is removed from|assize run recover \w+|rebase onto \w+, and resolve`)
 	holderText   = regexp.MustCompile("locked by `?(#\\d+|the )")
 	// blockerText captures what a blocker asks for, without its counts and the stacks and names that follow.
 	blockerText = regexp.MustCompile(`^(?:- \*\*(?:review|plan|check):\*\*|\*\*Approved\*\* by the rule \S+, (?:which waits:|but)) ([^:;→\d]*)`)
@@ -88,7 +88,7 @@ func (seen *impression) readStacks(text string) {
 			}
 		}
 		if blocker := blockerText.FindStringSubmatch(line); blocker != nil && !containsAny(line, passingTexts...) {
-			asked := strings.TrimSpace(blocker[1])
+			asked, _, _ := strings.Cut(strings.TrimSpace(blocker[1]), ", and the preview of ")
 			if strings.HasPrefix(asked, "this repository withholds secrets") { // another reason for the same approval
 				asked = "these plans need"
 			}
