@@ -3,10 +3,12 @@
 package gitlab
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -171,4 +173,15 @@ func TestMergeChecksOfPaidEditions(t *testing.T) {
 	w.project.Block(1, allPipelinesRule)
 	w.project.OnlyAllowMergeIfAllDiscussionsAreResolved = true
 	w.expectObstacles(t, "resolved threads; test: failure")
+}
+
+func TestMergeBeforeThePipelineFollowsItsStatus(t *testing.T) {
+	w := newWorld(t)
+	w.project.Protect()
+	w.setApply(t, forge.Pending)
+	w.project.DelayPipelines(time.Hour)
+	w.setApply(t, forge.Success)
+	if err := w.Merge(t.Context(), 1, w.head, "merge"); !errors.Is(err, forge.ErrNotYetMergeable) {
+		t.Errorf("got %v, want a refusal that may pass", err)
+	}
 }
