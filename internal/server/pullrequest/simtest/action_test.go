@@ -35,6 +35,7 @@ type request struct {
 	written    time.Time // of a comment
 	shown      []string  // the texts that Assize had written in the same place
 	used       [slots]bool
+	meetsWork  bool // the server was busy, so a mail that it has already begun may come before the answer
 }
 
 // comments are the commands, by action. STACK is optional in those that end with it, except destroy.
@@ -62,6 +63,7 @@ func (w *world) comment(p *pull, user, verb, key string) {
 	if verb == "cancel" {
 		w.expectCancel(p, r)
 	}
+	r.meetsWork = !w.idle
 	w.idle = false
 	w.requests = append(w.requests, r)
 	operand := key

@@ -126,11 +126,12 @@ func isSameSet(a, b []string) bool { return findMissing(a, b) == "" && findMissi
 type reader struct {
 	mails []mail
 
-	last     impression // of the latest mail about the rollout
-	lastAt   moment
-	destroys []string // from the latest mail with plans, and from the closing comments since
-	removes  bool     // that mail has warned of a removed stack
-	pending  []string // the blockers of that mail that have not been resolved since
+	last       impression // of the latest mail about the rollout
+	lastAt     moment
+	previousAt moment   // of the mail before that one
+	destroys   []string // from the latest mail with plans, and from the closing comments since
+	removes    bool     // that mail has warned of a removed stack
+	pending    []string // the blockers of that mail that have not been resolved since
 }
 
 // deliverMail checks that a new comment is needed.
@@ -143,7 +144,10 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 		return
 	}
 
-	asked := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.at >= r.lastAt && q.verb != "apply" })
+	asked := slices.ContainsFunc(w.requests, func(q *request) bool {
+		isUnanswered := q.at >= r.lastAt || q.meetsWork && q.at >= r.previousAt
+		return q.pull == p && isUnanswered && q.verb != "apply"
+	})
 	wantsApply := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.verb == "apply" })
 	switch {
 	case seen.working && !strings.Contains(body, "Assize: Applying") && !wantsApply:
@@ -161,6 +165,7 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 	}
 	r.destroys = append(r.destroys, seen.destroys...)
 	r.last = seen
+	r.previousAt = r.lastAt
 	r.lastAt = w.moment
 	r.pending = seen.blockers
 }
