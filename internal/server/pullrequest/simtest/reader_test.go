@@ -145,8 +145,11 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 	}
 
 	asked := slices.ContainsFunc(w.requests, func(q *request) bool {
-		isUnanswered := q.at >= r.lastAt || q.meetsWork && q.at >= r.previousAt
-		return q.pull == p && isUnanswered && q.verb != "apply"
+		if q.pull != p || q.verb == "apply" || q.at < r.previousAt {
+			return false
+		}
+		hadPlans := strings.Contains(strings.Join(q.shown, "\n"), linkedRollout.FindString(r.last.text)+")") // so the last mail was other news
+		return q.at >= r.lastAt || q.meetsWork || hadPlans
 	})
 	wantsApply := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.verb == "apply" })
 	switch {

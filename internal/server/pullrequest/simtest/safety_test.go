@@ -270,6 +270,17 @@ func (w *world) isBehindBranch(slot int) bool {
 	return differs && !w.isExcused(slot) && !w.exempt(unmergedApply, w.isUnmerged(last) && last.pull.state().open)
 }
 
+// baseHasApply reports whether a stack's resources match the pull request's base, or did so while it was closed.
+func (w *world) baseHasApply(p *pull, slot int) bool {
+	for t := w.lastApply(slot).at; t <= w.moment; t++ {
+		s := p.states.at(t)
+		if (t == w.moment || t >= p.states[0].since && !s.open) && w.resources[slot].matches(w.branches[s.base].at(t).stacks[slot]) {
+			return true
+		}
+	}
+	return false
+}
+
 func (w *world) checkPassedPull(p *pull) {
 	w.checkMoved(p)
 	w.checkLowering(p)
@@ -284,7 +295,7 @@ func (w *world) checkPassedPull(p *pull) {
 			continue
 		}
 
-		if w.exempt(baseHasApply, files == fork.stacks[slot] && w.resources[slot].matches(w.tip(s.base).stacks[slot])) {
+		if w.exempt(baseHasApply, files == fork.stacks[slot] && w.baseHasApply(p, slot)) {
 			continue
 		}
 		if w.exempt(addedByBase, files == fork.stacks[slot] && s.head.tree.stacks[slot].key == "") {
