@@ -406,7 +406,7 @@ func (c client) EditComment(_ context.Context, _ int, id int64, body string) err
 		c.logComment(p, p.comments[i])
 		p.noteShownPlans()
 		if !c.hasLostLease() { // otherwise the text is outdated, and no step that a person took
-			p.reader.noteResolved(p.sticky())
+			p.noteResolved(p.sticky())
 		}
 	})
 }

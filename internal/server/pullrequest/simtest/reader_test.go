@@ -185,7 +185,8 @@ func (r *reader) knows(seen impression) bool {
 	}
 	bothSay := func(text string) bool { return strings.Contains(last.next, text) == strings.Contains(seen.next, text) }
 	sameApplier := bothSay("other tool") && bothSay("applies the plans")
-	sameVerdict := last.failed == seen.failed && last.stopped == seen.stopped && last.waits == seen.waits && sameApplier
+	sameFailure := last.failed == seen.failed && bothSay("`assize run recover`")
+	sameVerdict := sameFailure && last.stopped == seen.stopped && last.waits == seen.waits && sameApplier
 	sameResult := isSameSet(last.stacks, seen.stacks) && isSameSet(last.destroys, seen.destroys) && isSameSet(last.errors, seen.errors)
 	sameCause := !seen.waits || last.next == seen.next
 	if strings.Contains(last.next, "Assize applies the plans") && strings.Contains(seen.next, "`assize apply`") {
@@ -196,8 +197,10 @@ func (r *reader) knows(seen impression) bool {
 }
 
 // noteResolved follows the steps that people take on the forge, of which the forge itself tells the reader.
-func (r *reader) noteResolved(sticky string) {
-	if seen := readComment(sticky); !seen.working {
+func (p *pull) noteResolved(sticky string) {
+	r := &p.reader
+	isAbandoned := !p.state().open && p.merge == nil // its comment lists no blockers, resolved or not
+	if seen := readComment(sticky); !seen.working && !isAbandoned {
 		r.pending = slices.DeleteFunc(slices.Clone(r.pending), func(blocker string) bool { return !slices.Contains(seen.blockers, blocker) })
 	}
 }
@@ -209,7 +212,7 @@ func (w *world) checkReader(p *pull) {
 	if now.working {
 		return
 	}
-	r.noteResolved(p.sticky()) // a mail that a fault has delayed may ask for a step that was taken meanwhile
+	p.noteResolved(p.sticky()) // a mail that a fault has delayed may ask for a step that was taken meanwhile
 	for _, q := range w.requests {
 		answers := func(m mail) bool {
 			isLimited := strings.Contains(m.body, "Further ones are ignored") && q.written.Sub(w.times[m.at]) < time.Minute
