@@ -136,7 +136,11 @@ func (w *world) hasMentioned(a apply, text string) bool {
 	if a.pull == nil {
 		return strings.Contains(strings.Join(w.branchRollout(w.branchOf(a.slot)).Document().Warnings, "\n"), text)
 	}
-	return strings.Contains(strings.ReplaceAll(a.pull.sticky(), "`", ""), text) || w.exempt(commentLags, w.disturbed)
+	shown := a.pull.sticky()
+	if readComment(shown).working { // an apply that has waited for new plans was asked for on the earlier ones
+		shown = strings.Join(a.pull.shown, "\n")
+	}
+	return strings.Contains(strings.ReplaceAll(shown, "`", ""), text) || w.exempt(commentLags, w.disturbed)
 }
 
 func (w *world) checkOrder(a apply) {
