@@ -27,10 +27,10 @@ func (st *State) IsAutomaticReplan() bool {
 }
 
 // QueuePlans marks the next rollout as an automatic replan, and makes it wait for the merged or older pull requests
-// that are about to apply one of its stacks. It does not wait if the pull request holds locks or has a waiting apply.
+// that are about to apply one of its stacks. It does not wait if the pull request holds locks, or a command awaits its plans.
 func (st *State) QueuePlans(next *hosted.Rollout, others []Contributor) {
 	var ahead []int
-	mayWait := len(st.HeldStacks()) == 0 && st.Waiting == nil
+	mayWait := len(st.HeldStacks()) == 0 && st.Waiting == nil && !st.Published.Asked
 	for _, c := range others {
 		pr := c.PullRequest
 		isEarlier := pr.Merged || pr.Number < st.PullRequest.Number
