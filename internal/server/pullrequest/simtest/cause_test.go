@@ -77,6 +77,9 @@ func (w *world) findBase(x *postgres.Run, p *savedPlan) *commit {
 	if x.Rollout.MergedWith != "" {
 		return w.lookUp(x.Rollout.MergedWith)
 	}
+	if !w.EnvBranch { // no other branch is applied, so none can be a base
+		return w.mergeBase(p.commit, w.tip(mainBranch))
+	}
 	return w.mergeBase(p.commit, w.tip(p.pull.state().base))
 }
 
