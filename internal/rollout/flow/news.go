@@ -22,7 +22,8 @@ type gist struct {
 	Destroys string `json:"destroys,omitempty"` // the digest of their destroys and replacements
 	Errors   string `json:"errors,omitempty"`   // the digest of the errors and denials
 	// AllErrors also covers the overridden denials, so an override does not change it.
-	AllErrors string `json:"all_errors,omitempty"`
+	AllErrors  string   `json:"all_errors,omitempty"`
+	Overridden []string `json:"overridden,omitempty"` // the digest of each overridden denial
 
 	// Needs counts, by kind, what people must do before the next step, such as an approval. The reader sees on the
 	// forge when that is done, so only a new need is news.
@@ -80,6 +81,9 @@ func findGist(r *hosted.Rollout) gist {
 	g.Destroys = digestSet(destroys)
 	g.Errors = digestSet(errors)
 	g.AllErrors = digestSet(append(errors, overridden...))
+	for _, denial := range overridden {
+		g.Overridden = append(g.Overridden, rollout.ShortDigest(denial))
+	}
 
 	for _, n := range r.Blockers {
 		if n.What == hosted.LayerLock || slices.Contains(passingBlockers, n.Code) {
@@ -197,13 +201,19 @@ func (g gist) isLocked() bool { return g.Queued || len(g.Holders) > 0 }
 
 // isNewsAfter reports whether g differs from what a reader knows, other than by a step that the reader was asked for.
 func (g gist) isNewsAfter(known gist) bool {
-	sameErrors := g.Errors == known.Errors || g.AllErrors == known.AllErrors // an override is a step that the reader was asked for
+	sameErrors := g.Errors == known.Errors || g.onlyAddsOverrides(known)
 	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && sameErrors
 	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
 	isReleased := (known.Queued && !g.Queued) || (known.Paused && !g.Paused)
 	isRepaired := g.Faults < known.Faults && !known.Adopted
 	sameApplier := g.Automatic == known.Automatic && g.Trial == known.Trial
 	return !sameResult || !sameWaits || !sameApplier || isReleased || isRepaired || g.needsMoreThan(known)
+}
+
+// onlyAddsOverrides reports whether g has the known errors and denials, and no override has lapsed.
+func (g gist) onlyAddsOverrides(known gist) bool {
+	hasLapsed := func(denial string) bool { return !slices.Contains(g.Overridden, denial) }
+	return g.AllErrors == known.AllErrors && !slices.ContainsFunc(known.Overridden, hasLapsed)
 }
 
 func (g gist) needsMoreThan(known gist) bool {
