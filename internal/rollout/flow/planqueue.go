@@ -20,17 +20,18 @@ const yieldMax = 2 * time.Minute
 // requests or branches, and not because of a push or a command.
 func (st *State) IsAutomaticReplan() bool {
 	last := st.Rollout
-	if last == nil || st.commanded || !st.PullRequest.Open {
+	takesApply := st.PullRequest.Open || (st.PullRequest.Merged && !st.MergeApply)
+	if last == nil || st.commanded || !takesApply {
 		return false
 	}
 	return last.Head == st.PullRequest.Head && last.Error == "" && !st.Ledger.Shown.Unfinished
 }
 
 // QueuePlans marks the next rollout as an automatic replan, and makes it wait for the merged or older pull requests
-// that are about to apply one of its stacks. It does not wait if the pull request holds locks, or a command awaits its plans.
+// that are about to apply one of its stacks. It does not wait if the pull request is merged or holds locks, or a command awaits its plans.
 func (st *State) QueuePlans(next *hosted.Rollout, others []Contributor) {
 	var ahead []int
-	mayWait := len(st.HeldStacks()) == 0 && st.Waiting == nil && !st.Published.Asked
+	mayWait := st.PullRequest.Open && len(st.HeldStacks()) == 0 && st.Waiting == nil && !st.Published.Asked
 	for _, c := range others {
 		pr := c.PullRequest
 		isEarlier := pr.Merged || pr.Number < st.PullRequest.Number
