@@ -336,7 +336,9 @@ func (w *world) finish() {
 		}
 	}
 	for slot := range ext {
-		if branch := w.branchOf(slot); w.isPending(branch) || w.isBehindBranch(slot) {
+		branch := w.branchOf(slot)
+		isPending := w.isPending(branch) && !w.exempt(lostInRestore, len(w.restores) > 0 && w.branchRollout(branch) == nil)
+		if isPending || w.isBehindBranch(slot) {
 			w.violate("progress: branch", "%s does not finish:\n%s", branch, comment.PullRequest(cmp.Or(w.branchRollout(branch), &hosted.Rollout{}).Document()))
 		}
 	}
