@@ -196,7 +196,8 @@ func (x *branchIssue) listMembers(r *hosted.Rollout) hosted.Members {
 
 // NeedsPushes reports whether a command's answer depends on who has pushed to the branch.
 func (st *State) NeedsPushes(c IssueCommand) bool {
-	return c.Verb == hosted.VerbApprove && slices.ContainsFunc(c.issue.Keys, func(key string) bool { return len(st.Push.pendingOf(key).Commits) > 0 })
+	hasCommits := func(key string) bool { return len(st.Push.pendingOf(key).Commits) > 0 }
+	return c.Verb == hosted.VerbApprove && st.Rollout != nil && slices.ContainsFunc(c.issue.Keys, hasCommits)
 }
 
 // hasAuthor reports whether a user has pushed one of the stack's unapplied changes, or has opened its pull request.
