@@ -47,7 +47,7 @@ func TestApprovalRules(t *testing.T) {
 	for reason, edit := range map[string]estatetest.Edit{
 		"aws_iam_policy.this[0] is updated":         replace(appCode, `"sqs:SendMessage"`, `"sqs:*"`),
 		"provisioner in modules/service/main.tf":    estatetest.InsertAfter("modules/service/main.tf", "  lifecycle {\n    create_before_destroy = true\n  }", `provisioner "local-exec" { command = "true" }`),
-		"in module.marker":                          replace(appCode, "?ref=v1", "?ref=v2"),
+		"the provisioner of module.marker":          replace(appCode, "?ref=v1", "?ref=v2"),
 		"the output worker_image changes by itself": replace(appCode, "worker:1", "worker:2"),
 		"the pull request changes assize.yaml":      replace("assize.yaml", "auto_apply: true", "auto_apply: true\n    max_changes: 99"),
 	} {
