@@ -103,3 +103,18 @@ func TestReadCodeLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestCodeOfAnEarlierReleaseIsOutdated(t *testing.T) {
+	for _, tt := range []struct {
+		code Code
+		want bool
+	}{
+		{Code{Files: []string{"main.tf"}}, true},
+		{Code{Obstacle: "too many files"}, false},
+		{ReadCode([]File{{Name: "main.tf", Before: []byte("locals { a = 1 }"), After: []byte("locals { a = 2 }")}}), false},
+	} {
+		if got := tt.code.IsOutdated(); got != tt.want {
+			t.Errorf("%+v: got %t", tt.code, got)
+		}
+	}
+}

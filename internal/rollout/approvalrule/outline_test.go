@@ -139,6 +139,7 @@ func TestDescribeFindsHiddenEffects(t *testing.T) {
 		"version with a shell": {edited: call, module: fmt.Sprintf(runs, `"id"`), edit: "provisioner"},
 		"version, provider":    {edited: call, module: `resource "other_thing" "b" {}`, edit: "may add the provider"},
 		"argument, provider":   {edited: input, module: variables + `resource "other_thing" "b" {}`},
+		"resource, provider":   {edited: "resource \"other_thing\" \"b%d\" {}\n", edit: "may add the provider"},
 		"harmless argument":    {edited: input, module: variables + fmt.Sprintf(runs, "var.y")},
 		"argument to a shell":  {edited: input, module: variables + fmt.Sprintf(runs, "var.x"), edit: "provisioner"},
 		"state to a shell":     {edited: local, root: "data \"terraform_remote_state\" \"s\" {}\n" + fmt.Sprintf(runs, "data.terraform_remote_state.s.outputs.a"), read: "provisioner"},

@@ -146,6 +146,27 @@ func TestNewLockFileNeedsAPerson(t *testing.T) {
 	}
 }
 
+func TestUpdateWithoutBothVersionsIsNoStep(t *testing.T) {
+	for _, versions := range [][2]string{{"", ""}, {"", "1.0.0"}, {"1.0.0", ""}} {
+		edit := tfconfig.Edit{Kind: "module", Argument: "version", Before: versions[0], After: versions[1]}
+		if got := describeUpdate(edit).Step; got != OtherStep {
+			t.Errorf("%q: got %q", versions, got)
+		}
+	}
+}
+
+func TestOnlyManagedResourcesExplainAnOutput(t *testing.T) {
+	for mode, want := range map[string]int{"managed": 0, "data": 1} {
+		p := decodePlan(t, updatesSize, `"output_changes":{"o":{"actions":["update"],"before":1,"after":2}},`)
+		if mode == "data" {
+			p.Changes[0].Mode = "data"
+		}
+		if got := listOutputChanges(p, Inputs{}, nil); len(got) != want {
+			t.Errorf("%s: got %+v", mode, got)
+		}
+	}
+}
+
 func TestModuleUpdates(t *testing.T) {
 	const released, named = `allow: [{type: t, path: size}]`, `modules: "acme/*", max_step: minor, allow: [{type: t, path: size}], accept: no_changes`
 	const runs = "resource \"t\" \"r\" {\n provisioner \"local-exec\" { command = %s }\n}\n"
@@ -158,6 +179,12 @@ func TestModuleUpdates(t *testing.T) {
 		return proposal{rule: named, files: call, module: "locals { a = N }", adjust: adjust, want: want}
 	}
 	block := func(header, body string) string { return header + " {\n" + body + "\n}\n" }
+	exported := func(module, want string) proposal {
+		pr := update(named, module, want)
+		pr.files = file("main.tf", call["main.tf"]+block(`resource "t" "a"`, "")+block(`output "o"`, "value = [t.a.id, module.m.id]"))
+		pr.outputs = `"o":{"actions":["update"],"before":"x","after":"y"}`
+		return pr
+	}
 
 	addWorkflow := func(head, _ *plan.Plan, _ *Change) {
 		head.Supplement.Installed.Files = map[string]map[string]string{"m": {".github/ci.yml": "1"}}
@@ -172,6 +199,9 @@ func TestModuleUpdates(t *testing.T) {
 		"empty, not named":    {rule: released + ", accept: no_changes", files: call, module: "locals { a = N }", want: "no plan shows what that does"},
 		"major":               {rule: named, files: file("main.tf", block(`module "m"`, `source = "acme/m/t?ref=vN.0.0"`)), module: "locals {}", want: "is a major step"},
 		"commit":              {rule: named, files: file("main.tf", block(`module "m"`, `source = "acme/m/t?ref=abcN"`)), module: "locals {}", want: "not a step up"},
+
+		"unedited output": exported("output \"id\" { value = 1 }\nlocals { a = N }", ""),
+		"edited output":   exported(`output "id" { value = N }`, "the output o changes by itself"),
 
 		"linked file": {rule: named, files: file("other/main.tf", call["main.tf"]), module: fmt.Sprintf(runs, "N"), want: hidden},
 
@@ -395,6 +425,16 @@ func TestNearestRule(t *testing.T) {
 		}
 		if d := Decide(parseRules(t, text), c); !strings.HasPrefix(describeDecision(d), tt.want) || d.Unrelated != tt.unrelated {
 			t.Errorf("%s: got %q, unrelated: %t", tt.rules, describeDecision(d), d.Unrelated)
+		}
+	}
+}
+
+func TestFitByGlobNeedsTheAction(t *testing.T) {
+	rule := parseRules(t, `approval_rules: [{id: r, authors: bot, allow: [{type: "*", path: tags}]}]`)[0]
+	for action, want := range map[plan.Action]int{plan.Update: fitsPartly, plan.Replace: fitsByGlob} {
+		change := ResourceChange{Address: "t.a", Type: "t", Action: action, Values: []Value{{Path: "tags.a"}, {Path: "size"}}}
+		if got := fitChange(rule, change); got != want {
+			t.Errorf("%s: got %d, want %d", action, got, want)
 		}
 	}
 }

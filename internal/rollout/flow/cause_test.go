@@ -70,3 +70,19 @@ func TestDescribeHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestOneUpstreamInDoubtIsEnough(t *testing.T) {
+	doubtful := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "net"}}
+	doubtful.OutputChanges = 1
+	doubtful.Causes = &api.CauseCounts{Unknown: 1}
+	for _, reads := range [][]string{{"net", "dns"}, {"dns", "net"}} {
+		reader := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "app"}, ScanFacts: hosted.ScanFacts{Reads: reads}}
+		st := &State{}
+		st.Kind = v1.RolloutPullRequest
+		st.PullRequest = forge.PullRequest{Number: 7, Open: true}
+		st.Rollout = &hosted.Rollout{Members: hosted.Members{doubtful, reader}}
+		if h := st.DescribeHistory(reader, &Record{}); !h.UpstreamInDoubt {
+			t.Errorf("%v: got %+v", reads, h)
+		}
+	}
+}
