@@ -422,13 +422,18 @@ func (c client) SetCheck(_ context.Context, commit string, check forge.Check) er
 
 func (c client) SaveIssue(_ context.Context, issue forge.Issue) (int, error) {
 	err := c.writeForge(func() {
-		if issue.Number == 0 {
+		isNew := issue.Number == 0
+		if isNew {
 			c.issues = append(c.issues, issue)
 			issue.Number = len(c.issues)
 			c.count("outcome", "drift issue")
 		}
 		c.showOnIssue(issue.Number, issue.Body)
-		c.logf("    issue %d, closed %t: %s", issue.Number, issue.Closed, issue.Title)
+		// An edit of a time alone depends on the store's clock, so it is not narrated.
+		old := c.issues[issue.Number-1]
+		if c.log != nil && (isNew || old.Closed != issue.Closed || flatten(old.Body) != flatten(issue.Body)) {
+			c.logf("    issue %d, closed %t: %s", issue.Number, issue.Closed, issue.Title)
+		}
 		c.issues[issue.Number-1] = issue
 	})
 	return issue.Number, err

@@ -60,7 +60,9 @@ func (w *world) addIssueComment(number int, c forge.Comment) {
 	c.ID = int64(len(w.issueComments[number]) + 1)
 	c.Created = w.clock
 	w.issueComments[number] = append(w.issueComments[number], c)
-	w.logf("  %s on issue %d: %.240s", c.Author, number, strings.Join(strings.Fields(c.Body), " "))
+	if w.log != nil {
+		w.logf("  %s on issue %d: %.240s", c.Author, number, flatten(c.Body))
+	}
 }
 
 func (c client) IssueComments(_ context.Context, number int) ([]forge.Comment, error) {

@@ -120,6 +120,11 @@ func (o *observer) logComment(p *pull, c forge.Comment) {
 		heading, _, _ := strings.Cut(rest, "\n")
 		o.logf("    #%d shows: %s", p.number, heading)
 	} else {
-		o.logf("    reply on #%d: %.200s", p.number, strings.Join(strings.Fields(c.Body), " "))
+		o.logf("    reply on #%d: %.200s", p.number, flatten(c.Body))
 	}
+}
+
+// flatten returns a text on one line, without the incidental parts, whose length would move the point where it is cut.
+func flatten(text string) string {
+	return incidental.ReplaceAllString(strings.Join(strings.Fields(text), " "), "")
 }
