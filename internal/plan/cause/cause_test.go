@@ -367,8 +367,8 @@ func TestInheritedOutputs(t *testing.T) {
 	set := func(value any) object { return object{"actions": []string{"update"}, "before": "a", "after": value} }
 	unknown := object{"actions": []string{"update"}, "before": "a", "after_unknown": true}
 	kept := object{"actions": []string{"no-op"}, "before": "a", "after": "a"}
-	head := newPlan(t, "", nil, object{"output_changes": object{"same": set("b"), "other": set("b"), "own": set("b"), "unknown": unknown, "kept": kept}})
-	base := newPlan(t, "", nil, object{"output_changes": object{"same": set("b"), "other": set("c"), "own": kept, "unknown": unknown, "kept": kept}})
+	head := newPlan(t, "", nil, object{"output_changes": object{"same": set("b"), "other": set("b"), "own": set("b"), "unknown": unknown, "kept": kept, "null": unknown}})
+	base := newPlan(t, "", nil, object{"output_changes": object{"same": set("b"), "other": set("c"), "own": kept, "unknown": unknown, "kept": kept, "null": set(nil)}})
 	if got := cause.Find(head, cause.Evidence{Base: base}); !got.Compared || !slices.Equal(got.Outputs, []string{"same"}) {
 		t.Errorf("got %+v", got)
 	}

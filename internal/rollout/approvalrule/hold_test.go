@@ -71,3 +71,12 @@ func TestDigestSurvivesARebase(t *testing.T) {
 		t.Error("two removals have the same digest")
 	}
 }
+
+func TestRuleSuppliesNoReviewThatTheForgeDoesNotNeed(t *testing.T) {
+	for approval, want := range map[string]bool{"": false, "an approval": true} {
+		facts := MergeFacts{Outlook: &forge.MergeOutlook{Approval: approval}}
+		if got := facts.SuppliesReview(settings.ApprovalRule{ForgeReview: true}); got != want {
+			t.Errorf("%q: got %t", approval, got)
+		}
+	}
+}

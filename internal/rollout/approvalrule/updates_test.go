@@ -18,6 +18,7 @@ type proposal struct {
 	rule   string            // the rule's keys besides its ID and author
 	files  map[string]string // of the repository
 	module string            // the code of the remote module m
+	nested string            // and of its module n
 	inputs Inputs
 
 	change  string // of t.a; no change by default
@@ -42,6 +43,9 @@ func (pr proposal) plan(t *testing.T, number, change, outputs string) *plan.Plan
 	if pr.module != "" {
 		p.Modules = []plan.ModuleCall{{Address: "module.m", Source: "acme/m/t"}}
 		sources["m"] = map[string][]byte{"main.tf": pr.render(pr.module, number)}
+	}
+	if pr.nested != "" {
+		sources["m.n"] = map[string][]byte{"main.tf": []byte(pr.nested)}
 	}
 	p.Supplement.Hidden = supplement.TraceHidden(p, sources)
 	p.Supplement.Installed = &plan.Installed{Providers: map[string]plan.InstalledProvider{"hashicorp/t": {Version: "1.1.0", Voucher: plan.BySignature}}}
@@ -146,6 +150,23 @@ func TestNewLockFileNeedsAPerson(t *testing.T) {
 	}
 }
 
+func TestOddLockFileOnEitherSideNeedsAPerson(t *testing.T) {
+	usual := []byte(`provider "registry.opentofu.org/hashicorp/t" { version = "1.0.0" }`)
+	odd := []byte(`provider "registry.opentofu.org/hashicorp/t" { other = 1 }`)
+	for _, f := range []File{{Name: tfconfig.LockFileName, Before: usual, After: odd}, {Name: tfconfig.LockFileName, Before: odd, After: usual}} {
+		if got := ReadCode([]File{f}).Obstacle; !strings.Contains(got, "never write") {
+			t.Errorf("%s: got %q", f.After, got)
+		}
+	}
+}
+
+func TestUnitReadsOnlyItsOwnLockFile(t *testing.T) {
+	own, other := "app/"+tfconfig.LockFileName, "db/"+tfconfig.LockFileName
+	if got := listUnitFiles("app", Inputs{Changed: []string{"."}}, []string{own, other}); !slices.Equal(got, []string{own}) {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestUpdateWithoutBothVersionsIsNoStep(t *testing.T) {
 	for _, versions := range [][2]string{{"", ""}, {"", "1.0.0"}, {"1.0.0", ""}} {
 		edit := tfconfig.Edit{Kind: "module", Argument: "version", Before: versions[0], After: versions[1]}
@@ -179,6 +200,12 @@ func TestModuleUpdates(t *testing.T) {
 		return proposal{rule: named, files: call, module: "locals { a = N }", adjust: adjust, want: want}
 	}
 	block := func(header, body string) string { return header + " {\n" + body + "\n}\n" }
+	// The nested module's provisioner is compared by itself, and is the same in both versions.
+	nested := func(body string) proposal {
+		pr := update(named, block(`module "n"`, body), "")
+		pr.nested = fmt.Sprintf(runs, `"id"`)
+		return pr
+	}
 	exported := func(module, want string) proposal {
 		pr := update(named, module, want)
 		pr.files = file("main.tf", call["main.tf"]+block(`resource "t" "a"`, "")+block(`output "o"`, "value = [t.a.id, module.m.id]"))
@@ -202,6 +229,9 @@ func TestModuleUpdates(t *testing.T) {
 
 		"unedited output": exported("output \"id\" { value = 1 }\nlocals { a = N }", ""),
 		"edited output":   exported(`output "id" { value = N }`, "the output o changes by itself"),
+
+		"nested version": nested(`source = "acme/n/t"` + "\n" + `version = "1.N.0"`),
+		"nested ref":     nested(`source = "acme/n/t?ref=v1.N.0"`),
 
 		"linked file": {rule: named, files: file("other/main.tf", call["main.tf"]), module: fmt.Sprintf(runs, "N"), want: hidden},
 

@@ -86,3 +86,22 @@ func TestOneUpstreamInDoubtIsEnough(t *testing.T) {
 		}
 	}
 }
+
+func TestDestroyedStackIsUpstreamOnlyIfItIsRead(t *testing.T) {
+	destroyed := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "net"}}
+	destroyed.Operation = &api.Operation{Destroy: true}
+	destroyed.OutputChanges = 1
+	for _, isRead := range []bool{false, true} {
+		m := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "app", After: []string{"net"}}}
+		if isRead {
+			m.Reads = []string{"net"}
+		}
+		st := &State{}
+		st.Kind = v1.RolloutPullRequest
+		st.PullRequest = forge.PullRequest{Number: 7, Open: true}
+		st.Rollout = &hosted.Rollout{Members: hosted.Members{destroyed, m}}
+		if h := st.DescribeHistory(m, &Record{}); h.UpstreamChanged != isRead {
+			t.Errorf("read %t: got %+v", isRead, h)
+		}
+	}
+}
