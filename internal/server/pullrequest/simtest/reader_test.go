@@ -92,6 +92,9 @@ func (seen *impression) readStacks(text string) {
 			if strings.HasPrefix(asked, "this repository withholds secrets") { // another reason for the same approval
 				asked = "these plans need"
 			}
+			if strings.Contains(line, "assize run approve") { // it starts with the stack's key, like that stack's denial
+				asked += " needs its run approved"
+			}
 			if _, requirements, isHold := strings.Cut(asked, "could not follow, because the forge requires "); isHold {
 				seen.blockers = append(seen.blockers, strings.Split(strings.TrimSuffix(requirements, "."), ", and ")...)
 			} else {
