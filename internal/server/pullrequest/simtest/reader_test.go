@@ -184,7 +184,8 @@ func (r *reader) knows(seen impression) bool {
 	}
 	if last.isClosing() {
 		isDone := func(i impression) bool { return strings.HasPrefix(i.next, "Merge this pull request") }
-		return isDone(last) && isDone(seen) && len(seen.stacks) == 0 && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
+		isFinished := len(seen.stacks) == 0 && !strings.Contains(last.text, "Not part of this apply")
+		return isDone(last) && isDone(seen) && isFinished && last.faults == 0 && !r.removes && !strings.Contains(seen.text, "is removed from")
 	}
 	bothSay := func(text string) bool { return strings.Contains(last.next, text) == strings.Contains(seen.next, text) }
 	sameApplier := bothSay("other tool") && bothSay("applies the plans")
