@@ -158,7 +158,10 @@ func (w *world) listPlans(p *pull, slot int) []*savedPlan {
 // hasAcceptablePlan reports whether a stack's code is valid, and passes the policy and the approval rule.
 func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 	plans := w.listPlans(p, slot)
-	if up := w.upstreamOf(slot); w.Replan && len(plans) > 0 && w.lastApply(up).at > plans[len(plans)-1].finished {
+	up := w.upstreamOf(slot)
+	// A stack whose upstream is on another branch is planned again if the apply includes that upstream's own upstream.
+	readsAcross := up != noSlot && w.branchOf(up) != w.branchOf(slot) && w.upstreamOf(up) != noSlot
+	if (w.Replan || readsAcross) && len(plans) > 0 && w.lastApply(up).at > plans[len(plans)-1].finished {
 		return false // the apply's own plan will read outputs that nobody has seen in it
 	}
 	if stopped := w.lastPlanCancel(p); stopped != 0 && !slices.ContainsFunc(plans, func(plan *savedPlan) bool { return plan.finished > stopped }) {
