@@ -33,7 +33,16 @@ func TestDescribeHistory(t *testing.T) {
 			f.upstream.Causes = causes
 		}
 	}
+	destroyed := func(reads ...string) func(facts) {
+		return func(f facts) {
+			f.upstream.Operation = &api.Operation{Destroy: true}
+			f.upstream.OutputChanges = 1
+			f.reader.After = []string{"net"}
+			f.reader.Reads = reads
+		}
+	}
 	known := history{Known: true}
+	inDoubt := history{Known: true, UpstreamInDoubt: true}
 	changed := history{Known: true, UpstreamChanged: true}
 	applied := history{Known: true, UpstreamChanged: true, UpstreamApplied: true}
 	tests := []struct {
@@ -50,6 +59,13 @@ func TestDescribeHistory(t *testing.T) {
 		{name: "edited outputs", edit: outputs(nil), want: changed},
 		{name: "outputs of own changes", edit: outputs(&api.CauseCounts{Own: 1, Inherited: 1}), want: changed},
 		{name: "outputs of inherited changes", edit: outputs(&api.CauseCounts{Inherited: 1}), want: known},
+		{name: "outputs of unknown causes", edit: outputs(&api.CauseCounts{Unknown: 1}), want: inDoubt},
+		{name: "a doubt about the first of two upstreams", edit: func(f facts) {
+			outputs(&api.CauseCounts{Unknown: 1})(f)
+			f.reader.Reads = []string{"net", "gone"}
+		}, want: inDoubt},
+		{name: "a destroyed stack that is read", edit: destroyed("net"), want: changed},
+		{name: "a destroyed stack that only comes first", edit: destroyed(), want: known},
 		{name: "an applied upstream", edit: func(f facts) { f.upstream.AppliedAt = 1 }, want: applied},
 		{name: "an upstream that an earlier commit applied", edit: func(f facts) { f.Rollout.AppliedBefore = []string{"gone"} }, want: applied},
 		{name: "leftovers", edit: func(f facts) {
@@ -67,41 +83,6 @@ func TestDescribeHistory(t *testing.T) {
 		tc.edit(f)
 		if got := f.DescribeHistory(f.reader, f.base); !reflect.DeepEqual(got, tc.want) {
 			t.Errorf("%s: got %+v, want %+v", tc.name, got, tc.want)
-		}
-	}
-}
-
-func TestOneUpstreamInDoubtIsEnough(t *testing.T) {
-	doubtful := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "net"}}
-	doubtful.OutputChanges = 1
-	doubtful.Causes = &api.CauseCounts{Unknown: 1}
-	for _, reads := range [][]string{{"net", "dns"}, {"dns", "net"}} {
-		reader := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "app"}, ScanFacts: hosted.ScanFacts{Reads: reads}}
-		st := &State{}
-		st.Kind = v1.RolloutPullRequest
-		st.PullRequest = forge.PullRequest{Number: 7, Open: true}
-		st.Rollout = &hosted.Rollout{Members: hosted.Members{doubtful, reader}}
-		if h := st.DescribeHistory(reader, &Record{}); !h.UpstreamInDoubt {
-			t.Errorf("%v: got %+v", reads, h)
-		}
-	}
-}
-
-func TestDestroyedStackIsUpstreamOnlyIfItIsRead(t *testing.T) {
-	destroyed := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "net"}}
-	destroyed.Operation = &api.Operation{Destroy: true}
-	destroyed.OutputChanges = 1
-	for _, isRead := range []bool{false, true} {
-		m := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "app", After: []string{"net"}}}
-		if isRead {
-			m.Reads = []string{"net"}
-		}
-		st := &State{}
-		st.Kind = v1.RolloutPullRequest
-		st.PullRequest = forge.PullRequest{Number: 7, Open: true}
-		st.Rollout = &hosted.Rollout{Members: hosted.Members{destroyed, m}}
-		if h := st.DescribeHistory(m, &Record{}); h.UpstreamChanged != isRead {
-			t.Errorf("read %t: got %+v", isRead, h)
 		}
 	}
 }
