@@ -96,10 +96,7 @@ func findEffect(effects map[string]string, e Edit) string {
 // findNewProvider returns a provider that only new blocks and changed modules use, or "".
 func findNewProvider(providers map[string][][]string, edits []Edit) string {
 	isNew := func(block string) bool {
-		return slices.ContainsFunc(edits, func(e Edit) bool {
-			changesModule := strings.HasPrefix(block, "module.") && (e.Argument == "source" || e.Argument == "version")
-			return e.Block == block && (e.Argument == "" || changesModule)
-		})
+		return slices.ContainsFunc(edits, func(e Edit) bool { return e.Block == block && (e.Argument == "" || isCallVersion(e)) })
 	}
 	for _, source := range slices.Sorted(maps.Keys(providers)) {
 		if !slices.ContainsFunc(providers[source], func(user []string) bool { return !slices.ContainsFunc(user, isNew) }) {
