@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"strings"
+
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -62,8 +64,9 @@ func isConstant(expression any) bool {
 	case []any:
 		parts = e
 	case map[string]any:
-		if _, constant := e["constant_value"]; constant {
-			return true
+		// For JSON syntax, the tools report the source of a template as a constant too.
+		if value, constant := e["constant_value"]; constant {
+			return e["references"] == nil && !planjson.AnyText(value, isTemplate)
 		}
 		for _, inner := range e {
 			parts = append(parts, inner)
@@ -75,6 +78,10 @@ func isConstant(expression any) bool {
 		}
 	}
 	return len(parts) > 0 // a plan shows a function call as {}, which is not a constant
+}
+
+func isTemplate(text string) bool {
+	return strings.Contains(text, "${") || strings.Contains(text, "%{")
 }
 
 // plainParameters returns the values of [secret.PlainParameter] that nothing else makes a secret.
