@@ -75,6 +75,10 @@ type Binding struct {
 	// Ignored lists the entries of ignore_changes, or "*" for all, of the resources that have changed outside the
 	// configuration. Its keys are addresses without instance keys. It is shown, not compared.
 	Ignored map[string][]string `json:"ignored,omitempty"`
+	// SensitiveReads names the sensitive outputs of the states that the plan read, where no code in the repository
+	// declares them, and UnknownReads the outputs whose sensitivity could not be found out. Neither is compared.
+	SensitiveReads []string `json:"sensitive_reads,omitempty"`
+	UnknownReads   []string `json:"unknown_reads,omitempty"`
 	// Causes is the evidence for the causes of the plan's changes, in a format of Assize's own. It is not compared.
 	Causes json.RawMessage `json:"causes,omitempty"`
 	// Moves are those between stacks that the plan takes part in.

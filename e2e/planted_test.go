@@ -155,6 +155,7 @@ func (c *plantedCheckout) git(args ...string) {
 
 func (c *plantedCheckout) commit(r plantedRepository) {
 	c.outputs = nil
+	r.origin = "file://" + c.dir
 	for name, content := range r.files() {
 		c.writeFile(name, content)
 	}
@@ -247,6 +248,7 @@ func newPlantedCI(t *testing.T) plantedPath {
 func (c plantedCI) perform(a plantedAction) []plantedOutput {
 	c.git("switch", "--quiet", "--force-create", "change")
 	c.commit(a.repository)
+	c.check(os.RemoveAll(filepath.Join(c.dir, "app/.terraform/modules"))) // a job has only the modules that its code calls
 	c.capture("the pull request's job", 0, "ci", "plan", "--target", "main", "--allow-local-state").whole = true
 	c.collectFiles("the comment and its report", ".assize-ci/*.md", ".assize-ci/*.json", ".assize-ci/summary").whole = true
 

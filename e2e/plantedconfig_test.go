@@ -14,8 +14,9 @@ import (
 // a document with its own secret, a resource that holds the document, and one that has an unmarked copy of the secret.
 
 // The source "upstream" is an output of db that is unknown until its apply, and "shared" one that its plan knows. The stack
-// relay passes on the source "relayed" from db, without its mark.
-var plantedSources = []string{"variable", "generated", "upstream", "shared", "relayed", "data"}
+// relay passes on the source "relayed" from db, without its mark. The source "compiled" is an output of the CUE
+// specification spec, whose sensitivity no HCL declares.
+var plantedSources = []string{"variable", "generated", "upstream", "shared", "relayed", "compiled", "data"}
 
 // plantedFormats are HCL templates with the secret and a host, which is harmless.
 var plantedFormats = []struct{ name, template string }{
@@ -60,6 +61,13 @@ func (c cell) length() int {
 }
 
 func (c cell) isGenerated() bool { return c.source == "generated" || c.source == "upstream" }
+
+// isKept reports whether a resource of the root module ignores the cell's rotations. With more such resources, their
+// removal would not fit into CI's summary.
+func (c cell) isKept() bool {
+	isSample := c.format == "bare" || c.format == "env"
+	return c.source == "upstream" || isSample && (c.source == "relayed" || c.source == "compiled")
+}
 
 // fixedSecret returns the secret of a cell whose source is a file.
 func (c cell) fixedSecret(generation int) string {
@@ -108,7 +116,19 @@ type plantedRepository struct {
 	keeps      bool // a further resource ignores the rotations of each upstream secret
 	detached   bool // the resources no longer use the sources
 	removed    bool // the resources and their sources are gone
+
+	origin string // the URL of the repository from which app downloads [plantedModule]
 }
+
+const plantedModuleFile = "modules/keeper/main.tf"
+
+// plantedModule keeps the secrets of the source "shared". Once its call is removed, no code says where they came from.
+const plantedModule = `variable "document" {}
+resource "terraform_data" "kept" {
+  input = var.document
+  lifecycle { ignore_changes = [input] }
+}
+`
 
 const plantedBackend = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"anchor\" {}\n"
 
@@ -118,15 +138,17 @@ func (r plantedRepository) failsToApply() bool { return r.fails || r.blocked }
 func (r plantedRepository) files() map[string]string {
 	files := map[string]string{"assize.yaml": "tool: tofu\n", ".gitignore": ".terraform*\n*.tfstate*\n.assize-ci\nsettings.txt\n"}
 	db := plantedBackend
+	spec := "package estate\nimport tofu \"terraform.io/builtin/functions\"\n$output: anchor: (tofu.#upper & {#args: [\"a\"]}).result\n"
 	relay := plantedBackend + readState("db")
 	app := plantedBackend
 	app += fmt.Sprintf("resource \"terraform_data\" \"migration\" {\n  triggers_replace = %[1]t\n  provisioner \"local-exec\" { command = \"! %[1]t\" }\n}\n", r.blocked)
 	variables := map[string]string{}
 	dbVariables := map[string]string{}
-	var secrets []string
+	inJSON := map[string]any{"json_anchor": map[string]any{}} // the resources in JSON syntax
+	var secrets, shared []string
 	reads := !r.detached && !r.removed
 	if reads {
-		app += readState("db") + readState("relay")
+		app += readState("db") + readState("relay") + readState("spec")
 	}
 	for _, c := range plantedCells() {
 		var source, document string
@@ -155,20 +177,30 @@ func (r plantedRepository) files() map[string]string {
 				relay += fmt.Sprintf("output %q { value = %s }\n", c.relayedName(), document)
 				document = "data.terraform_remote_state.relay.outputs." + c.relayedName()
 			}
+		case "compiled":
+			document = "data.terraform_remote_state.spec.outputs." + c.name()
+			if !r.removed {
+				spec += fmt.Sprintf("$output: %s: (tofu.#sensitive & {#args: [%q]}).result\n", c.name(), c.fixedDocument(r.generation))
+			}
 		case "data":
 			files["app/store/"+c.name()] = c.fixedDocument(r.generation)
 			source = fmt.Sprintf("data \"local_sensitive_file\" %q { filename = \"store/%s\" }\n", c.name(), c.name())
 			document = "data.local_sensitive_file." + c.name() + ".content"
 		}
 		if reads {
-			app += source + r.resources(c, document, c.extract())
+			app += source + r.resources(c, document, c.extract(), inJSON)
 			secrets = append(secrets, c.extract())
-			if r.keeps && strings.Contains(document, "terraform_remote_state") {
+			if c.source == "shared" {
+				shared = append(shared, c.format+" = "+document)
+			} else if r.keeps && c.isKept() {
 				app += fmt.Sprintf("resource \"terraform_data\" \"%s_kept\" {\n  input = %s\n  lifecycle { ignore_changes = [input] }\n}\n", c.name(), document)
 			}
 		} else if r.detached {
-			app += r.resources(c, `"none"`, `"none"`)
+			app += r.resources(c, `"none"`, `"none"`, inJSON)
 		}
+	}
+	if r.keeps {
+		app += fmt.Sprintf("module \"keeper\" {\n  source   = \"git::%s//modules/keeper\"\n  for_each = { %s }\n  document = each.value\n}\n", r.origin, strings.Join(shared, ", "))
 	}
 	if r.file {
 		app += fmt.Sprintf("resource \"local_file\" \"settings\" {\n  filename = \"settings.txt\"\n  content  = nonsensitive(join(\"\\n\", [%s]))\n}\n", strings.Join(secrets, ", "))
@@ -180,6 +212,10 @@ func (r plantedRepository) files() map[string]string {
 	files["app/secrets.auto.tfvars.json"] = string(encoded)
 	encoded, _ = json.Marshal(dbVariables)
 	files["db/secrets.auto.tfvars.json"] = string(encoded)
+	encoded, _ = json.Marshal(map[string]any{"resource": map[string]any{"terraform_data": inJSON}})
+	files["app/copies.tf.json"] = string(encoded)
+	files["spec/estate.cue"] = spec
+	files[plantedModuleFile] = plantedModule
 	files["db/main.tf"] = db
 	files["relay/main.tf"] = relay
 	files["app/main.tf"] = app
@@ -203,18 +239,16 @@ func (c cell) extract() string {
 }
 
 // resources returns the holder and the copy. The copy loses its mark, as an attribute does that a provider computes.
-func (r plantedRepository) resources(c cell, document, secret string) string {
-	return fmt.Sprintf(`resource "terraform_data" "%[1]s" {
-  triggers_replace = %[2]d
-  input            = { document = %[3]s }
-  depends_on       = [terraform_data.migration]
-}
-resource "terraform_data" "%[1]s_copy" {
-  triggers_replace = %[2]d
-  input            = yamlencode({ host = %[4]q, setting = nonsensitive(sensitive(%[5]s)), tag = %[6]q })
-  depends_on       = [terraform_data.migration]
-}
-`, c.name(), r.epoch, document, c.host(), secret, c.tag(r.release))
+// For some formats, the copy is added to inJSON instead.
+func (r plantedRepository) resources(c cell, document, secret string, inJSON map[string]any) string {
+	const block = "resource \"terraform_data\" %q {\n  triggers_replace = %d\n  input = %s\n  depends_on = [terraform_data.migration]\n}\n"
+	holder := fmt.Sprintf(block, c.name(), r.epoch, "{ document = "+document+" }")
+	input := fmt.Sprintf("yamlencode({ host = %q, setting = nonsensitive(sensitive(%s)), tag = %q })", c.host(), secret, c.tag(r.release))
+	if c.format != "bare" && c.format != "url" {
+		return holder + fmt.Sprintf(block, c.name()+"_copy", r.epoch, input)
+	}
+	inJSON[c.name()+"_copy"] = map[string]any{"triggers_replace": r.epoch, "input": "${" + input + "}", "depends_on": []string{"terraform_data.migration"}}
+	return holder
 }
 
 // A plantedAction is one step of the repository's history.
@@ -232,6 +266,7 @@ var plantedActions = []plantedAction{
 	{name: "replace", repository: plantedRepository{release: 2, generation: 1, epoch: 1}, harmless: func(c cell) string { return c.tag(2) }},
 	{name: "drift", repository: plantedRepository{release: 2, generation: 1, epoch: 1, file: true}, drifts: true},
 	{name: "failed-apply", repository: plantedRepository{release: 2, generation: 2, epoch: 1, fails: true}},
+	{name: "failed-stop", repository: plantedRepository{release: 3, generation: 2, epoch: 1, detached: true, blocked: true}},
 	{name: "stop-reading", repository: plantedRepository{release: 3, generation: 2, epoch: 1, detached: true}, harmless: func(c cell) string { return c.tag(3) }},
 	{name: "create", repository: plantedRepository{release: 3, generation: 3, epoch: 2, keeps: true}},
 	{name: "failed-apply", repository: plantedRepository{release: 3, generation: 4, epoch: 2, keeps: true, blocked: true}},

@@ -31,6 +31,8 @@ func recordPlantedPlans(t *testing.T, file string) {
 			tool(stack, "init")
 			tool(stack, "apply", "-auto-approve")
 		}
+		c.run(*assize, "plan", "spec") // the tool cannot read CUE
+		c.run(*assize, "apply", "spec")
 		tool("app", "init")
 		if a.drifts {
 			tool("app", "apply", "-auto-approve")
@@ -49,12 +51,12 @@ func recordPlantedPlans(t *testing.T, file string) {
 
 		notePlanted(t, secrets, a.repository.generation, c.state("db"), state)
 		r.Secrets = maps.Clone(secrets)
-		for _, name := range []string{"main.tf", "secrets.auto.tfvars.json"} {
+		for _, name := range []string{"main.tf", "copies.tf.json", "secrets.auto.tfvars.json"} {
 			r.Files[name] = a.repository.files()["app/"+name]
 		}
 		for _, cell := range plantedCells() {
 			switch cell.source {
-			case "upstream", "shared":
+			case "upstream", "shared", "compiled":
 				r.Sensitive = append(r.Sensitive, cell.name())
 			case "relayed":
 				r.Passed = append(r.Passed, cell.relayedName())

@@ -20,6 +20,7 @@ type plantedServer struct {
 	*journey
 	repository *githubtest.Repository
 	id         string // of the repository on the server
+	origin     string // the URL of the repository with the module
 	number     int    // of the open pull request, or 0
 	merged     int
 	outputs    []plantedOutput
@@ -34,6 +35,9 @@ func newPlantedServer(t *testing.T) plantedPath {
 	s.repository.SetRole("author", "write")
 	s.repository.Commit("main", plantedRepository{removed: true}.files())
 	s.id = fake.Connect(s.api, s.client, "https://"+s.host, "default", repositoryName, "").ID
+	fake.Repository("teahouse/modules").Commit("main", map[string]string{plantedModuleFile: plantedModule})
+	s.run(*assize, "repo", "allow", repositoryName, "teahouse/modules")
+	s.origin = fake.URL + "/teahouse/modules.git"
 	s.signInToPages()
 	return s
 }
@@ -49,6 +53,7 @@ func (s *plantedServer) signInToPages() {
 
 func (s *plantedServer) perform(a plantedAction) []plantedOutput {
 	s.outputs = nil
+	a.repository.origin = s.origin
 	branch := fmt.Sprint("change-", s.merged)
 	head := s.repository.Commit(branch, a.repository.files())
 	if s.number == 0 {

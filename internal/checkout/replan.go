@@ -169,7 +169,8 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p.Flags.Moves = r.Warrant.Binding.Moves
 	runner.RestoreFacts(p, r.Warrant.Binding)
-	return p.WithOutside(kept.Outside, j.Stack.Secrets.Declare), r.Warrant, nil
+	j.Stack.Secrets.Learn(planflags.ReadsOf(r.Warrant.Binding))
+	return p.WithOutside(kept.Outside, j.Stack.Secrets.Declarations), r.Warrant, nil
 }
 
 // SavedPlan returns the stack's preview or saved plan, for display.

@@ -27,7 +27,7 @@ func (g *lazyGraph) load(cfg repo.Config) (*repo.Repository, error) {
 }
 
 // get returns the repository's graph, or an empty graph if the scan fails, because the error may concern
-// another stack. Without the graph, outputs that are named like credentials are still masked.
+// another stack. Without the graph, the states themselves say which outputs are sensitive.
 func (g *lazyGraph) get(cfg repo.Config) stack.Graph {
 	if r, err := g.load(cfg); err == nil {
 		return r.Graph
@@ -35,8 +35,8 @@ func (g *lazyGraph) get(cfg repo.Config) stack.Graph {
 	return stack.Graph{}
 }
 
-// declareOutputs returns how the job's present and former dependencies declare their outputs.
-func (j *Job) declareOutputs() secret.Declarations {
+// findDependencies returns the job's present and former dependencies.
+func (j *Job) findDependencies() []stack.Key {
 	graph := j.driver.graph.get(j.Config)
 	dependencies := graph.Dependencies(j.Key)
 	for _, former := range graph.FormerReads(j.Key, j.Stack.FormerReads(), nil) {
@@ -44,12 +44,26 @@ func (j *Job) declareOutputs() secret.Declarations {
 			dependencies = append(dependencies, k)
 		}
 	}
+	return dependencies
+}
 
+func (j *Job) indexOutputs() rootmodule.OutputIndex {
 	if j.outputs == nil {
 		j.outputs = rootmodule.OutputIndex{}
 	}
+	return j.outputs
+}
+
+func (j *Job) listOutputs() [][]string {
+	return j.indexOutputs().Names(stack.Dirs(j.Config.Root, j.findDependencies()))
+}
+
+// declareOutputs returns how the job's present and former dependencies declare their outputs.
+func (j *Job) declareOutputs() secret.Declarations {
+	dependencies := j.findDependencies()
 	dirs := stack.Dirs(j.Config.Root, dependencies)
-	all := j.outputs.Declare(dirs, stack.Dirs(j.Config.Root, graph.Dependencies(dependencies...)))
+	further := j.driver.graph.get(j.Config).Dependencies(dependencies...)
+	all := j.indexOutputs().Declare(dirs, stack.Dirs(j.Config.Root, further))
 	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dirs, name) })
 	return j.declareRemoved(all, removed)
 }

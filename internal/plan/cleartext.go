@@ -124,7 +124,7 @@ func (s clearSearch) searchPlan(p *Plan) {
 func (s clearSearch) searchChange(c *Change) {
 	b, configured := s.blocks.blockOf(c)
 	s.Literal(c.Type + "." + c.Name)
-	for _, key := range instanceKeys().FindAllString(c.Address, -1) {
+	for _, key := range planjson.InstanceKeys().FindAllString(c.Address, -1) {
 		if configured && b.publicKeys && c.After != nil {
 			s.Literal(key)
 		} else if !s.unmarked {

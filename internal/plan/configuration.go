@@ -4,7 +4,6 @@ import (
 	"strconv"
 
 	"github.com/assize-iac/assize/internal/plan/planjson"
-	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A Configuration holds a plan's resource blocks by address without instance keys.
@@ -38,14 +37,12 @@ func (blocks Configuration) addModule(prefix string, m *planjson.Module, argumen
 	}
 }
 
-var instanceKeys = lazy.Regexp(`\[("([^"\\]|\\.)*"|\d+)\]`)
-
 // BlockAddress returns the address without instance keys.
-func (c *Change) BlockAddress() string { return instanceKeys().ReplaceAllString(c.Address, "") }
+func (c *Change) BlockAddress() string { return planjson.WithoutKeys(c.Address) }
 
 // InstanceKeys returns the string keys in the address, those of its modules first.
 func (c *Change) InstanceKeys() (keys []string) {
-	for _, found := range instanceKeys().FindAllStringSubmatch(c.Address, -1) {
+	for _, found := range planjson.InstanceKeys().FindAllStringSubmatch(c.Address, -1) {
 		if key, err := strconv.Unquote(found[1]); err == nil {
 			keys = append(keys, key)
 		}

@@ -4,9 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
-	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
@@ -19,7 +17,7 @@ type Outside struct {
 	Readings []secret.Reading `json:"readings,omitempty"`
 	// PublicVariables names the root module's variables that are declared with sensitive = false.
 	PublicVariables []string `json:"public_variables,omitempty"`
-	// Derivations are the arguments that the code computes from the outputs of other states.
+	// Derivations are the arguments that may be computed from the outputs of other states.
 	Derivations []secret.Derivation `json:"derivations,omitempty"`
 }
 
@@ -32,10 +30,7 @@ type Declarer func() secret.Declarations
 // WithOutside returns a copy of p whose output also masks the secrets among the readings. declare may be nil.
 func (p *Plan) WithOutside(o Outside, declare Declarer) *Plan {
 	o.Readings = slices.DeleteFunc(slices.Clone(o.Readings), p.hasReading)
-	if len(o.Derivations) > 0 {
-		removed := p.removedObjects()
-		o.Derivations = slices.DeleteFunc(slices.Clone(o.Derivations), func(d secret.Derivation) bool { return removed[d.Block] == nil })
-	}
+	o.Derivations = p.selectDerivations(o)
 	out := *p
 	out.Supplement.Outside = o
 	declared := out.declareOutputs(declare)
@@ -75,8 +70,8 @@ func (p *Plan) collectUnmarked(declared secret.Declarations) secret.Collector {
 	found.Merge(p.guessed)
 	if p.readsSecrets {
 		found.Merge(p.guessOutdated())
-		found.Merge(p.findDerived(secret.NewOutdatedSearch(readings, declared)))
 	}
+	found.Merge(p.findDerived(secret.NewOutdatedSearch(readings, declared)))
 
 	public := secret.PublicValues(readings, declared)
 	for _, name := range o.PublicVariables {
@@ -116,56 +111,6 @@ func (p *Plan) guessSecrets() secret.Collector {
 		g.Search(name, value)
 	}
 	return g.Found
-}
-
-// guessOutdated returns the passwords and generated words that the changes remove. An object can hold a dependency's
-// secret for longer than any state records it: under ignore_changes, or after an apply that has failed.
-func (p *Plan) guessOutdated() secret.Collector {
-	g := secret.NewGuesser()
-	for _, changes := range [][]Change{p.Changes, p.Deferred, p.Drifted} {
-		for i := range changes {
-			c := &changes[i]
-			attributes, _ := c.Before.(map[string]any)
-			for name, before := range attributes {
-				if after := objectField(c.After, name); c.Action != NoOp && !reflect.DeepEqual(before, after) {
-					g.SearchWords(name, before, func(word string) bool {
-						return planjson.AnyText(after, func(text string) bool { return strings.Contains(text, word) })
-					})
-				}
-			}
-		}
-	}
-	return g.Found
-}
-
-// findDerived returns the outdated secrets of the objects that the plan removes. For any other change, the new value
-// shows where the old one had its secret.
-func (p *Plan) findDerived(search *secret.OutdatedSearch) secret.Collector {
-	derivations := p.Supplement.Outside.Derivations
-	if len(derivations) == 0 {
-		return nil
-	}
-	removed := p.removedObjects()
-	for _, d := range derivations {
-		for _, object := range removed[d.Block] {
-			search.Search(d, objectField(object, d.Argument))
-		}
-	}
-	return search.Found
-}
-
-// RemovesObjects reports whether the plan destroys or forgets an object, and does not replace it.
-func (p *Plan) RemovesObjects() bool { return len(p.removedObjects()) > 0 }
-
-// removedObjects returns the old values of the objects that get no new ones, by the address of their block.
-func (p *Plan) removedObjects() map[string][]any {
-	removed := map[string][]any{}
-	for i := range p.Changes {
-		if c := &p.Changes[i]; c.Before != nil && c.After == nil {
-			removed[c.BlockAddress()] = append(removed[c.BlockAddress()], c.Before)
-		}
-	}
-	return removed
 }
 
 // ReadsSecrets reports whether a present or former dependency has a sensitive output. Only [Plan.WithOutside] finds that out.

@@ -132,7 +132,7 @@ func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 		{"an outdated secret", "login", "deploy as before", "(sensitive)"},
 		{"one of several outputs", secret.AnyOutput, "deploy as before", "(sensitive)"},
 		{"the present secret", "login", "deploy the new one", "deploy (sensitive)"},
-		{"an earlier document with the same line", "file", "# settings\nas before", "(sensitive)"},
+		{"an earlier document with the same line", "file", "# settings\nas before", "(sensitive)\n(sensitive)"},
 		{"a member of the present document", "file", "deploy the-new-key-of-the-app", "deploy (sensitive)"},
 		{"a line of the present key", "key", "deploy thenewkeyoftheapp", "deploy (sensitive)"},
 		{"a harmless member", "login", "db.example.com", "db.example.com"},

@@ -71,6 +71,9 @@ type Flags struct {
 
 	Moves []api.StateMove // moves of resources between stacks
 
+	// Reads has what the states that the plan read say about their outputs, where no code declares them.
+	Reads secret.Declarations `json:",omitzero"`
+
 	// Specification is true if the configuration comes from a CUE specification. The document then
 	// uses the specification's names (docs/reference/spec.md#resource-addresses).
 	Specification bool

@@ -83,7 +83,7 @@ func StateReads(raw []byte) ([]StateRead, error) {
 	return slices.SortedFunc(maps.Values(reads), func(a, b StateRead) int { return strings.Compare(a.Address, b.Address) }), nil
 }
 
-// StoredReads returns the instances of terraform_remote_state in a state file, with only their location.
+// StoredReads returns the instances of terraform_remote_state in a state file, with only their location and outputs.
 // Anything but a state file has none.
 func StoredReads(state []byte) (reads []StateRead) {
 	var doc struct {
@@ -101,8 +101,9 @@ func StoredReads(state []byte) (reads []StateRead) {
 		}
 		for _, instance := range r.Instances {
 			if read, ok := (stateResource{Values: instance.Attributes}).stateRead(); ok {
-				config, _ := read.Config["value"].(map[string]any) // a state file stores config as a value and a type
-				reads = append(reads, StateRead{Backend: read.Backend, Workspace: read.Workspace, Config: config})
+				config, _ := read.Config["value"].(map[string]any) // a state file stores each as a value and a type
+				outputs, _ := read.Outputs["value"].(map[string]any)
+				reads = append(reads, StateRead{Backend: read.Backend, Workspace: read.Workspace, Config: config, Outputs: outputs})
 			}
 		}
 	}

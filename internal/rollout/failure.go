@@ -6,7 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
@@ -40,17 +40,12 @@ func isLookupError(d api.Diagnostic) bool {
 
 // parseAddress returns the mode and the type of a resource.
 func parseAddress(address string) (isData bool, kind string) {
-	names := strings.Split(WithoutKeys(address), ".")
+	names := strings.Split(planjson.WithoutKeys(address), ".")
 	if len(names) < 2 {
 		return false, ""
 	}
 	return len(names)%2 == 1 && names[len(names)-3] == "data", names[len(names)-2]
 }
-
-// WithoutKeys removes the instance keys from an address.
-func WithoutKeys(address string) string { return instanceKeys().ReplaceAllString(address, "") }
-
-var instanceKeys = lazy.Regexp(`\[("(\\.|[^"\\])*"|\d+)\]`)
 
 // isStaticError recognises the tools' errors about the configuration's own text, which no
 // apply can correct.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -61,10 +62,11 @@ type Request struct {
 	MinimalRefresh bool `json:"minimal_refresh,omitempty"`
 
 	// The following fields are set by [Remote.RecordFlags], from the options that the plan was really made with.
-	Exclude     []string        `json:"exclude,omitempty"`
-	Options     []string        `json:"options,omitempty"`
-	Unrefreshed int             `json:"unrefreshed,omitempty"`
-	Moves       []api.StateMove `json:"moves,omitempty"`
+	Exclude     []string            `json:"exclude,omitempty"`
+	Options     []string            `json:"options,omitempty"`
+	Unrefreshed int                 `json:"unrefreshed,omitempty"`
+	Moves       []api.StateMove     `json:"moves,omitempty"`
+	Reads       secret.Declarations `json:"reads,omitzero"`
 
 	AutoApply   *bool  `json:"auto_apply,omitempty"`   // nil uses the stack's setting
 	ToolVersion string `json:"tool_version,omitempty"` // replaces the stack's tool version in a PlanOnly run
@@ -120,7 +122,7 @@ func ValidateText(field, text string) error {
 // Flags returns the options that policies see.
 func (q Request) Flags() plan.Flags {
 	return plan.Flags{Destroy: q.Destroy, RefreshOnly: q.RefreshOnly, Targets: q.Targets, Replace: q.Replace,
-		Exclude: q.Exclude, SkipRefresh: q.SkipRefresh, Options: q.Options, MinimalRefresh: q.MinimalRefresh, Unrefreshed: q.Unrefreshed, Moves: q.Moves}
+		Exclude: q.Exclude, SkipRefresh: q.SkipRefresh, Options: q.Options, MinimalRefresh: q.MinimalRefresh, Unrefreshed: q.Unrefreshed, Moves: q.Moves, Reads: q.Reads}
 }
 
 // Provenance returns the run's origin in the terms of the policy input.

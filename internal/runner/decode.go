@@ -22,6 +22,7 @@ func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive unitma
 	if err != nil {
 		return nil, err
 	}
+	s.Secrets.Learn(flags.Reads)
 	p = s.Secrets.Complete(p)
 	s.Secrets.NotePlan(p, sensitive)
 	p.Flags = flags

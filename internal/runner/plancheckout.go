@@ -350,6 +350,13 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	// The reads of other states are taken from the raw plan JSON, because c.native removes the previewed reads.
+	if p.Reads, err = plan.StateReads(raw); err != nil {
+		return err
+	}
+	p.Flags.Reads = s.Secrets.LookUp(ctx, p.Reads)
+	p.Binding.SensitiveReads = p.Flags.Reads.Sensitive
+	p.Binding.UnknownReads = p.Flags.Reads.Passed
 	if p.Plan, err = s.decodePlan(shown, p.Flags); err != nil {
 		return err
 	}
@@ -361,9 +368,7 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 
 	p.Binding.Document = p.Plan.Digest
 	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
-	// The reads of other states are taken from the raw plan JSON, because c.native removes the previewed reads.
-	p.Reads, err = plan.StateReads(raw)
-	return err
+	return nil
 }
 
 // discard removes the working copy of a plan that has failed.

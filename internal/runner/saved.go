@@ -197,7 +197,7 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 		s.UnitDetails.SetFormerInputs(b.Unit.FormerInputs)
 	}
 	s.Secrets.RecallState(ctx, file)
-	p, err := s.decodePlan(raw, plan.Flags{Moves: b.Moves})
+	p, err := s.decodePlan(raw, plan.Flags{Moves: b.Moves, Reads: planflags.ReadsOf(b)})
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 			return nil, errors.ErrUnsupported
 		}
 		name := "r" + strconv.Itoa(i)
-		arguments[name] = map[string]any{"backend": r.Backend, "config": s.absoluteConfig(r), "workspace": r.Workspace, "defaults": r.Defaults}
+		arguments[name] = map[string]any{"backend": r.Backend, "config": s.Work.ResolveBackend(r.Backend, r.Config), "workspace": r.Workspace, "defaults": r.Defaults}
 		block := map[string]string{}
 		for _, key := range []string{"backend", "config", "workspace", "defaults"} {
 			block[key] = "${var.assize_reads." + name + "." + key + "}"
@@ -116,19 +116,6 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 		current[i].Outputs = found[j].Outputs
 	}
 	return current, nil
-}
-
-// absoluteConfig returns a read's backend configuration with local paths resolved.
-func (s *Stack) absoluteConfig(r plan.StateRead) map[string]any {
-	config := map[string]any{}
-	maps.Copy(config, r.Config)
-	if r.Backend == "local" {
-		for key, fallback := range map[string]string{"path": "terraform.tfstate", "workspace_dir": "terraform.tfstate.d"} {
-			value, _ := config[key].(string)
-			config[key] = s.Work.ResolvePath(cmp.Or(value, fallback))
-		}
-	}
-	return config
 }
 
 // readByPlanning reads upstream states with a throwaway plan of the stack itself.

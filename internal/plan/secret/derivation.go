@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -8,18 +9,66 @@ import (
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
-// A Derivation says that the code computes an argument of a resource from an output of another state. Under
+// Provenance is what a state records about the other states that its objects were made from. Its addresses have no
+// instance keys.
+type Provenance struct {
+	Reads   map[string][]string // the terraform_remote_state blocks that each resource depends on
+	Outputs map[string][]string // the names of the outputs, for each such block whose result the state has
+}
+
+// With returns the records of both.
+func (p Provenance) With(other Provenance) Provenance {
+	both := Provenance{Reads: map[string][]string{}, Outputs: map[string][]string{}}
+	for _, side := range []Provenance{p, other} {
+		for block, reads := range side.Reads {
+			both.Reads[block] = append(both.Reads[block], reads...)
+		}
+		for read, names := range side.Outputs {
+			both.Outputs[read] = append(both.Outputs[read], names...)
+		}
+	}
+	return both
+}
+
+// LostReads returns the blocks that a resource depends on, but whose results the state no longer has. The tools drop
+// a result as soon as they write the state, even if the apply then fails to change the objects that hold it.
+func (p Provenance) LostReads() map[string]bool {
+	lost := map[string]bool{}
+	for _, reads := range p.Reads {
+		for _, read := range reads {
+			if _, isRecorded := p.Outputs[read]; !isRecorded {
+				lost[read] = true
+			}
+		}
+	}
+	return lost
+}
+
+// A Derivation says that an argument of a resource may be computed from an output of another state. Under
 // ignore_changes, or after a failed apply, the object keeps a value of that output that no state records any longer.
 type Derivation struct {
-	Block    string `json:"block"` // the resource's address, without instance keys
-	Argument string `json:"argument"`
-	Output   string `json:"output"` // may be [AnyOutput]
+	Block    string           `json:"block"`    // the resource's address, without instance keys
+	Argument string           `json:"argument"` // may be [AnyArgument]
+	Output   string           `json:"output"`   // may be [AnyOutput]
+	Status   DerivationStatus `json:"status,omitempty"`
 }
+
+// AnyArgument stands for the arguments of a resource whose code is not known.
+const AnyArgument = "*"
+
+// A DerivationStatus says why the new value of a derived argument no longer shows where the old one had its secret.
+// It is empty if the code still computes the argument from the output.
+type DerivationStatus string
+
+// The statuses of a derivation.
+const (
+	Ended DerivationStatus = "ended" // the argument is no longer computed from the output
+	Lost  DerivationStatus = "lost"  // nothing is known about the output, not even whether it was sensitive
+)
 
 // An OutdatedSearch finds the values that were computed from an earlier value of a secret output.
 type OutdatedSearch struct {
-	Found Collector
-
+	found    Collector
 	readings []Reading
 	declared Declarations
 	known    map[string]*Set // the secrets that each output is known to have had
@@ -27,15 +76,40 @@ type OutdatedSearch struct {
 
 // NewOutdatedSearch returns a search that knows the values which the outputs have before and after the change.
 func NewOutdatedSearch(readings []Reading, declared Declarations) *OutdatedSearch {
-	return &OutdatedSearch{Found: Collector{}, readings: readings, declared: declared, known: map[string]*Set{}}
+	return &OutdatedSearch{found: Collector{}, readings: readings, declared: declared, known: map[string]*Set{}}
 }
 
-// Search takes the old value of a derived argument for a member of a secret, unless a known secret of its output is in it.
-func (s *OutdatedSearch) Search(d Derivation, old any) {
-	known := s.secretsOf(d.Output)
-	if !known.Empty() && !planjson.AnyText(old, func(text string) bool { return known.Redact(text) != text }) {
-		s.Found.addPassed(Reading{Name: d.Argument, Value: old})
+// IsOutdated reports whether the old value of a derived argument may hold a secret that the search does not know.
+func (s *OutdatedSearch) IsOutdated(d Derivation, old any) bool {
+	if d.Status == Lost {
+		return true
 	}
+	known := s.secretsOf(d.Output)
+	return !known.Empty() && !planjson.AnyText(old, func(text string) bool { return known.Redact(text) != text })
+}
+
+// Add takes the old value of an argument for a member of a secret. It adds a document only by its lines and members, so
+// that the harmless ones stay readable.
+func (s *OutdatedSearch) Add(argument string, old any) {
+	found := Collector{}
+	found.addPassed(Reading{Name: argument, Value: old})
+	maps.DeleteFunc(found, func(text string, _ evidence) bool {
+		_, isJSON, _ := planjson.Inner(text)
+		return isJSON || strings.Contains(strings.TrimSpace(text), "\n")
+	})
+	s.found.Merge(found)
+}
+
+// Except returns the texts that were added, without those that are part of a public text.
+func (s *OutdatedSearch) Except(public iter.Seq[string]) Collector {
+	if len(s.found) == 0 {
+		return nil
+	}
+	search := ClearText{Found: map[string]bool{}, candidates: indexForms(maps.Collect(s.found.secrets()))}
+	for text := range public {
+		search.Literal(text)
+	}
+	return s.found.Without(search.Found)
 }
 
 // secretsOf returns the whole secret texts of an output, and their credentials. It leaves out every line but those of

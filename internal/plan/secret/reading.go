@@ -21,10 +21,14 @@ type Reading struct {
 // Declarations has the names of the outputs that a stack's present and former dependencies declare as sensitive or not.
 // OpenTofu and Terraform drop that fact when terraform_remote_state reads an output.
 type Declarations struct {
-	Sensitive []string
-	Public    []string // declared with sensitive = false
-	Passed    []string // undeclared, but computed from a sensitive output of a further state
+	Sensitive []string `json:"sensitive,omitempty"`
+	Public    []string `json:"public,omitempty"` // declared with sensitive = false
+	// Passed are undeclared, but computed from a sensitive output of a further state, or of unknown sensitivity.
+	Passed []string `json:"passed,omitempty"`
 }
+
+// DeclarationsMax is the [Declarations.Limit] of the declarations that are stored with a plan or a rollout.
+const DeclarationsMax = 200
 
 // AnyOutput stands for outputs whose names are not known. In [Declarations], it covers all but the public ones.
 const AnyOutput = "*"

@@ -15,11 +15,13 @@ type InputTracer struct {
 	modules  *moduleTree
 	inputs   []string // the names of the root variables that are traced
 	computed bool     // while set, every attribute of a resource counts as depending on all its arguments
-	hidden   bool     // while set, so does an attribute that no argument sets, or an output of a module that is not installed
+	hidden   bool     // while set, so does an attribute that no argument sets
 	visited  map[tracedExpression]bool
 	steps    int // counts the current block's expressions that were split into parts, up to [partStepsMax]
 
-	onStateRead func(output string) // if set, it receives each output of another state that a trace reaches
+	// If onStateRead is set, it receives each output of another state that a trace reaches. The outputs of a module that
+	// is not installed then depend on all its arguments.
+	onStateRead func(stateOutput)
 }
 
 type tracedExpression struct {
@@ -167,7 +169,7 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 		if child == nil {
 			return false
 		}
-		if t.hidden && child.dir == "" {
+		if t.onStateRead != nil && child.dir == "" {
 			return t.usesInput(m, child.call, allExpressions(child.call))
 		}
 		for name, output := range child.outputs {

@@ -104,11 +104,11 @@ func TestDerivationsOfBothSides(t *testing.T) {
 		filepath.Join(dirs[1], "main.tf"):    []byte(reader("inner", "three")),
 	}
 	want := []secret.Derivation{
-		{Block: "module.m.x.inner", Argument: "a", Output: "three"},
-		{Block: "x.deleted", Argument: "a", Output: "two"},
+		{Block: "module.m.x.inner", Argument: "a", Output: "three", Status: secret.Ended},
+		{Block: "x.deleted", Argument: "a", Output: "two", Status: secret.Ended},
 		{Block: "x.kept", Argument: "a", Output: "one"},
 	}
-	if got := rootmodule.Derivations(dirs[0], t.TempDir(), "tofu", former); !slices.Equal(got, want) {
+	if got := rootmodule.Derivations(dirs[0], t.TempDir(), "tofu", former, secret.Provenance{}); !slices.Equal(got, want) {
 		t.Errorf("got %v", got)
 	}
 }

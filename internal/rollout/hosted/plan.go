@@ -8,6 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -88,10 +89,10 @@ func (m *Member) ObserveOutputs(e OutputEffect) {
 func (m *Member) ObserveObjects(objects inventory.Objects) {
 	if m.SummaryOnly { // instance keys can reveal values, which a summary must not show
 		for object, address := range objects.Destroyed {
-			objects.Destroyed[object] = rollout.WithoutKeys(address)
+			objects.Destroyed[object] = planjson.WithoutKeys(address)
 		}
 		for i, name := range objects.Names {
-			objects.Names[i].Address = rollout.WithoutKeys(name.Address)
+			objects.Names[i].Address = planjson.WithoutKeys(name.Address)
 		}
 	}
 	m.Ties.ObjectsRun = m.Run

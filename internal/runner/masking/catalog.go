@@ -27,6 +27,8 @@ type sources struct {
 	readings []secret.Reading // the values that it read then, and the planned outputs of its dependencies
 	marked   secret.Collector
 	names    []string
+
+	provenance secret.Provenance
 }
 
 // NoteState learns the secrets of the state that a plan starts from, and masks them in later output. A state in an
@@ -42,6 +44,7 @@ func (s *Secrets) NoteState(state []byte) {
 	s.sources.readings = append(s.sources.readings, found.Readings...)
 	s.sources.marked = s.sources.marked.With(found.Marked)
 	s.sources.names = append(s.sources.names, found.Names...)
+	s.sources.provenance = s.sources.provenance.With(found.Provenance)
 	s.maskMarked()
 }
 
@@ -60,8 +63,8 @@ func (s *Secrets) RecallState(ctx context.Context, planFile string) {
 // NoteUpstream learns the secret outputs of the dependencies' plans, as they are before and after those plans.
 func (s *Secrets) NoteUpstream(planned map[string]map[string]plan.Output) {
 	var declared secret.Declarations
-	if s.Declare != nil && len(planned) > 0 {
-		declared = s.Declare()
+	if len(planned) > 0 {
+		declared = s.Declarations()
 	}
 	var readings []secret.Reading
 	for _, outputs := range planned {
@@ -91,10 +94,10 @@ func (s *Secrets) StoredOutputs() []string {
 // Outside returns the facts that a plan of the stack needs to find the secrets that it does not mark.
 func (s *Secrets) Outside() plan.Outside { return s.findOutside(true) }
 
-// findOutside traces the code only for a plan that may remove an object, because that needs the code before the change.
-func (s *Secrets) findOutside(mayRemove bool) plan.Outside {
+// findOutside traces the code only for a plan that may drop a value, because that needs the code before the change.
+func (s *Secrets) findOutside(mayDrop bool) plan.Outside {
 	o := plan.Outside{Readings: s.sources.readings}
-	if mayRemove && s.Declare != nil && secret.HasOutput(o.Readings) && s.Declare().HasSecrets() {
+	if mayDrop && s.mayHoldOutdated() {
 		o.Derivations = s.findDerivations()
 	}
 	for name, v := range s.work.Module().Variables {
@@ -106,6 +109,14 @@ func (s *Secrets) findOutside(mayRemove bool) plan.Outside {
 	return o
 }
 
+// mayHoldOutdated reports whether the stack's objects may hold a secret of a dependency that no state records.
+func (s *Secrets) mayHoldOutdated() bool {
+	if len(s.sources.provenance.LostReads()) > 0 {
+		return true
+	}
+	return secret.HasOutput(s.sources.readings) && (s.Declarations().HasSecrets() || s.HasUndeclaredReads())
+}
+
 func (s *Secrets) findDerivations() []secret.Derivation {
 	former := map[string][]byte{}
 	if s.FormerCode != nil {
@@ -114,12 +125,12 @@ func (s *Secrets) findDerivations() []secret.Derivation {
 			former[filepath.Join(root, name)] = text
 		}
 	}
-	return rootmodule.Derivations(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name, former)
+	return rootmodule.Derivations(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name, former, s.sources.provenance)
 }
 
 // Complete returns a copy of p that also masks the secrets which the run knows from elsewhere.
 func (s *Secrets) Complete(p *plan.Plan) *plan.Plan {
-	return review.WithFormerSecrets(p.WithOutside(s.findOutside(p.RemovesObjects()), s.Declare))
+	return review.WithFormerSecrets(p.WithOutside(s.findOutside(p.DropsValues()), s.Declarations))
 }
 
 // Known returns every secret that the run has met so far, apart from those of [Secrets.Given]: the values that the
@@ -127,8 +138,8 @@ func (s *Secrets) Complete(p *plan.Plan) *plan.Plan {
 func (s *Secrets) Known() secret.Catalog {
 	readings := s.sources.readings
 	var declared secret.Declarations
-	if s.Declare != nil && secret.HasOutput(readings) {
-		declared = s.Declare()
+	if secret.HasOutput(readings) {
+		declared = s.Declarations()
 	}
 	collected, public := s.collectVariables()
 	collected.Merge(s.sources.marked)

@@ -19,6 +19,7 @@ func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(
 		return
 	}
 	s.redactPartialPlan(ctx, file, show)
+	s.LookUp(ctx, nil) // for a plan that has left no file
 	secrets := s.SensitiveVariables()
 	if ctx.Err() == nil {
 		secrets = secrets.With(s.OfState(ctx))
@@ -41,7 +42,9 @@ func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(
 	unread := disk.Exists(file) // a plan that fails before it reads any resource writes no plan file
 	if unread {
 		document, _ := show(ctx)
-		if secrets, err := plan.ReadSecrets(document, s.Declare); err == nil {
+		reads, _ := plan.StateReads(document) // ReadSecrets fails for such a document too
+		s.LookUp(ctx, reads)
+		if secrets, err := plan.ReadSecrets(document, s.Declarations); err == nil {
 			s.found = s.found.With(secrets)
 			unread = false
 		}

@@ -24,6 +24,8 @@ import (
 type Secrets struct {
 	// Declare says which outputs of other states are sensitive. It may be nil.
 	Declare plan.Declarer
+	// ListOutputs returns the names of the outputs in the code of each dependency. It may be nil.
+	ListOutputs func() [][]string
 	// FormerCode returns the repository's directory, and the files that the change edits as they were before. It may be nil.
 	FormerCode func() (root string, files codeedit.Former)
 	// Literals returns the texts that the configuration has in clear, for a run that decodes no plan. It may be nil.
@@ -38,6 +40,9 @@ type Secrets struct {
 	maskLine    func(string) string // the part of mask that hides [Secrets.Known]; may be nil
 	tracksMarks bool                // see [Secrets.maskMarked]
 	hold        *planHold           // not nil while the tool plans
+
+	learnt secret.Declarations                     // see [Secrets.LookUp]
+	marks  map[stateLocation]map[string]outputMark // the results of [Secrets.readMarks]; nil for a failure
 
 	sources sources
 	plan    *plan.Plan     // the latest plan; may be nil
@@ -54,7 +59,7 @@ type Secrets struct {
 
 // New returns the Secrets of the stack in work.
 func New(work *workdir.Dir, ownSecrets []string) *Secrets {
-	return &Secrets{work: work, ownSecrets: ownSecrets}
+	return &Secrets{work: work, ownSecrets: ownSecrets, marks: map[stateLocation]map[string]outputMark{}}
 }
 
 // Given returns the secrets that the stack was given, which must stay out of the tool's output.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -43,7 +44,7 @@ func Arguments(f plan.Flags) []string {
 
 // Of parses the flags that a plan's binding stores. It rejects an unknown flag, which might make the plan partial.
 func Of(b api.Binding) (plan.Flags, error) {
-	f := plan.Flags{Options: b.Options, Unrefreshed: b.Unrefreshed, Moves: b.Moves}
+	f := plan.Flags{Options: b.Options, Unrefreshed: b.Unrefreshed, Moves: b.Moves, Reads: ReadsOf(b)}
 	for _, arg := range b.Flags {
 		name, value, _ := strings.Cut(arg, "=")
 		switch name {
@@ -69,4 +70,9 @@ func Of(b api.Binding) (plan.Flags, error) {
 		}
 	}
 	return f, nil
+}
+
+// ReadsOf returns the [plan.Flags.Reads] that a binding records.
+func ReadsOf(b api.Binding) secret.Declarations {
+	return secret.Declarations{Sensitive: b.SensitiveReads, Passed: b.UnknownReads}
 }

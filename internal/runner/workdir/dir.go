@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -89,6 +90,19 @@ func (w *Dir) ResolvePath(name string) string {
 		return name
 	}
 	return filepath.Join(w.toolDir, name)
+}
+
+// ResolveBackend returns a copy of a backend's configuration that means the same state in any directory.
+func (w *Dir) ResolveBackend(kind string, config map[string]any) map[string]any {
+	resolved := map[string]any{}
+	maps.Copy(resolved, config)
+	if kind == "local" {
+		for key, fallback := range map[string]string{"path": "terraform.tfstate", "workspace_dir": "terraform.tfstate.d"} {
+			value, _ := config[key].(string)
+			resolved[key] = w.ResolvePath(cmp.Or(value, fallback))
+		}
+	}
+	return resolved
 }
 
 // RelativePath returns a slash-separated path from the tool's working directory.

@@ -5,13 +5,11 @@ import (
 	"path"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
-
-// sensitiveReadsMax limits the names of sensitive upstream outputs that a rollout stores for one stack.
-const sensitiveReadsMax = 200
 
 // addSensitiveReads records, for each selected stack, the names of the sensitive outputs of its present and former
 // dependencies, before and after the change. terraform_remote_state does not keep them marked as sensitive.
@@ -29,7 +27,7 @@ func (r *selector) addSensitiveReads() {
 		own, _ := stack.ParseKey(m.Key)
 		former := index.Declare(stack.Dirs(r.former.Config.Root, r.former.Graph.Dependencies(own)), nil)
 		former.Public = nil // the change may have made such an output sensitive
-		declared = declared.With(former).Limit(sensitiveReadsMax)
+		declared = declared.With(former).Limit(secret.DeclarationsMax)
 		m.SensitiveReads = declared.Sensitive
 		m.PassedReads = declared.Passed
 		m.PublicReads = declared.Public

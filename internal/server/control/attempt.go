@@ -273,6 +273,9 @@ func describeMembership(m *run.Membership) *attempt.Repository {
 	r := &attempt.Repository{Key: m.Key, Mode: m.Mode, Branch: m.Branch, PastMoves: m.PastMoves, StackInputs: m.StackInputs,
 		LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
 	for _, u := range m.Upstream {
+		if u.Key != "" {
+			r.Dependencies = append(r.Dependencies, u.Key)
+		}
 		if u.Path != "" {
 			r.LocalStacks[u.Key] = u.Name
 		}

@@ -61,11 +61,11 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 			return nil, secrets, err
 		}
 	}
-	var declare plan.Declarer
+	declared := r.Request.Reads
 	if r.Rollout != nil {
-		declare = r.Rollout.DeclareOutputs
+		declared = declared.With(r.Rollout.DeclareOutputs())
 	}
-	p = p.WithOutside(p.Supplement.Outside, declare)
+	p = p.WithOutside(p.Supplement.Outside, func() secret.Declarations { return declared })
 	p.Flags = r.Request.Flags()
 	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message
 	inputs, err := c.runInputs(ctx, r)

@@ -2,10 +2,15 @@ package statediff
 
 import (
 	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/support/redact"
 )
@@ -16,6 +21,8 @@ type Secrets struct {
 	Readings []secret.Reading // the results of the data sources that may be secret
 	Names    []string         // the resources' types and names, which stay readable
 
+	Provenance secret.Provenance
+
 	isSecretName map[string]bool
 }
 
@@ -23,6 +30,7 @@ type Secrets struct {
 // without contents.
 func ReadSecrets(data []byte) (Secrets, error) {
 	found := Secrets{Marked: secret.Collector{}, isSecretName: map[string]bool{}}
+	found.Provenance = secret.Provenance{Reads: map[string][]string{}, Outputs: map[string][]string{}}
 	if len(data) == 0 {
 		return found, nil
 	}
@@ -30,6 +38,7 @@ func ReadSecrets(data []byte) (Secrets, error) {
 		Version   int            `json:"version"`
 		Outputs   jsontext.Value `json:"outputs"`
 		Resources []struct {
+			Module    string           `json:"module"`
 			Mode      string           `json:"mode"`
 			Type      string           `json:"type"`
 			Name      string           `json:"name"`
@@ -50,8 +59,9 @@ func ReadSecrets(data []byte) (Secrets, error) {
 	}
 	for _, r := range doc.Resources {
 		found.Names = append(found.Names, r.Type+"."+r.Name)
+		owner := resource{Module: r.Module, Mode: r.Mode, Type: r.Type, Name: r.Name}
 		for _, raw := range r.Instances {
-			if err := found.addInstance(resource{Mode: r.Mode, Type: r.Type}, raw); err != nil {
+			if err := cmp.Or(found.addInstance(owner, raw), found.addReads(owner, raw)); err != nil {
 				return found, err
 			}
 		}
@@ -97,6 +107,8 @@ func (s *Secrets) addInstance(r resource, raw []byte) error {
 		for name, value := range outputs {
 			s.Readings = append(s.Readings, secret.Reading{Name: name, Value: value, Output: true})
 		}
+		block := r.blockAddress()
+		s.Provenance.Outputs[block] = slices.AppendSeq(s.Provenance.Outputs[block], maps.Keys(outputs))
 		return nil
 	}
 	_, isPlain := secret.PlainParameter(r.Type, i.Attributes)
@@ -106,4 +118,37 @@ func (s *Secrets) addInstance(r resource, raw []byte) error {
 		}
 	}
 	return nil
+}
+
+// addReads notes the terraform_remote_state blocks that an instance depends on.
+func (s *Secrets) addReads(r resource, raw []byte) error {
+	const readPrefix = "data.terraform_remote_state."
+	if r.Mode == "data" || !bytes.Contains(raw, []byte(readPrefix)) {
+		return nil
+	}
+	var i struct {
+		Dependencies []string `json:"dependencies"`
+	}
+	if json.Unmarshal(raw, &i, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) != nil {
+		return errFormat()
+	}
+	block := r.blockAddress()
+	for _, dependency := range i.Dependencies {
+		if strings.Contains("."+dependency, "."+readPrefix) && !slices.Contains(s.Provenance.Reads[block], dependency) {
+			s.Provenance.Reads[block] = append(s.Provenance.Reads[block], dependency)
+		}
+	}
+	return nil
+}
+
+// blockAddress returns the resource's address without instance keys, as the state's lists of dependencies have it.
+func (r resource) blockAddress() string {
+	address := r.Type + "." + r.Name
+	if r.Mode == "data" {
+		address = "data." + address
+	}
+	if r.Module == "" {
+		return address
+	}
+	return planjson.WithoutKeys(r.Module) + "." + address
 }

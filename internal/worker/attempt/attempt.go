@@ -142,6 +142,8 @@ type Repository struct {
 	// LocalStacks maps the key of each stack whose local backend's state this stack reads to the stack under which the
 	// server stores that state.
 	LocalStacks map[string]string `json:"local_stacks,omitempty"`
+	// Dependencies are the keys of the stacks whose states the run may read.
+	Dependencies []string `json:"dependencies,omitempty"`
 	// PastMoves are the earlier moves of objects between states that concern the stack, as in [run.Membership].
 	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
 

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/settings"
@@ -36,6 +37,17 @@ func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
 		maps.DeleteFunc(source.Env, func(name string, _ settings.PerMode) bool { return attempt.IsReservedEnv(name) })
 		return source, err
 	}
+}
+
+// listUpstreamOutputs returns the names of the outputs in the code of each dependency.
+func (w *stackWorkspace) listUpstreamOutputs() [][]string {
+	var keys []stack.Key
+	for _, text := range w.Repository.Dependencies {
+		if key, err := stack.ParseKey(text); err == nil && key.Repo == "" {
+			keys = append(keys, key)
+		}
+	}
+	return rootmodule.OutputIndex{}.Names(stack.Dirs(w.tree.Name(), keys))
 }
 
 func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {

@@ -117,16 +117,21 @@ func (ph *planPhase) Inspect(ctx context.Context, made runner.PlanOutcome) (_ []
 	return ph.decrypted, ph.checkApplicable(ctx)
 }
 
-// noteSecrets renders the plan if its text waits for the log. Only the plan's JSON has the marks of the providers' schemas.
+// noteSecrets renders the plan if its text waits for the log, because only the plan's JSON has the marks of the providers'
+// schemas. It also does so to look up the outputs of other states, which the later phases have no access to.
 func (ph *planPhase) noteSecrets(ctx context.Context) {
 	secrets := ph.stack.Secrets
-	if !secrets.HoldsText() {
+	secrets.RecallState(ctx, ph.planFile())
+	if !secrets.HoldsText() && !secrets.HasUndeclaredReads() {
 		return
 	}
-	secrets.RecallState(ctx, ph.planFile())
-	if p, err := ph.decodePlan(ctx); err == nil { // the render phase reports a plan that cannot be decoded
-		secrets.NotePlan(secrets.Complete(p), ph.sensitive)
+	p, err := ph.decodePlan(ctx)
+	if err != nil { // the render phase reports a plan that cannot be decoded
+		return
 	}
+	reads, _ := plan.StateReads(p.Raw) // the plan has been decoded
+	ph.flags.Reads = secrets.LookUp(ctx, reads)
+	secrets.NotePlan(secrets.Complete(p), ph.sensitive)
 }
 
 func (ph *planPhase) Warn(summary, detail string) { ph.reportWarning(summary, detail) }

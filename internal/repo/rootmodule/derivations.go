@@ -1,0 +1,218 @@
+package rootmodule
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/tfconfig"
+)
+
+// This file finds the arguments whose stored values may have come from the outputs of other states. The code says
+// which those are. Where the code is no longer at hand, the state says which objects they are in.
+
+// A stateOutput is an output that a terraform_remote_state block reads.
+type stateOutput struct {
+	read string // the block's address
+	name string // may be [secret.AnyOutput]
+}
+
+// A stateUse says that an argument of a resource is computed from an output of another state.
+type stateUse struct {
+	block    string
+	argument string
+	output   stateOutput
+}
+
+// A codeSide is what the code before or after a change says about other states.
+type codeSide struct {
+	blocks    map[string]bool // the resources and data sources
+	uses      map[stateUse]bool
+	downloads map[string]download // by the prefix of the module's addresses
+}
+
+// A download is a call of a module that init downloads.
+type download struct {
+	release string        // the source and the version
+	inputs  []stateOutput // what the call's arguments are computed from
+}
+
+// Derivations returns the arguments of the initialised root module in dir that may be computed from the outputs of
+// other states. former has the earlier text of each edited file by its absolute path, or nil for a new file.
+func Derivations(dir, dataDir, tool string, former map[string][]byte, stored secret.Provenance) []secret.Derivation {
+	tree := readTree(dir, dataDir, tool)
+	after := traceSide(tree)
+	before := after
+	if len(former) > 0 {
+		earlier := &moduleTree{tool: tool, installed: tree.installed, replaced: former}
+		earlier.root = earlier.loadModule(dir)
+		before = traceSide(earlier)
+	}
+
+	found := map[secret.Derivation]bool{}
+	for _, d := range slices.Concat(deriveFromCode(before, after, stored), deriveFromState(before, after, stored)) {
+		found[d] = true
+	}
+	return slices.SortedFunc(maps.Keys(found), func(a, b secret.Derivation) int {
+		return cmp.Or(cmp.Compare(a.Block, b.Block), cmp.Compare(a.Argument, b.Argument), cmp.Compare(a.Output, b.Output), cmp.Compare(a.Status, b.Status))
+	})
+}
+
+func traceSide(tree *moduleTree) codeSide {
+	side := codeSide{blocks: map[string]bool{}, uses: map[stateUse]bool{}, downloads: map[string]download{}}
+	tracer := &InputTracer{modules: tree}
+	tracer.visitResources(func(address string, m *tracedModule, block *hcl.Block) {
+		side.blocks[address] = true
+		for name, expressions := range argumentExpressions(block.Body) {
+			for _, output := range tracer.findStateOutputs(m, block, expressions) {
+				side.uses[stateUse{block: address, argument: name, output: output}] = true
+			}
+		}
+	})
+	for m, block := range tree.allBlocks() {
+		if release, isDownload := releaseOf(block); isDownload {
+			prefix := tfconfig.ModulePrefix(m.key) + "module." + block.Labels[0] + "."
+			side.downloads[prefix] = download{release: release, inputs: tracer.findStateOutputs(m, block, allExpressions(block))}
+		}
+	}
+	return side
+}
+
+// releaseOf returns the source and the version of a call of a downloaded module.
+func releaseOf(block *hcl.Block) (release string, isDownload bool) {
+	if block.Type != "module" {
+		return "", false
+	}
+	arguments := attributesOf(block.Body)
+	source := constantValue(arguments["source"], cty.String)
+	if source.IsNull() || tfconfig.IsLocalSource(source.AsString()) {
+		return "", false
+	}
+	if version := constantValue(arguments["version"], cty.String); !version.IsNull() {
+		return source.AsString() + " " + version.AsString(), true
+	}
+	return source.AsString(), true
+}
+
+func deriveFromCode(before, after codeSide, stored secret.Provenance) (found []secret.Derivation) {
+	lost := stored.LostReads()
+	for _, side := range []codeSide{before, after} {
+		for use := range side.uses {
+			d := secret.Derivation{Block: use.block, Argument: use.argument, Output: use.output.name}
+			switch {
+			case lost[use.output.read]:
+				d.Status = secret.Lost
+			case !after.uses[use]:
+				d.Status = secret.Ended
+			}
+			found = append(found, d)
+		}
+	}
+	return found
+}
+
+// deriveFromState covers each stored dependency on another state that the code cannot be trusted to explain.
+func deriveFromState(before, after codeSide, stored secret.Provenance) (found []secret.Derivation) {
+	isDeclared := func(address string) bool { return before.blocks[address] || after.blocks[address] }
+	for block, reads := range stored.Reads {
+		for _, read := range reads {
+			d := secret.Derivation{Block: block, Argument: secret.AnyArgument, Output: secret.AnyOutput}
+			outputs, isRecorded := stored.Outputs[read]
+			switch {
+			case isDeclared(block) && after.blocks[read]:
+				continue
+			case !isRecorded: // an apply has run since the stack last read it, so even the former code may be too new
+				d.Status = secret.Lost
+				found = append(found, d)
+				continue
+			case !isDeclared(read):
+				d.Status = secret.Ended
+			case isDeclared(block):
+				continue
+			default:
+				outputs = filterInputs(before, after, block, read, outputs)
+			}
+			for _, name := range outputs {
+				d.Output = name
+				found = append(found, d)
+			}
+		}
+	}
+	return found
+}
+
+// filterInputs returns the outputs of a read that could reach a block whose code is gone. If the change has removed or
+// updated a downloaded module around the block, those are the ones that the module was given.
+func filterInputs(before, after codeSide, block, read string, outputs []string) []string {
+	for prefix, call := range before.downloads {
+		if !strings.HasPrefix(block, prefix) || strings.HasPrefix(read, prefix) || after.downloads[prefix].release == call.release {
+			continue
+		}
+		if !slices.Contains(call.inputs, stateOutput{read: read, name: secret.AnyOutput}) {
+			outputs = slices.DeleteFunc(slices.Clone(outputs), func(name string) bool {
+				return !slices.Contains(call.inputs, stateOutput{read: read, name: name})
+			})
+		}
+	}
+	return outputs
+}
+
+// findStateOutputs returns the outputs of other states that the expressions are computed from.
+func (t *InputTracer) findStateOutputs(m *tracedModule, owner *hcl.Block, expressions []hcl.Expression) (found []stateOutput) {
+	t.onStateRead = func(output stateOutput) { found = append(found, output) }
+	t.trace(m, owner, expressions)
+	return found
+}
+
+// stateOutputOf returns the output of a terraform_remote_state that a reference names. It follows the local values and
+// the module arguments that are only another name for a reference.
+func stateOutputOf(m *tracedModule, reference hcl.Traversal) (output stateOutput, isRead bool) {
+	for range callDepthMax {
+		names := namesOf(reference)
+		var alias *hcl.Attribute
+		switch {
+		case len(names) < 2:
+		case names[0] == "data" && names[1] == "terraform_remote_state":
+			read := tfconfig.ModulePrefix(m.key) + strings.Join(names[:min(3, len(names))], ".")
+			return stateOutput{read: read, name: stepAfter(reference, "outputs")}, true
+		case names[0] == "local":
+			alias = m.locals[names[1]]
+		case names[0] == "var":
+			alias = m.arguments[names[1]]
+			m = m.parent
+		}
+		if alias == nil {
+			break
+		}
+		target, diagnostics := hcl.AbsTraversalForExpr(alias.Expr)
+		if diagnostics.HasErrors() {
+			break
+		}
+		reference = slices.Concat(target, reference[2:])
+	}
+	return stateOutput{}, false
+}
+
+// stepAfter returns the name that follows an attribute of a data source in a reference, or [secret.AnyOutput].
+func stepAfter(reference hcl.Traversal, attribute string) string {
+	const addressLength = 3 // data.TYPE.NAME
+	for i := addressLength; i+1 < len(reference); i++ {
+		if step, isName := reference[i].(hcl.TraverseAttr); !isName || step.Name != attribute {
+			continue
+		}
+		switch next := reference[i+1].(type) {
+		case hcl.TraverseAttr:
+			return next.Name
+		case hcl.TraverseIndex:
+			if isText(next.Key) {
+				return next.Key.AsString()
+			}
+		}
+	}
+	return secret.AnyOutput
+}

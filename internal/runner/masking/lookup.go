@@ -1,0 +1,183 @@
+package masking
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/state/statediff"
+)
+
+// This file finds out which outputs of other states are sensitive, because terraform_remote_state drops that fact. The
+// code of a dependency usually says so. For any other state, such as that of a CUE specification, a Terragrunt unit or
+// another repository, the tool is asked.
+
+// lookupsMax limits the states that one run asks about. Any further state counts as unreadable.
+const lookupsMax = 50
+
+// Declarations returns all that the run knows about the sensitivity of other states' outputs.
+func (s *Secrets) Declarations() secret.Declarations {
+	if s.Declare == nil {
+		return s.learnt
+	}
+	return s.Declare().With(s.learnt)
+}
+
+// Learn adds the result of an earlier [Secrets.LookUp].
+func (s *Secrets) Learn(found secret.Declarations) { s.learnt = s.learnt.With(found) }
+
+// LookUp finds the sensitive outputs among those that a new plan reads, or that the stack read at its last apply. It
+// returns what it has learnt, for the later commands that show the plan.
+func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.Declarations {
+	present := map[string]bool{} // the values that the plan reads
+	inUse := map[stateLocation]bool{}
+	for _, read := range planned {
+		inUse[s.locate(read)] = true
+		for _, value := range read.Outputs {
+			present[encodeText(value)] = true
+		}
+	}
+	for _, read := range slices.Concat(planned, s.sources.reads) {
+		undeclared := s.findUndeclared(read)
+		if len(undeclared) == 0 {
+			continue
+		}
+		at := s.locate(read)
+		// Some backends create a state that is missing, so leave alone one that the plan has not opened.
+		if _, asked := s.marks[at]; !asked && inUse[at] && len(s.marks) < lookupsMax {
+			s.marks[at], _ = s.readMarks(ctx, at) // a state that cannot be read fails nothing
+		}
+		hasFailed := inUse[at] && s.marks[at] == nil
+		for name, value := range read.Outputs {
+			// A present value that the state lacks is a default.
+			isUnknown := slices.Contains(undeclared, name) && (hasFailed || !present[encodeText(value)])
+			switch mark := s.marks[at][name]; {
+			case mark == sensitiveOutput:
+				s.learnt.Sensitive = append(s.learnt.Sensitive, name)
+			case mark == passedOutput, mark == missingOutput && isUnknown:
+				s.learnt.Passed = append(s.learnt.Passed, name)
+			}
+		}
+	}
+	s.learnt = s.learnt.Limit(secret.DeclarationsMax)
+	return s.learnt
+}
+
+// findUndeclared returns the outputs of a read that the code of the best matching dependency lacks.
+func (s *Secrets) findUndeclared(read plan.StateRead) []string {
+	if read.Type == "tfe_outputs" { // it keeps the marks
+		return nil
+	}
+	all := slices.Collect(maps.Keys(read.Outputs))
+	if s.ListOutputs == nil || len(all) == 0 {
+		return all
+	}
+	fewest := all
+	for _, declared := range s.ListOutputs() {
+		lacking := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(declared, name) })
+		if len(lacking) < len(fewest) {
+			fewest = lacking
+		}
+	}
+	return fewest
+}
+
+// HasUndeclaredReads reports whether the stack has read a state that only [Secrets.LookUp] can tell about.
+func (s *Secrets) HasUndeclaredReads() bool {
+	return slices.ContainsFunc(s.sources.reads, func(read plan.StateRead) bool { return len(s.findUndeclared(read)) > 0 })
+}
+
+// A stateLocation identifies the state of a terraform_remote_state.
+type stateLocation struct {
+	backend   string // a configuration in JSON syntax that has only the backend
+	workspace string
+}
+
+func (s *Secrets) locate(read plan.StateRead) stateLocation {
+	config := s.work.ResolveBackend(read.Backend, read.Config)
+	maps.DeleteFunc(config, func(_ string, value any) bool { return value == nil })
+	settings := map[string]any{"backend": map[string]any{read.Backend: config}}
+	if read.Backend == "cloud" {
+		settings = map[string]any{"cloud": config}
+	}
+	return stateLocation{backend: encodeText(map[string]any{"terraform": settings}), workspace: read.Workspace}
+}
+
+// readMarks returns the marks of a state's outputs. It needs no more access than terraform_remote_state.
+func (s *Secrets) readMarks(ctx context.Context, at stateLocation) (map[string]outputMark, error) {
+	scratch, err := s.work.NewScratch()
+	if err != nil {
+		return nil, err
+	}
+	defer scratch.Close()
+	if err := os.WriteFile(filepath.Join(scratch.Path, workdir.ConfigName), []byte(at.backend), 0o600); err != nil {
+		return nil, err
+	}
+
+	session := s.work.Session().WithoutDiagnostics().WithDir(scratch.Path).WithVariables(nil).WithOut(io.Discard).WithErr(io.Discard)
+	session = session.WithEnv(stack.DataDirVariable+"=", stack.WorkspaceVariable+"="+at.workspace)
+	if _, err := session.InitBackend(ctx, nil); err != nil {
+		return nil, err
+	}
+	state, err := session.PullUninitialised(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return parseMarks(state)
+}
+
+// An outputMark is what a state says about one of its outputs.
+type outputMark int
+
+const (
+	missingOutput outputMark = iota
+	ordinaryOutput
+	sensitiveOutput
+	passedOutput // it holds a value that the stack has read from a further state, whose mark is unknown
+)
+
+func parseMarks(state []byte) (map[string]outputMark, error) {
+	marks := map[string]outputMark{}
+	if len(bytes.TrimSpace(state)) == 0 {
+		return marks, nil
+	}
+	var document struct {
+		Outputs map[string]struct {
+			Value     any
+			Sensitive bool
+		}
+	}
+	found, err := statediff.ReadSecrets(state)
+	if err := cmp.Or(err, json.Unmarshal(state, &document)); err != nil {
+		return nil, err
+	}
+
+	readings := slices.DeleteFunc(found.Readings, func(r secret.Reading) bool { return !r.Output })
+	further := secret.CollectReadings(readings, secret.Declarations{Passed: []string{secret.AnyOutput}}, nil).Index()
+	for name, o := range document.Outputs {
+		switch {
+		case o.Sensitive:
+			marks[name] = sensitiveOutput
+		case further.In(o.Value):
+			marks[name] = passedOutput
+		default:
+			marks[name] = ordinaryOutput
+		}
+	}
+	return marks, nil
+}
+
+func encodeText(value any) string {
+	text, _ := json.Marshal(value) // decoded JSON always encodes
+	return string(text)
+}
