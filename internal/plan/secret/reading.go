@@ -133,6 +133,14 @@ func CollectReadings(readings []Reading, declared Declarations, present map[stri
 	return found
 }
 
+// PassesOn returns the test for a value that holds a possible credential from one of the outputs among readings. It is
+// for outputs whose sensitivity is unknown.
+func PassesOn(readings []Reading) func(value any) bool {
+	outputs := slices.DeleteFunc(slices.Clone(readings), func(r Reading) bool { return !r.Output })
+	members := CollectReadings(outputs, Declarations{Passed: []string{AnyOutput}}, nil).Index()
+	return members.In
+}
+
 // Uncommon adds the texts in v that are not common. It is for a value that has lost its sensitive mark.
 func (c Collector) Uncommon(v any) {
 	found := Collector{}

@@ -162,13 +162,12 @@ func parseMarks(state []byte) (map[string]outputMark, error) {
 		return nil, err
 	}
 
-	readings := slices.DeleteFunc(found.Readings, func(r secret.Reading) bool { return !r.Output })
-	further := secret.CollectReadings(readings, secret.Declarations{Passed: []string{secret.AnyOutput}}, nil).Index()
+	passesOn := secret.PassesOn(found.Readings)
 	for name, o := range document.Outputs {
 		switch {
 		case o.Sensitive:
 			marks[name] = sensitiveOutput
-		case further.In(o.Value):
+		case passesOn(o.Value):
 			marks[name] = passedOutput
 		default:
 			marks[name] = ordinaryOutput
