@@ -121,7 +121,6 @@ func TestPlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	flags.Reads.Passed = []string{"a"} // the fake tool cannot tell whether this output of another state is sensitive
 	if diff := cmp.Diff(flags, back); diff != "" {
 		t.Error(diff)
 	}
