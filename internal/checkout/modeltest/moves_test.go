@@ -133,12 +133,23 @@ func (w *world) releaseObjects(name string, args []string) {
 	w.checkNothingLost()
 }
 
-// findState returns the state of a call. Assize reaches a former one through a link in a directory of its own.
+// findState returns the state of a call. In a directory of its own, Assize reaches a former state through a link, and
+// the marks of an upstream state through a backend block.
 func (w *world) findState(c call) string {
-	if file, err := os.Readlink(filepath.Join(c.dir, "terraform.tfstate")); err == nil {
-		return stateOfLabel(strings.TrimSuffix(filepath.Base(file), ".tfstate"))
+	file, err := os.Readlink(filepath.Join(c.dir, "terraform.tfstate"))
+	if err != nil && w.stacks[c.stack()] != nil {
+		return w.stacks[c.stack()].state
 	}
-	return w.stacks[c.stack()].state
+	if err != nil {
+		var config struct {
+			Terraform struct {
+				Backend struct{ Local struct{ Path string } }
+			}
+		}
+		must(json.Unmarshal([]byte(readFile(filepath.Join(c.dir, "main.tf.json"))), &config))
+		file = config.Terraform.Backend.Local.Path
+	}
+	return stateOfLabel(strings.TrimSuffix(filepath.Base(file), ".tfstate"))
 }
 
 func (w *world) pushState(name, text string) {
