@@ -41,7 +41,7 @@ func (p *Plan) findDerived(search *secret.OutdatedSearch) secret.Collector {
 	return search.Except(p.currentTexts)
 }
 
-// currentTexts yields the texts that hold no outdated secret: the IDs and ARNs of objects, and what the plan writes.
+// currentTexts yields the texts that hold no outdated secret: the IDs and ARNs of objects, and new values.
 func (p *Plan) currentTexts(yield func(string) bool) {
 	for i := range p.Changes {
 		c := &p.Changes[i]

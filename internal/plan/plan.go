@@ -71,7 +71,7 @@ type Flags struct {
 
 	Moves []api.StateMove // moves of resources between stacks
 
-	// Reads has what the states that the plan read say about their outputs, where no code declares them.
+	// Reads names the secret outputs of upstream states that no HCL in the repository declares.
 	Reads secret.Declarations `json:",omitzero"`
 
 	// Specification is true if the configuration comes from a CUE specification. The document then

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
-// Provenance is what a state records about the other states that its objects were made from. Its addresses have no
+// Provenance lists the dependencies of a state's resources on terraform_remote_state blocks. The addresses have no
 // instance keys.
 type Provenance struct {
 	Reads   map[string][]string // the terraform_remote_state blocks that each resource depends on

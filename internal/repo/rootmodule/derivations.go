@@ -29,7 +29,7 @@ type stateUse struct {
 	output   stateOutput
 }
 
-// A codeSide is what the code before or after a change says about other states.
+// A codeSide lists the uses of other states' outputs in the code, either before or after a change.
 type codeSide struct {
 	blocks    map[string]bool // the resources and data sources
 	uses      map[stateUse]bool

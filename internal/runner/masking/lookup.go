@@ -36,8 +36,8 @@ func (s *Secrets) Declarations() secret.Declarations {
 // Learn adds the result of an earlier [Secrets.LookUp].
 func (s *Secrets) Learn(found secret.Declarations) { s.learnt = s.learnt.With(found) }
 
-// LookUp finds the sensitive outputs among those that a new plan reads, or that the stack read at its last apply. It
-// returns what it has learnt, for the later commands that show the plan.
+// LookUp finds the sensitive outputs among those that a new plan reads, or that the stack read at its last apply. The
+// caller stores the result with the plan, so that show and apply mask the same outputs.
 func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.Declarations {
 	present := map[string]bool{} // the values that the plan reads
 	inUse := map[stateLocation]bool{}
@@ -136,7 +136,7 @@ func (s *Secrets) readMarks(ctx context.Context, at stateLocation) (map[string]o
 	return parseMarks(state)
 }
 
-// An outputMark is what a state says about one of its outputs.
+// An outputMark is the sensitivity of an output, according to its state file.
 type outputMark int
 
 const (
