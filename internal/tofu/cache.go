@@ -30,6 +30,7 @@ func (s Session) versionJSON(ctx context.Context) ([]byte, error) {
 		return out, nil
 	}
 	out, err := s.captureOutput(ctx, "version", "-json")
+	out = skipWarnings(out)
 	if err == nil && file != "" {
 		_ = os.WriteFile(file, out, 0o600) // ignore the error: a partly written file is not valid JSON, so it is never used
 	}

@@ -100,8 +100,14 @@ func (s Session) commandArguments(ctx context.Context, command string, own ...st
 	return slices.Concat(strings.Fields(command), options, own), nil
 }
 
-// runQuery runs a command and returns its output, which is parsed by Assize and not shown to the user.
+// runQuery runs a command and returns its JSON, which is parsed by Assize and not shown to the user.
 func (s Session) runQuery(ctx context.Context, command string, own ...string) ([]byte, error) {
+	out, err := s.runCaptured(ctx, command, own...)
+	return skipWarnings(out), err
+}
+
+// runCaptured runs a command and returns all its output.
+func (s Session) runCaptured(ctx context.Context, command string, own ...string) ([]byte, error) {
 	args, err := s.commandArguments(ctx, command, own...)
 	if err != nil {
 		return nil, err

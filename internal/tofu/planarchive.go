@@ -127,5 +127,5 @@ func (s Session) showPlan(ctx context.Context, file string, flags ...string) ([]
 			return nil, err
 		}
 	}
-	return s.runQuery(ctx, "show", append(flags, file)...)
+	return s.runCaptured(ctx, "show", append(flags, file)...)
 }

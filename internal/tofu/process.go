@@ -69,10 +69,7 @@ func (s Session) captureOutput(ctx context.Context, args ...string) ([]byte, err
 	if out.full {
 		return nil, problem.New(api.TooLarge, "%s printed more than %d bytes", s.commandName(args), captureMax)
 	}
-	if args[0] == "show" && !slices.Contains(args, "-json") { // the text is for a person, who can read the warnings too
-		return out.held.Bytes(), nil
-	}
-	return skipWarnings(out.held.Bytes()), nil
+	return out.held.Bytes(), nil
 }
 
 // skipWarnings drops the warnings that precede a command's JSON. OpenTofu prints warnings about its CLI

@@ -220,7 +220,8 @@ func (s Session) Show(ctx context.Context, file string) ([]byte, error) {
 	if document := s.host.takeShown(file); document != nil {
 		return document, nil
 	}
-	return s.showPlan(ctx, file, "-json")
+	out, err := s.showPlan(ctx, file, "-json")
+	return skipWarnings(out), err
 }
 
 // ShowText returns a saved plan as the tool prints it, without the session's secrets.
