@@ -14,24 +14,27 @@ import (
 // lazyFormerCode caches the source files as they were before the change. The stacks of a command that were
 // last applied at the same commit share one read from Git.
 type lazyFormerCode struct {
-	mu        sync.Mutex
-	byApplied map[string]codeedit.Former
+	mu     sync.Mutex
+	byBase map[formerBase]codeedit.Former
 }
 
+// A formerBase holds the arguments of [repo.Config.ReadFormerCode].
+type formerBase struct{ ref, applied string }
+
 func (l *lazyFormerCode) get(ctx context.Context, j *Job) codeedit.Former {
-	applied := j.findAppliedCommit()
+	base := formerBase{ref: j.freshness.Ref, applied: j.findAppliedCommit()}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	former, known := l.byApplied[applied]
+	former, known := l.byBase[base]
 	if known {
 		return former
 	}
-	if l.byApplied == nil {
-		l.byApplied = map[string]codeedit.Former{}
+	if l.byBase == nil {
+		l.byBase = map[formerBase]codeedit.Former{}
 	}
 	// Ignore the error: a plan must also work without Git or a base branch.
-	former, _ = j.Config.ReadFormerCode(ctx, j.freshness.Ref, applied)
-	l.byApplied[applied] = former
+	former, _ = j.Config.ReadFormerCode(ctx, base.ref, base.applied)
+	l.byBase[base] = former
 	return former
 }
 

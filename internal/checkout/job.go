@@ -22,7 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/repo/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/outputindex"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
@@ -91,7 +91,7 @@ type Job struct {
 	formerDir  string       // the stack's directory at the base commit, if the stack has been renamed
 	output     bytes.Buffer // in a rollout, everything printed about the stack
 	report     diagnostic.Report
-	outputs    rootmodule.OutputIndex // the outputs of its dependencies
+	outputs    *outputindex.Index // the outputs of its dependencies
 
 	expectsLaterState bool         // another CI job may have applied the stack since its plan
 	laterState        *api.Binding // the inputs as they were observed after such an apply, or nil

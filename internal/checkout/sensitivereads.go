@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/outputindex"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tfconfig"
@@ -47,24 +48,20 @@ func (j *Job) findDependencies() []stack.Key {
 	return dependencies
 }
 
-func (j *Job) indexOutputs() rootmodule.OutputIndex {
+func (j *Job) indexOutputs() *outputindex.Index {
 	if j.outputs == nil {
-		j.outputs = rootmodule.OutputIndex{}
+		j.outputs = outputindex.New(j.driver.graph.get(j.Config), j.Config.UnitOptions())
 	}
 	return j.outputs
 }
 
-func (j *Job) listOutputs() [][]string {
-	return j.indexOutputs().Names(stack.Dirs(j.Config.Root, j.findDependencies()))
-}
+func (j *Job) listOutputs() [][]string { return j.indexOutputs().Names(j.findDependencies()) }
 
 // declareOutputs returns how the job's present and former dependencies declare their outputs.
 func (j *Job) declareOutputs() secret.Declarations {
 	dependencies := j.findDependencies()
-	dirs := stack.Dirs(j.Config.Root, dependencies)
-	further := j.driver.graph.get(j.Config).Dependencies(dependencies...)
-	all := j.indexOutputs().Declare(dirs, stack.Dirs(j.Config.Root, further))
-	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dirs, name) })
+	all := j.indexOutputs().Declare(j.Key, dependencies)
+	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dependencies, name) })
 	return j.declareRemoved(all, removed)
 }
 

@@ -26,7 +26,7 @@ func (p *Plan) guessOutdated() secret.Collector {
 	return g.Found
 }
 
-// findDerived returns the outdated secrets in the derived arguments that the plan removes or overwrites.
+// findDerived returns the outdated secrets in the derived arguments and outputs that the plan removes or overwrites.
 func (p *Plan) findDerived(search *secret.OutdatedSearch) secret.Collector {
 	for c, derivations := range p.derivedChanges(p.Supplement.Outside.Derivations) {
 		for name, old := range differingFields(c.Before, c.After) {
@@ -38,6 +38,11 @@ func (p *Plan) findDerived(search *secret.OutdatedSearch) secret.Collector {
 			}
 		}
 	}
+	for o, derivations := range p.derivedOutputs(p.Supplement.Outside.Derivations) {
+		if slices.ContainsFunc(derivations, func(d secret.Derivation) bool { return search.IsOutdated(d, o.Before) }) {
+			search.Add(o.Name, o.Before)
+		}
+	}
 	return search.Except(p.currentTexts)
 }
 
@@ -47,6 +52,11 @@ func (p *Plan) currentTexts(yield func(string) bool) {
 		c := &p.Changes[i]
 		values := []any{objectField(c.Before, "id"), objectField(c.Before, "arn"), writtenValues(c.Before, c.After)}
 		if planjson.AnyText(values, func(text string) bool { return !yield(text) }) {
+			return
+		}
+	}
+	for _, o := range p.Outputs {
+		if planjson.AnyText(writtenValues(o.Before, o.After), func(text string) bool { return !yield(text) }) {
 			return
 		}
 	}
@@ -97,16 +107,41 @@ func (p *Plan) selectDerivations(o Outside) []secret.Derivation {
 			applies[d] = true
 		}
 	}
+	for _, derivations := range p.derivedOutputs(all) {
+		for _, d := range derivations {
+			applies[d] = true
+		}
+	}
 	return slices.DeleteFunc(all, func(d secret.Derivation) bool { return !applies[d] })
 }
 
-// derivedChanges yields the changes of existing objects, with the derivations that apply to them. If an object stays,
-// and its argument is still computed from the output, the new value shows where the old one had its secret.
-func (p *Plan) derivedChanges(all []secret.Derivation) iter.Seq2[*Change, []secret.Derivation] {
+func groupByBlock(all []secret.Derivation) map[string][]secret.Derivation {
 	byBlock := map[string][]secret.Derivation{}
 	for _, d := range all {
 		byBlock[d.Block] = append(byBlock[d.Block], d)
 	}
+	return byBlock
+}
+
+// derivedOutputs yields the outputs that lose their value, with their derivations.
+func (p *Plan) derivedOutputs(all []secret.Derivation) iter.Seq2[Output, []secret.Derivation] {
+	byBlock := groupByBlock(all)
+	return func(yield func(Output, []secret.Derivation) bool) {
+		for _, o := range p.Outputs {
+			derivations := byBlock[secret.OutputBlock(o.Name)]
+			if o.losesValue() && len(derivations) > 0 && !yield(o, derivations) {
+				return
+			}
+		}
+	}
+}
+
+func (o Output) losesValue() bool { return o.Action != NoOp && o.Before != nil }
+
+// derivedChanges yields the changes of existing objects, with the derivations that apply to them. If an object stays,
+// and its argument is still computed from the output, the new value shows where the old one had its secret.
+func (p *Plan) derivedChanges(all []secret.Derivation) iter.Seq2[*Change, []secret.Derivation] {
+	byBlock := groupByBlock(all)
 	return func(yield func(*Change, []secret.Derivation) bool) {
 		if len(all) == 0 {
 			return
@@ -123,12 +158,12 @@ func (p *Plan) derivedChanges(all []secret.Derivation) iter.Seq2[*Change, []secr
 	}
 }
 
-// DropsValues reports whether the plan, or the drift that it has found, removes or overwrites a value of an object.
+// DropsValues reports whether the plan, or the drift that it has found, removes or overwrites a value of an object or an output.
 func (p *Plan) DropsValues() bool {
 	for range p.changesOfObjects() {
 		return true
 	}
-	return false
+	return slices.ContainsFunc(p.Outputs, Output.losesValue)
 }
 
 // changesOfObjects yields the planned, deferred and drifted changes of the objects that the state has.

@@ -174,6 +174,8 @@ type Output struct {
 	// Public is true if the configuration has the output and does not declare it sensitive. The plan's marks cannot
 	// show this, because OpenTofu and Terraform mark both the old and the new value if either is sensitive.
 	Public bool
+	// PassesSecret says that the new value has a secret but no mark. Only [Plan.OutputsAfter] sets it.
+	PassesSecret bool `json:",omitempty"`
 }
 
 // A Check is a check block, or the conditions of one object, and its status:

@@ -22,7 +22,7 @@ import (
 )
 
 // DirectoryConfigName is the name of the settings file in a stack's directory.
-const DirectoryConfigName = ".assize.yaml"
+const DirectoryConfigName = settings.DirectoryFile
 
 // settingsMax bounds assize.yaml and .assize.yaml, in bytes.
 const settingsMax = 1 << 20

@@ -108,11 +108,13 @@ func (s *Stack) addParts(env *toolenv.Layers, secrets []string, options tofu.Opt
 
 	var roles unitRoles = unit.None{}
 	s.Passed = s.Inputs
+	s.Secrets.Receiver = s.Inputs
 	if work.IsUnit() {
 		s.Unit = unit.New(work, s.Env, s.Secrets, s.Variables, &s.Remote)
 		work.UnitSource = s.Unit.LocalSource
 		roles = s.Unit
 		s.Passed = s.Unit
+		s.Secrets.Receiver = s.Unit
 	}
 	s.Wrapper = roles
 	s.UnitDetails = roles

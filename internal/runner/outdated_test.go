@@ -142,7 +142,7 @@ func (c outdatedCase) plan(t *testing.T) *plan.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
-	derivations := rootmodule.Derivations(dir, filepath.Join(dir, ".d"), "tofu", former, stored.Provenance)
+	derivations := rootmodule.Derivations(dir, filepath.Join(dir, ".d"), "tofu", former, rootmodule.Reads{Stored: stored.Provenance})
 	return p.WithOutside(plan.Outside{Readings: stored.Readings, Derivations: derivations}, func() secret.Declarations {
 		return secret.Declarations{Sensitive: []string{"login"}}
 	})

@@ -33,6 +33,9 @@ type Layer struct {
 	Moved          []Move           // set only by a directory or an instance
 }
 
+// DirectoryFile is the name of the file with a directory's settings.
+const DirectoryFile = ".assize.yaml"
+
 // A Directory is a directory's parsed .assize.yaml.
 type Directory struct {
 	Layer
@@ -88,7 +91,7 @@ func ParseDirectory(file string, data []byte) (*Directory, error) {
 func DirectorySchema() []byte {
 	r := newReader(&strict.Diagnostics{}, "", "", strict.Node{}).withShape("")
 	r.readDirectory()
-	return r.shape.Document(".assize.yaml", "Settings of the stack in this directory (docs/reference/configuration.md).")
+	return r.shape.Document(DirectoryFile, "Settings of the stack in this directory (docs/reference/configuration.md).")
 }
 
 func (r *reader) readDirectory() *Directory {

@@ -2,7 +2,6 @@ package stack
 
 import (
 	"path"
-	"path/filepath"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -26,14 +25,6 @@ func (k Key) String() string {
 		text = k.Repo + "//" + text
 	}
 	return text
-}
-
-// Dirs returns the directories of the stacks in the repository at root.
-func Dirs(root string, keys []Key) (dirs []string) {
-	for _, k := range keys {
-		dirs = append(dirs, filepath.Join(root, k.Path))
-	}
-	return dirs
 }
 
 // ParseKey parses a user-supplied key and cleans its path, dropping a leading ./, a trailing / and

@@ -27,6 +27,7 @@ var impurePackages = []string{
 	"internal/support/tooltest",
 	"internal/support/testkit",
 	"internal/support/guidetest",
+	"internal/repo/outputindex",
 	"internal/repo/rootmodule",
 	"internal/runner",
 	"internal/runner/binding",

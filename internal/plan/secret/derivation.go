@@ -12,13 +12,14 @@ import (
 // Provenance lists the dependencies of a state's resources on terraform_remote_state blocks. The addresses have no
 // instance keys.
 type Provenance struct {
+	Blocks  []string            // all the managed resources
 	Reads   map[string][]string // the terraform_remote_state blocks that each resource depends on
 	Outputs map[string][]string // the names of the outputs, for each such block whose result the state has
 }
 
 // With returns the records of both.
 func (p Provenance) With(other Provenance) Provenance {
-	both := Provenance{Reads: map[string][]string{}, Outputs: map[string][]string{}}
+	both := Provenance{Blocks: slices.Concat(p.Blocks, other.Blocks), Reads: map[string][]string{}, Outputs: map[string][]string{}}
 	for _, side := range []Provenance{p, other} {
 		for block, reads := range side.Reads {
 			both.Reads[block] = append(both.Reads[block], reads...)
@@ -47,11 +48,14 @@ func (p Provenance) LostReads() map[string]bool {
 // A Derivation says that an argument of a resource may be computed from an output of another state. Under
 // ignore_changes, or after a failed apply, the object keeps a value of that output that no state records any longer.
 type Derivation struct {
-	Block    string           `json:"block"`    // the resource's address, without instance keys
+	Block    string           `json:"block"`    // the resource's address without instance keys, or the result of [OutputBlock]
 	Argument string           `json:"argument"` // may be [AnyArgument]
 	Output   string           `json:"output"`   // may be [AnyOutput]
 	Status   DerivationStatus `json:"status,omitempty"`
 }
+
+// OutputBlock returns the Block of the derivations of a root module's output. No resource has such an address.
+func OutputBlock(name string) string { return "output " + name }
 
 // AnyArgument stands for the arguments of a resource whose code is not known.
 const AnyArgument = "*"

@@ -16,10 +16,19 @@ import (
 // This file finds the arguments whose stored values may have come from the outputs of other states. The code says
 // which those are. Where the code is no longer at hand, the state says which objects they are in.
 
-// A stateOutput is an output that a terraform_remote_state block reads.
+// A stateOutput is an output that a terraform_remote_state block reads, or that a variable receives.
 type stateOutput struct {
-	read string // the block's address
+	read string // the block's address, or the result of [variableRead]
 	name string // may be [secret.AnyOutput]
+}
+
+func variableRead(name string) string { return "var." + name }
+
+// Reads describes how the outputs of other stacks have reached a stack, as far as its code does not show that.
+type Reads struct {
+	Stored   secret.Provenance
+	Received Received
+	Dropped  []string // the variables that received an output before the change, and no longer receive that one
 }
 
 // A stateUse says that an argument of a resource is computed from an output of another state.
@@ -44,18 +53,27 @@ type download struct {
 
 // Derivations returns the arguments of the initialised root module in dir that may be computed from the outputs of
 // other states. former has the earlier text of each edited file by its absolute path, or nil for a new file.
-func Derivations(dir, dataDir, tool string, former map[string][]byte, stored secret.Provenance) []secret.Derivation {
+func Derivations(dir, dataDir, tool string, former map[string][]byte, reads Reads) []secret.Derivation {
+	lost := reads.Stored.LostReads()
+	formerlyReceived := Received{}
+	maps.Copy(formerlyReceived, reads.Received)
+	for _, name := range reads.Dropped {
+		lost[variableRead(name)] = true
+		formerlyReceived[name] = []string{secret.AnyOutput}
+	}
+
 	tree := readTree(dir, dataDir, tool)
-	after := traceSide(tree)
+	after := traceSide(tree, reads.Received)
 	before := after
 	if len(former) > 0 {
 		earlier := &moduleTree{tool: tool, installed: tree.installed, replaced: former}
 		earlier.root = earlier.loadModule(dir)
-		before = traceSide(earlier)
+		before = traceSide(earlier, formerlyReceived)
 	}
 
 	found := map[secret.Derivation]bool{}
-	for _, d := range slices.Concat(deriveFromCode(before, after, stored), deriveFromState(before, after, stored)) {
+	fromVariables := deriveFromVariables(before, after, reads.Stored.Blocks, formerlyReceived, lost)
+	for _, d := range slices.Concat(deriveFromCode(before, after, lost), deriveFromState(before, after, reads.Stored), fromVariables) {
 		found[d] = true
 	}
 	return slices.SortedFunc(maps.Keys(found), func(a, b secret.Derivation) int {
@@ -63,9 +81,9 @@ func Derivations(dir, dataDir, tool string, former map[string][]byte, stored sec
 	})
 }
 
-func traceSide(tree *moduleTree) codeSide {
+func traceSide(tree *moduleTree, received Received) codeSide {
 	side := codeSide{blocks: map[string]bool{}, uses: map[stateUse]bool{}, downloads: map[string]download{}}
-	tracer := &InputTracer{modules: tree}
+	tracer := &InputTracer{modules: tree, received: received}
 	tracer.visitResources(func(address string, m *tracedModule, block *hcl.Block) {
 		side.blocks[address] = true
 		for name, expressions := range argumentExpressions(block.Body) {
@@ -74,6 +92,11 @@ func traceSide(tree *moduleTree) codeSide {
 			}
 		}
 	})
+	for name, value := range tree.root.outputs {
+		for _, output := range tracer.findStateOutputs(tree.root, nil, expressionOf(value)) {
+			side.uses[stateUse{block: secret.OutputBlock(name), argument: secret.AnyArgument, output: output}] = true
+		}
+	}
 	for m, block := range tree.allBlocks() {
 		if release, isDownload := releaseOf(block); isDownload {
 			prefix := tfconfig.ModulePrefix(m.key) + "module." + block.Labels[0] + "."
@@ -99,8 +122,8 @@ func releaseOf(block *hcl.Block) (release string, isDownload bool) {
 	return source.AsString(), true
 }
 
-func deriveFromCode(before, after codeSide, stored secret.Provenance) (found []secret.Derivation) {
-	lost := stored.LostReads()
+// deriveFromCode covers the uses in the code. lost has the reads whose earlier results are unknown.
+func deriveFromCode(before, after codeSide, lost map[string]bool) (found []secret.Derivation) {
 	for _, side := range []codeSide{before, after} {
 		for use := range side.uses {
 			d := secret.Derivation{Block: use.block, Argument: use.argument, Output: use.output.name}
@@ -118,26 +141,47 @@ func deriveFromCode(before, after codeSide, stored secret.Provenance) (found []s
 
 // deriveFromState covers each stored dependency on another state that the code cannot be trusted to explain.
 func deriveFromState(before, after codeSide, stored secret.Provenance) (found []secret.Derivation) {
-	isDeclared := func(address string) bool { return before.blocks[address] || after.blocks[address] }
 	for block, reads := range stored.Reads {
 		for _, read := range reads {
-			d := secret.Derivation{Block: block, Argument: secret.AnyArgument, Output: secret.AnyOutput}
-			outputs, isRecorded := stored.Outputs[read]
-			switch {
-			case isDeclared(block) && after.blocks[read]:
-				continue
-			case !isRecorded: // an apply has run since the stack last read it, so even the former code may be too new
-				d.Status = secret.Lost
-				found = append(found, d)
-				continue
-			case !isDeclared(read):
-				d.Status = secret.Ended
-			case isDeclared(block):
-				continue
-			default:
-				outputs = filterInputs(before, after, block, read, outputs)
-			}
+			outputs, status := explainRead(before, after, stored, block, read)
 			for _, name := range outputs {
+				found = append(found, secret.Derivation{Block: block, Argument: secret.AnyArgument, Output: name, Status: status})
+			}
+		}
+	}
+	return found
+}
+
+// explainRead returns the outputs of a read that may be in any argument of a block, because its code does not account for them.
+func explainRead(before, after codeSide, stored secret.Provenance, block, read string) ([]string, secret.DerivationStatus) {
+	isDeclared := func(address string) bool { return before.blocks[address] || after.blocks[address] }
+	outputs, isRecorded := stored.Outputs[read]
+	switch {
+	case isDeclared(block) && after.blocks[read]:
+		return nil, ""
+	case !isRecorded: // an apply has run since the stack last read it, so even the former code may be too new
+		return []string{secret.AnyOutput}, secret.Lost
+	case !isDeclared(read):
+		return outputs, secret.Ended
+	case isDeclared(block):
+		return nil, ""
+	}
+	return filterInputs(before, after, block, read, outputs), ""
+}
+
+// deriveFromVariables covers the stored resources whose code is gone. No state records which variables they used.
+func deriveFromVariables(before, after codeSide, blocks []string, received Received, lost map[string]bool) (found []secret.Derivation) {
+	for _, block := range blocks {
+		if before.blocks[block] || after.blocks[block] {
+			continue
+		}
+		for variable, outputs := range received {
+			read := variableRead(variable)
+			d := secret.Derivation{Block: block, Argument: secret.AnyArgument}
+			if lost[read] {
+				d.Status = secret.Lost
+			}
+			for _, name := range filterInputs(before, after, block, read, outputs) {
 				d.Output = name
 				found = append(found, d)
 			}

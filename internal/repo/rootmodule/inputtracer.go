@@ -22,6 +22,8 @@ type InputTracer struct {
 	// If onStateRead is set, it receives each output of another state that a trace reaches. The outputs of a module that
 	// is not installed then depend on all its arguments.
 	onStateRead func(stateOutput)
+	received    Received // a root variable counts as a read of these outputs
+	metDownload bool     // a trace has reached a module that is not installed
 }
 
 type tracedExpression struct {
@@ -161,6 +163,9 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 		return t.usesInput(m, nil, expressionOf(m.locals[names[1]]))
 	case "var":
 		if m.parent == nil {
+			for _, name := range t.received[names[1]] {
+				t.onStateRead(stateOutput{read: variableRead(names[1]), name: name})
+			}
 			return slices.Contains(t.inputs, names[1])
 		}
 		return t.usesInput(m.parent, m.call, expressionOf(m.arguments[names[1]]))
@@ -170,6 +175,7 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 			return false
 		}
 		if t.onStateRead != nil && child.dir == "" {
+			t.metDownload = true
 			return t.usesInput(m, child.call, allExpressions(child.call))
 		}
 		for name, output := range child.outputs {

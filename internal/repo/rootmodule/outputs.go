@@ -33,6 +33,11 @@ func SensitivityIn(files []tfconfig.File) (declared secret.Declarations) {
 	return declared
 }
 
+// DeclaredSensitivity is [SensitivityIn] for the module in dir.
+func DeclaredSensitivity(dir string) secret.Declarations {
+	return SensitivityIn(loadFiles(dir, "tofu")) // OpenTofu loads both .tf and .tofu files
+}
+
 // DeclaredOutputs returns the names of the outputs of the module in dir, or nil if the module
 // has no files, or has a file that is unreadable or invalid.
 func DeclaredOutputs(dir string) (names []string) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 
@@ -124,7 +125,7 @@ func (t *FormerTree) findLost(former, current []usedOutput) (names []string, los
 	return names, lost, likely
 }
 
-// receivesSecret reports whether the unit in dir gets a sensitive output of a dependency, directly or through other
+// receivesSecret reports whether the unit in dir may get a sensitive output of a dependency, directly or through other
 // units. Any of the unit's own outputs may then hold that secret.
 func (t *FormerTree) receivesSecret(dir string, visited map[string]bool) bool {
 	if dir == "" || visited[dir] {
@@ -132,10 +133,25 @@ func (t *FormerTree) receivesSecret(dir string, visited map[string]bool) bool {
 	}
 	visited[dir] = true
 	u, _ := t.loader.Load(dir, nil)
-	return u != nil && slices.ContainsFunc(usedOutputs(u, u.Refs()), func(output usedOutput) bool {
+	if u == nil {
+		return false
+	}
+	return t.readsState(u) || slices.ContainsFunc(usedOutputs(u, u.Refs()), func(output usedOutput) bool {
 		declared := t.declaredOutputs(output.dir)
 		return declared[output.name] || output.name == "" && slices.Contains(slices.Collect(maps.Values(declared)), true) || t.receivesSecret(output.dir, visited)
 	})
+}
+
+// readsState reports whether a unit's local root module has a terraform_remote_state, which drops the marks of outputs.
+func (t *FormerTree) readsState(u *terragrunt.Unit) bool {
+	for _, dir := range u.ModuleDirs() {
+		for _, text := range readModule(t.files, dir) {
+			if strings.Contains(text, `"terraform_remote_state"`) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // declaredOutputs reports for each output in a unit's local code whether it is sensitive.

@@ -224,6 +224,30 @@ func (u *Unit) Refs() []Ref {
 	return sortRefs(all)
 }
 
+// InputRefs returns the dependency outputs that an input may depend on.
+func (u *Unit) InputRefs(input string) []Ref {
+	refs := slices.Clone(u.Inputs[input])
+	for _, ref := range u.AnyInput {
+		if ref.Key == "" { // the reference is to all outputs, as in inputs = dependency.db.outputs
+			refs = append(refs, Ref{Dependency: ref.Dependency, Key: input})
+		} else if _, written := u.Inputs[input]; !written {
+			refs = append(refs, ref)
+		}
+	}
+	return refs
+}
+
+// ModuleDirs returns the local directories with files of the unit's root module: its source, and then the directory that
+// Terragrunt copies over the source.
+func (u *Unit) ModuleDirs() []string {
+	overlay := u.Dir
+	if u.Generated != nil {
+		overlay = u.Generated.Template
+	}
+	dirs := slices.Compact([]string{u.Source.Module, overlay})
+	return slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
+}
+
 // GeneratedNames returns the base names of the files that the unit generates, if all are known.
 func (u *Unit) GeneratedNames() (names []string, known bool) {
 	for _, f := range u.Evaluated.Generate {

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
@@ -43,6 +44,8 @@ type Set struct {
 
 	unknown map[string]preview.UnknownInput // the values that a preview does not know, by variable
 	states  map[string]stack.State          // the states that the tool has read, by stack key
+
+	unmarked []secret.Reading // see [Set.UnmarkedOutputs]
 }
 
 // An OutputReader has the tool print the outputs of another stack as JSON. It also returns the state that it has read.
@@ -75,6 +78,7 @@ func (s *Set) Read(ctx context.Context, planned map[string]map[string]plan.Outpu
 	s.env.DropInputs()
 	s.unknown = map[string]preview.UnknownInput{}
 	s.states = map[string]stack.State{}
+	s.unmarked = nil
 
 	m := s.work.Module()
 	outputs := map[string]map[string]plan.Output{}
@@ -127,6 +131,9 @@ func (s *Set) readInput(ctx context.Context, m *rootmodule.Module, in stack.Inpu
 	output, exists := known[key][in.Output]
 	switch {
 	case exists:
+		if !m.Variables[in.Variable].Sensitive {
+			s.unmarked = append(s.unmarked, secret.Reading{Name: in.Output, Value: output.After, Output: true})
+		}
 		return s.setInput(m, m.Variables[in.Variable], output)
 	case in.Optional && s.mayDeclare(source.Path, in.Output):
 		return nil

@@ -28,7 +28,9 @@ type sources struct {
 	marked   secret.Collector
 	names    []string
 
-	provenance secret.Provenance
+	provenance  secret.Provenance
+	derivations []secret.Derivation // valid if isTraced is set
+	isTraced    bool
 }
 
 // NoteState learns the secrets of the state that a plan starts from, and masks them in later output. A state in an
@@ -45,6 +47,7 @@ func (s *Secrets) NoteState(state []byte) {
 	s.sources.marked = s.sources.marked.With(found.Marked)
 	s.sources.names = append(s.sources.names, found.Names...)
 	s.sources.provenance = s.sources.provenance.With(found.Provenance)
+	s.sources.isTraced = false
 	s.maskMarked()
 }
 
@@ -71,7 +74,7 @@ func (s *Secrets) NoteUpstream(planned map[string]map[string]plan.Output) {
 		for name, o := range outputs {
 			r := secret.Reading{Name: name, Value: []any{o.Before, o.After}, Output: true}
 			r.Sensitive = !o.Public && (mark.Any(o.BeforeSensitive) || mark.Any(o.AfterSensitive))
-			r.Passed = declared.Classify(r).Passed
+			r.Passed = declared.Classify(r).Passed || o.PassesSecret && !slices.Contains(declared.Public, name)
 			if r.Sensitive || r.Passed {
 				readings = append(readings, r)
 			}
@@ -96,9 +99,9 @@ func (s *Secrets) Outside() plan.Outside { return s.findOutside(true) }
 
 // findOutside traces the code only for a plan that may drop a value, because that needs the code before the change.
 func (s *Secrets) findOutside(mayDrop bool) plan.Outside {
-	o := plan.Outside{Readings: s.sources.readings}
-	if mayDrop && s.mayHoldOutdated() {
-		o.Derivations = s.findDerivations()
+	o := plan.Outside{Readings: s.listReadings()}
+	if mayDrop {
+		o.Derivations = s.findDerivations(o.Readings)
 	}
 	for name, v := range s.work.Module().Variables {
 		if v.Public {
@@ -110,14 +113,18 @@ func (s *Secrets) findOutside(mayDrop bool) plan.Outside {
 }
 
 // mayHoldOutdated reports whether the stack's objects may hold a secret of a dependency that no state records.
-func (s *Secrets) mayHoldOutdated() bool {
-	if len(s.sources.provenance.LostReads()) > 0 {
+func (s *Secrets) mayHoldOutdated(readings []secret.Reading, dropped []string) bool {
+	if len(dropped)+len(s.sources.provenance.LostReads()) > 0 {
 		return true
 	}
-	return secret.HasOutput(s.sources.readings) && (s.Declarations().HasSecrets() || s.HasUndeclaredReads())
+	return secret.HasOutput(readings) && (s.Declarations().HasSecrets() || s.HasUndeclaredReads())
 }
 
-func (s *Secrets) findDerivations() []secret.Derivation {
+// findDerivations traces the code once for each state that the run has noted.
+func (s *Secrets) findDerivations(readings []secret.Reading) []secret.Derivation {
+	if s.sources.isTraced {
+		return s.sources.derivations
+	}
 	former := map[string][]byte{}
 	if s.FormerCode != nil {
 		root, files := s.FormerCode()
@@ -125,7 +132,14 @@ func (s *Secrets) findDerivations() []secret.Derivation {
 			former[filepath.Join(root, name)] = text
 		}
 	}
-	return rootmodule.Derivations(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name, former, s.sources.provenance)
+	dropped := s.Receiver.DroppedVariables(former)
+	if !s.mayHoldOutdated(readings, dropped) {
+		return nil
+	}
+	reads := rootmodule.Reads{Stored: s.sources.provenance, Received: s.findPassedVariables(), Dropped: dropped}
+	s.sources.derivations = rootmodule.Derivations(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name, former, reads)
+	s.sources.isTraced = true
+	return s.sources.derivations
 }
 
 // Complete returns a copy of p that also masks the secrets which the run knows from elsewhere.
@@ -136,7 +150,7 @@ func (s *Secrets) Complete(p *plan.Plan) *plan.Plan {
 // Known returns every secret that the run has met so far, apart from those of [Secrets.Given]: the values that the
 // variables, the states, the dependencies or the plan mark as sensitive.
 func (s *Secrets) Known() secret.Catalog {
-	readings := s.sources.readings
+	readings := s.listReadings()
 	var declared secret.Declarations
 	if secret.HasOutput(readings) {
 		declared = s.Declarations()

@@ -2,7 +2,6 @@ package masking
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -147,30 +146,21 @@ const (
 )
 
 func parseMarks(state []byte) (map[string]outputMark, error) {
-	marks := map[string]outputMark{}
-	if len(bytes.TrimSpace(state)) == 0 {
-		return marks, nil
-	}
-	var document struct {
-		Outputs map[string]struct {
-			Value     any
-			Sensitive bool
-		}
-	}
-	found, err := statediff.ReadSecrets(state)
-	if err := cmp.Or(err, json.Unmarshal(state, &document)); err != nil {
+	found, err := statediff.ReadSecrets(bytes.TrimSpace(state))
+	if err != nil {
 		return nil, err
 	}
 
+	marks := map[string]outputMark{}
 	passesOn := secret.PassesOn(found.Readings)
-	for name, o := range document.Outputs {
+	for _, o := range found.Outputs {
 		switch {
 		case o.Sensitive:
-			marks[name] = sensitiveOutput
+			marks[o.Name] = sensitiveOutput
 		case passesOn(o.Value):
-			marks[name] = passedOutput
+			marks[o.Name] = passedOutput
 		default:
-			marks[name] = ordinaryOutput
+			marks[o.Name] = ordinaryOutput
 		}
 	}
 	return marks, nil

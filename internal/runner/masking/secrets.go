@@ -28,6 +28,8 @@ type Secrets struct {
 	ListOutputs func() [][]string
 	// FormerCode returns the repository's directory, and the files that the change edits as they were before. It may be nil.
 	FormerCode func() (root string, files codeedit.Former)
+	// Receiver gives the stack's variables the outputs of other stacks.
+	Receiver Receiver
 	// Literals returns the texts that the configuration has in clear, for a run that decodes no plan. It may be nil.
 	Literals func() []string
 	// OnMask, if set, receives the new mask after each [Secrets.Mask].
@@ -59,7 +61,7 @@ type Secrets struct {
 
 // New returns the Secrets of the stack in work.
 func New(work *workdir.Dir, ownSecrets []string) *Secrets {
-	return &Secrets{work: work, ownSecrets: ownSecrets, marks: map[stateLocation]map[string]outputMark{}}
+	return &Secrets{Receiver: noReceiver{}, work: work, ownSecrets: ownSecrets, marks: map[stateLocation]map[string]outputMark{}}
 }
 
 // Given returns the secrets that the stack was given, which must stay out of the tool's output.

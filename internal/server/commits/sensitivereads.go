@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/repo/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/outputindex"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -14,7 +14,8 @@ import (
 // addSensitiveReads records, for each selected stack, the names of the sensitive outputs of its present and former
 // dependencies, before and after the change. terraform_remote_state does not keep them marked as sensitive.
 func (r *selector) addSensitiveReads() {
-	index := rootmodule.OutputIndex{}
+	head := outputindex.New(r.head.Graph, r.head.Config.UnitOptions())
+	base := outputindex.New(r.former.Graph, r.former.Config.UnitOptions())
 	for _, m := range r.drafts {
 		var upstreams []stack.Key
 		for _, upstream := range r.out.Upstream[m.Key] {
@@ -22,10 +23,9 @@ func (r *selector) addSensitiveReads() {
 				upstreams = append(upstreams, k)
 			}
 		}
-		declared := index.Declare(stack.Dirs(r.HeadDir, upstreams), stack.Dirs(r.HeadDir, r.head.Graph.Dependencies(upstreams...)))
-
 		own, _ := stack.ParseKey(m.Key)
-		former := index.Declare(stack.Dirs(r.former.Config.Root, r.former.Graph.Dependencies(own)), nil)
+		declared := head.Declare(own, upstreams)
+		former := base.Declare(own, r.former.Graph.Dependencies(own))
 		former.Public = nil // the change may have made such an output sensitive
 		declared = declared.With(former).Limit(secret.DeclarationsMax)
 		m.SensitiveReads = declared.Sensitive

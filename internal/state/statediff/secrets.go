@@ -19,6 +19,7 @@ import (
 type Secrets struct {
 	Marked   secret.Collector
 	Readings []secret.Reading // the results of the data sources that may be secret
+	Outputs  []secret.Reading // the state's own outputs
 	Names    []string         // the resources' types and names, which stay readable
 
 	Provenance secret.Provenance
@@ -56,10 +57,14 @@ func ReadSecrets(data []byte) (Secrets, error) {
 
 	for name, o := range outputs {
 		found.Marked.MarkedAs(name, o.Value, o.Sensitive)
+		found.Outputs = append(found.Outputs, secret.Reading{Name: name, Value: o.Value, Output: true, Sensitive: o.Sensitive})
 	}
 	for _, r := range doc.Resources {
 		found.Names = append(found.Names, r.Type+"."+r.Name)
 		owner := resource{Module: r.Module, Mode: r.Mode, Type: r.Type, Name: r.Name}
+		if r.Mode != "data" {
+			found.Provenance.Blocks = append(found.Provenance.Blocks, owner.blockAddress())
+		}
 		for _, raw := range r.Instances {
 			if err := cmp.Or(found.addInstance(owner, raw), found.addReads(owner, raw)); err != nil {
 				return found, err

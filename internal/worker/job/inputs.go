@@ -7,6 +7,7 @@ import (
 	"errors"
 	"iter"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -40,14 +41,13 @@ func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
 }
 
 // listUpstreamOutputs returns the names of the outputs in the code of each dependency.
-func (w *stackWorkspace) listUpstreamOutputs() [][]string {
-	var keys []stack.Key
+func (w *stackWorkspace) listUpstreamOutputs() (names [][]string) {
 	for _, text := range w.Repository.Dependencies {
 		if key, err := stack.ParseKey(text); err == nil && key.Repo == "" {
-			keys = append(keys, key)
+			names = append(names, rootmodule.DeclaredOutputs(filepath.Join(w.tree.Name(), key.Path)))
 		}
 	}
-	return rootmodule.OutputIndex{}.Names(stack.Dirs(w.tree.Name(), keys))
+	return names
 }
 
 func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {

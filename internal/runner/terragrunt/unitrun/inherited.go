@@ -26,15 +26,9 @@ func (h *inheritance) reset(known Outputs) { h.known, h.marked = known, Outputs{
 
 func (h *inheritance) sourceOf(u *Unit) *rootmodule.Source {
 	if h.sources[u.Dir] == nil {
-		overlay := u.Dir
-		if u.Generated != nil {
-			overlay = u.Generated.Template
-		}
 		var dirs []string
-		for _, dir := range slices.Compact([]string{u.Source.Module, overlay}) {
-			if dir != "" {
-				dirs = append(dirs, u.absolutePath(dir))
-			}
+		for _, dir := range u.ModuleDirs() {
+			dirs = append(dirs, u.absolutePath(dir))
 		}
 		h.sources[u.Dir] = rootmodule.ReadSource(h.tool, dirs)
 	}

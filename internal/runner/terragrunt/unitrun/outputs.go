@@ -97,15 +97,7 @@ func outputReference(dependency, output string) string {
 
 // GetsSecret reports whether an input refers to a sensitive output.
 func (u *Unit) GetsSecret(input string, given Outputs) bool {
-	refs := slices.Clone(u.Inputs[input])
-	for _, ref := range u.AnyInput {
-		if ref.Key == "" { // the reference is to all outputs, as in inputs = dependency.db.outputs
-			refs = append(refs, terragrunt.Ref{Dependency: ref.Dependency, Key: input})
-		} else if _, written := u.Inputs[input]; !written {
-			refs = append(refs, ref)
-		}
-	}
-	return slices.ContainsFunc(refs, func(ref terragrunt.Ref) bool { return u.isSensitive(ref, given) })
+	return slices.ContainsFunc(u.InputRefs(input), func(ref terragrunt.Ref) bool { return u.isSensitive(ref, given) })
 }
 
 func (u *Unit) isSensitive(ref terragrunt.Ref, given Outputs) bool {

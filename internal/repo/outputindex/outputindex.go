@@ -1,0 +1,189 @@
+// Package outputindex finds the outputs of a repository's stacks that may hold a secret. An output loses its sensitive
+// mark on the way to another stack, which can then publish the value unmarked. Such an output counts as harmless only
+// if the code shows that it is made from harmless outputs (docs/reference/plans.md#sensitive-values).
+package outputindex
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// An Index reads each stack once. It is not safe for concurrent use.
+type Index struct {
+	root  string
+	graph stack.Graph
+	units *terragrunt.Loader
+
+	directories map[string]directory
+	flows       map[stack.Key]*flow
+}
+
+// A directory lists the outputs of the HCL files in a stack's own directory.
+type directory struct {
+	names    []string // nil if there are no such files, or one is invalid
+	declared secret.Declarations
+}
+
+// A flow says which outputs of a stack may hold a secret.
+type flow struct {
+	known     []string // the outputs that the code declares; nil if the stack may have others
+	sensitive []string
+	passed    []string // the unmarked outputs that may pass on a secret
+	isOpaque  bool     // the stack may receive a secret, and no code shows where it goes
+}
+
+// New returns the index of the stacks in graph, whose repository is at options.Root.
+func New(graph stack.Graph, options terragrunt.Options) *Index {
+	return &Index{
+		root:        options.Root,
+		graph:       graph,
+		units:       terragrunt.NewLoader(os.DirFS(options.Root), options),
+		directories: map[string]directory{},
+		flows:       map[stack.Key]*flow{},
+	}
+}
+
+// Names returns the outputs in the directory of each stack.
+func (x *Index) Names(keys []stack.Key) (names [][]string) {
+	for _, k := range keys {
+		names = append(names, x.readDirectory(k.Path).names)
+	}
+	return names
+}
+
+// HasOutput reports whether the directory of one of the stacks has an output of that name.
+func (x *Index) HasOutput(keys []stack.Key, name string) bool {
+	return slices.ContainsFunc(x.Names(keys), func(names []string) bool { return slices.Contains(names, name) })
+}
+
+// Declare returns the sensitivity of the outputs that a stack may get from its present and former dependencies.
+func (x *Index) Declare(key stack.Key, dependencies []stack.Key) (all secret.Declarations) {
+	for _, k := range dependencies {
+		all = all.With(x.readDirectory(k.Path).declared)
+	}
+	reader, _ := x.graph.Stack(key)
+	if reader.Unit != "" && x.usesOnlyTerragrunt(key, dependencies) { // the unit's run follows the secrets by their values
+		return all
+	}
+
+	for _, k := range slices.Concat(dependencies, x.listPossibleDependencies(reader)) {
+		upstream := x.follow(k)
+		all.Passed = append(all.Passed, upstream.passed...)
+		if upstream.isOpaque {
+			all.Passed = append(all.Passed, x.listTaken(reader, k)...)
+		}
+	}
+	return all
+}
+
+// usesOnlyTerragrunt reports whether dependency blocks are the only way for an output to reach a unit.
+func (x *Index) usesOnlyTerragrunt(key stack.Key, dependencies []stack.Key) bool {
+	present := x.graph.Dependencies(key)
+	hasFormer := slices.ContainsFunc(dependencies, func(k stack.Key) bool { return !slices.Contains(present, k) })
+	return !hasFormer && !slices.ContainsFunc(append(present, key), func(k stack.Key) bool {
+		s, _ := x.graph.Stack(k)
+		return readsState(s)
+	})
+}
+
+func (x *Index) listPossibleDependencies(s stack.Stack) (keys []stack.Key) {
+	for _, dir := range s.MayDependOn {
+		keys = append(keys, x.graph.In(dir)...)
+	}
+	return keys
+}
+
+// listTaken returns the outputs that a reader may take from an opaque stack, and that the reader's run cannot check.
+// The state of any stack but a unit records all that the stack has received, so a run that reads the state can.
+func (x *Index) listTaken(reader stack.Stack, key stack.Key) (names []string) {
+	for _, in := range reader.OutputInputs {
+		if source, _ := x.graph.Resolve(reader.Key, in.Stack); source == key {
+			names = append(names, in.Output)
+		}
+	}
+	if upstream, _ := x.graph.Stack(key); upstream.Unit != "" && x.mayReadState(reader, key) {
+		names = append(names, secret.AnyOutput)
+	}
+	return names
+}
+
+// mayReadState reports whether a reader may use terraform_remote_state on a stack, or may have used it before.
+func (x *Index) mayReadState(reader stack.Stack, key stack.Key) bool {
+	isPresent := slices.Contains(x.graph.Dependencies(reader.Key), key)
+	if !isPresent || len(reader.PartialReads) > 0 {
+		return true
+	}
+	return slices.ContainsFunc(reader.Reads, func(read stack.State) bool {
+		owners := x.graph.StateUsers(read, reader.Key)
+		return len(owners) == 0 || slices.Contains(owners, key)
+	})
+}
+
+func readsState(s stack.Stack) bool { return len(s.Reads)+len(s.PartialReads) > 0 }
+
+func (x *Index) readDirectory(dir string) directory {
+	if _, isRead := x.directories[dir]; !isRead {
+		path := filepath.Join(x.root, dir)
+		x.directories[dir] = directory{names: rootmodule.DeclaredOutputs(path), declared: rootmodule.DeclaredSensitivity(path)}
+	}
+	return x.directories[dir]
+}
+
+// follow returns the flow of a stack. In a cycle, which no plan accepts, the flow can be incomplete.
+func (x *Index) follow(key stack.Key) *flow {
+	if f := x.flows[key]; f != nil {
+		return f
+	}
+	s, _ := x.graph.Stack(key)
+	s.Key = key // a deleted stack is not in the graph
+	c := x.readCode(s)
+	f := &flow{known: c.names, sensitive: c.declared.Sensitive}
+	x.flows[key] = f
+	if !readsState(s) && len(s.DependsOn)+len(s.OutputInputs) == 0 {
+		return f
+	}
+
+	var upstreams []*flow
+	for _, k := range x.graph.Dependencies(key) {
+		upstreams = append(upstreams, x.follow(k))
+	}
+	isSuspect := func(name string) bool { return mayBeSecret(upstreams, name) }
+	if c.names == nil {
+		f.isOpaque = readsState(s) || slices.ContainsFunc(c.listReceived(), isSuspect)
+		return f
+	}
+
+	// A downloaded module can read a state that only depends_on tells of.
+	downloadsMayRead := s.Unit == "" && len(s.DependsOn) > 0 && slices.ContainsFunc(upstreams, (*flow).hasSecrets)
+	sources := rootmodule.TraceOutputs(c.dirs, c.received)
+	for _, name := range slices.Sorted(maps.Keys(sources)) {
+		isDeclared := slices.Contains(c.declared.Sensitive, name) || slices.Contains(c.declared.Public, name)
+		outputs := slices.Concat(sources[name].Outputs, c.anywhere)
+		if !isDeclared && (slices.ContainsFunc(outputs, isSuspect) || sources[name].HasDownload && downloadsMayRead) {
+			f.passed = append(f.passed, name)
+		}
+	}
+	return f
+}
+
+func (f *flow) hasSecrets() bool { return len(f.sensitive)+len(f.passed) > 0 || f.isOpaque }
+
+// mayBeSecret reports whether an output of one of the upstreams may hold a secret. So may any output that none of them
+// declares.
+func mayBeSecret(upstreams []*flow, name string) bool {
+	isKnown := false
+	for _, f := range upstreams {
+		if slices.Contains(f.sensitive, name) || slices.Contains(f.passed, name) {
+			return true
+		}
+		isKnown = isKnown || slices.Contains(f.known, name)
+	}
+	return !isKnown
+}
