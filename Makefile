@@ -171,7 +171,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|PlantedSecrets|Layouts|Vault)' ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|Planted|Layouts|Vault)' ./e2e
 	GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -p 3 -run 'TestUnit|Pooler|PgBouncer|AgainstTerragrunt|PublishedClients' \
 		$(addprefix ./internal/,compat worker/job server/postgres repo/terragrunt worker/executor/daytona)
 	.bin/e2e/actionlint -shellcheck .bin/e2e/shellcheck .github/workflows/*.yml
@@ -208,10 +208,10 @@ e2e-rules: build ## let the guide's approval rules merge bots' updates on a prot
 	go test -tags e2e -count=1 -vet=off -v -timeout 60m -run '^TestRoutine' -exec "$$PWD/tools/loopback-only" ./e2e/estate $(ARGS)
 
 e2e-secrets: build ## plant secrets of every source and format, and search every output of a laptop, CI and a server for them; needs micromamba
-	@tools/install providers moto
+	@tools/install providers moto terragrunt-1.0
 	@tools/build $(RUN_TOOLS) postgres
 	@tools/mirror
-	go test -tags integration,e2e -count=1 -vet=off -v -parallel 3 -timeout 30m -run '^TestPlantedSecrets$$' ./e2e $(ARGS)
+	go test -tags integration,e2e -count=1 -vet=off -v -parallel 3 -timeout 45m -run '^TestPlanted' ./e2e $(ARGS)
 
 e2e-vault: build ## follow the guide to Vault with the real Vault and its provider, with only loopback; needs root, ip and micromamba
 	@tools/install vault vault-provider

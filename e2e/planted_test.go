@@ -35,11 +35,15 @@ func TestPlantedSecrets(t *testing.T) {
 		recordPlantedPlans(t, *recordPlanted)
 		return
 	}
+	forEachPlantedPath(t, checkPlanted)
+}
+
+func forEachPlantedPath(t *testing.T, check func(*testing.T, plantedPath)) {
 	paths := map[string]func(*testing.T) plantedPath{"laptop": newPlantedLaptop, "ci": newPlantedCI, "server": newPlantedServer}
 	for name, open := range paths {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			checkPlanted(t, open(t))
+			check(t, open(t))
 		})
 	}
 }
@@ -143,6 +147,7 @@ func newPlantedCheckout(t *testing.T) *plantedCheckout {
 	c.setenv(testEnvironment(t, tofu)...)
 	c.setenv("HOME="+t.TempDir(), "TF_DISABLE_PLUGIN_TLS=1", "GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.test",
 		"GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.test")
+	c.setenv("ASSIZE_TERRAGRUNT_BIN=" + installedPath(t, terragruntProgram))
 	c.useLauncherMirror()
 	c.git("init", "--quiet", "--initial-branch=main")
 	c.git("commit", "--quiet", "--allow-empty", "--message=Start")
@@ -212,14 +217,18 @@ func newPlantedLaptop(t *testing.T) plantedPath { return plantedLaptop{newPlante
 
 func (l plantedLaptop) perform(a plantedAction) []plantedOutput {
 	l.commit(a.repository)
-	if a.name != "create" { // app alone cannot be planned before db has its outputs
-		l.capture("the streamed plan", 0, "plan", "app").whole = true
-		l.capture("show --raw", 0, "show", "app", "--raw").whole = true
+	for _, reader := range a.repository.readers() {
+		if a.name != "create" { // a reader alone cannot be planned before db has its outputs
+			l.capture("the streamed plan", 0, "plan", reader).whole = true
+			l.capture("show --raw", 0, "show", reader, "--raw").whole = true
+		}
 	}
 	l.capture("plan --json", 0, "plan", "--all", "--json")
 	l.capture("the rollout's plan", 0, "plan", "--all").whole = true
-	l.capture("show", 0, "show", "app").whole = true
-	l.capture("show --full", 0, "show", "app", "--full").whole = true
+	for _, reader := range a.repository.readers() {
+		l.capture("show", 0, "show", reader).whole = true
+		l.capture("show --full", 0, "show", reader, "--full").whole = true
+	}
 	l.capture("apply", a.applyExit(), "apply", "--auto-approve")
 	if a.drifts {
 		l.deleteFile()

@@ -116,6 +116,7 @@ type plantedRepository struct {
 	keeps      bool // a further resource ignores the rotations of each upstream secret
 	detached   bool // the resources no longer use the sources
 	removed    bool // the resources and their sources are gone
+	relays     bool // the repository is that of [TestPlantedRelays]
 
 	origin string // the URL of the repository from which app downloads [plantedModule]
 }
@@ -134,8 +135,19 @@ const plantedBackend = "terraform {\n  backend \"local\" {}\n}\nresource \"terra
 
 func (r plantedRepository) failsToApply() bool { return r.fails || r.blocked }
 
+// readers returns the stacks that end up with the secrets.
+func (r plantedRepository) readers() []string {
+	if r.relays {
+		return relayReaders
+	}
+	return []string{"app"}
+}
+
 // files returns the repository's files. An empty one is to be deleted.
 func (r plantedRepository) files() map[string]string {
+	if r.relays {
+		return r.relayFiles()
+	}
 	files := map[string]string{"assize.yaml": "tool: tofu\n", ".gitignore": ".terraform*\n*.tfstate*\n.assize-ci\nsettings.txt\n"}
 	db := plantedBackend
 	spec := "package estate\nimport tofu \"terraform.io/builtin/functions\"\n$output: anchor: (tofu.#upper & {#args: [\"a\"]}).result\n"

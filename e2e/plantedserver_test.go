@@ -30,12 +30,14 @@ func newPlantedServer(t *testing.T) plantedPath {
 	s := &plantedServer{journey: newJourney(t)}
 	fake := githubtest.Start(t)
 	s.mirror = s.useLauncherMirror()
+	s.setenv("ASSIZE_TERRAGRUNT_BIN=" + installedPath(t, terragruntProgram))
 	s.startServer(fake.Host)
 	s.repository = fake.Repository(repositoryName)
 	s.repository.SetRole("author", "write")
-	s.repository.Commit("main", plantedRepository{removed: true}.files())
+	s.repository.Commit("main", map[string]string{"assize.yaml": "tool: tofu\nterragrunt: {enabled: true}\n"})
 	s.id = fake.Connect(s.api, s.client, "https://"+s.host, "default", repositoryName, "").ID
-	fake.Repository("teahouse/modules").Commit("main", map[string]string{plantedModuleFile: plantedModule})
+	modules := map[string]string{plantedModuleFile: plantedModule, relayModuleFile: plantedRepository{relays: true}.files()[relayModuleFile]}
+	fake.Repository("teahouse/modules").Commit("main", modules)
 	s.run(*assize, "repo", "allow", repositoryName, "teahouse/modules")
 	s.origin = fake.URL + "/teahouse/modules.git"
 	s.signInToPages()
