@@ -75,21 +75,22 @@ type OutdatedSearch struct {
 	found    Collector
 	readings []Reading
 	declared Declarations
-	known    map[string]*Set // the secrets that each output is known to have had
+	known    map[string][]knownValue // by the output's name
 }
 
 // NewOutdatedSearch returns a search that knows the values which the outputs have before and after the change.
 func NewOutdatedSearch(readings []Reading, declared Declarations) *OutdatedSearch {
-	return &OutdatedSearch{found: Collector{}, readings: readings, declared: declared, known: map[string]*Set{}}
+	return &OutdatedSearch{found: Collector{}, readings: readings, declared: declared, known: map[string][]knownValue{}}
 }
 
-// IsOutdated reports whether the old value of a derived argument may hold a secret that the search does not know.
+// IsOutdated reports whether the old value of a derived argument may hold a secret that the search does not know. That
+// is so unless old has all of a known value, because a rotation can replace one part of several.
 func (s *OutdatedSearch) IsOutdated(d Derivation, old any) bool {
 	if d.Status == Lost {
 		return true
 	}
-	known := s.secretsOf(d.Output)
-	return !known.Empty() && !planjson.AnyText(old, func(text string) bool { return known.Redact(text) != text })
+	known := s.valuesOf(d.Output)
+	return len(known) > 0 && !slices.ContainsFunc(known, func(value knownValue) bool { return value.isIn(old) })
 }
 
 // Add takes the old value of an argument for a member of a secret. It adds a document only by its lines and members, so
@@ -116,37 +117,22 @@ func (s *OutdatedSearch) Except(public iter.Seq[string]) Collector {
 	return s.found.Without(search.Found)
 }
 
-// secretsOf returns the whole secret texts of an output, and their credentials. It leaves out every line but those of
-// a key, because an earlier value has many of the same.
-func (s *OutdatedSearch) secretsOf(output string) *Set {
-	if known := s.known[output]; known != nil {
+// valuesOf returns the known values of an output, if it is sensitive or may pass on a secret.
+func (s *OutdatedSearch) valuesOf(output string) []knownValue {
+	if known, isListed := s.known[output]; isListed {
 		return known
 	}
-	readings := slices.DeleteFunc(slices.Clone(s.readings), func(r Reading) bool {
+	var known []knownValue
+	for _, r := range s.readings {
 		r = s.declared.Classify(r)
 		isSource := r.Output && (r.Name == output || output == AnyOutput)
-		return !isSource || !r.Sensitive && !r.Passed
-	})
-	collected := CollectReadings(readings, s.declared, nil)
-	var whole []string
-	for _, r := range readings {
-		planjson.AnyText(r.Value, func(text string) bool {
-			if collected[text].resolve() != 0 {
-				whole = append(whole, text)
-			}
-			return false
-		})
-	}
-
-	texts := map[string]class{}
-	for _, text := range slices.Concat(whole, Given(whole...).givenCredentials()) {
-		texts[strings.TrimSpace(text)] = credential
-		for line := range strings.Lines(text) {
-			if line = strings.TrimSpace(line); opaqueKey().MatchString(line) {
-				texts[line] = credential
-			}
+		if !isSource || !r.Sensitive && !r.Passed {
+			continue
+		}
+		if value := newKnownValue(r); len(value) > 0 {
+			known = append(known, value)
 		}
 	}
-	s.known[output] = new(indexClasses(maps.All(texts)))
-	return s.known[output]
+	s.known[output] = known
+	return known
 }

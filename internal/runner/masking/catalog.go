@@ -72,10 +72,14 @@ func (s *Secrets) NoteUpstream(planned map[string]map[string]plan.Output) {
 	var readings []secret.Reading
 	for _, outputs := range planned {
 		for name, o := range outputs {
-			r := secret.Reading{Name: name, Value: []any{o.Before, o.After}, Output: true}
+			r := secret.Reading{Name: name, Output: true}
 			r.Sensitive = !o.Public && (mark.Any(o.BeforeSensitive) || mark.Any(o.AfterSensitive))
 			r.Passed = declared.Classify(r).Passed || o.PassesSecret && !slices.Contains(declared.Public, name)
-			if r.Sensitive || r.Passed {
+			if !r.Sensitive && !r.Passed {
+				continue
+			}
+			for _, value := range []any{o.Before, o.After} {
+				r.Value = value
 				readings = append(readings, r)
 			}
 		}
