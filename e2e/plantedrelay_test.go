@@ -80,6 +80,17 @@ func (r relayRoute) String() string {
 	return strings.Join(stacks, "_")
 }
 
+// findEnd returns the index of the stack that replaces the secret with a harmless value in the last step, or -1.
+func (r relayRoute) findEnd() int {
+	switch {
+	case r[1].way == byDependency: // a unit stops for a review when a mark changes
+		return -1
+	case r[0].stack == "db" && r[1].stack == "relay":
+		return 1
+	}
+	return 0
+}
+
 func (r relayRoute) secret(generation int) string {
 	return cell{source: r.String()}.fixedSecret(generation)
 }
@@ -159,11 +170,17 @@ func (r plantedRepository) relayFiles() map[string]string {
 			}
 			s := stacks[link.stack]
 			switch {
+			case n == 0 && r.detached && route.findEnd() == 0:
+				s.publish(link.stack, route.name(1), `"no longer a secret"`)
 			case n == 0:
 				s.publishSecret(link.stack, route.name(1), strconv.Quote(route.secret(r.generation)))
 			case n == 1:
 				near := `"` + strings.Join(relayHarmless(index), `", "`) + `"`
-				s.publish(link.stack, route.name(2), fmt.Sprintf("{word: %s, near: [%s]}", s.take(link, route[0].stack, route.name(1)), near))
+				word := `"none"`
+				if !r.detached || route.findEnd() != 1 {
+					word = s.take(link, route[0].stack, route.name(1))
+				}
+				s.publish(link.stack, route.name(2), fmt.Sprintf("{word: %s, near: [%s]}", word, near))
 			case n < len(route)-1:
 				s.publish(link.stack, route.name(n+1), s.take(link, route[n-1].stack, route.name(n)))
 			case !r.removed:
@@ -187,7 +204,9 @@ func (r plantedRepository) relayFiles() map[string]string {
 func (r plantedRepository) relayResources(name, value string) string {
 	const kept = "resource \"terraform_data\" %q {\n  input = %s.word\n  lifecycle { ignore_changes = [input] }\n}\n"
 	text := fmt.Sprintf("resource \"terraform_data\" %q {\n  input = { setting = %s, release = %d }\n}\n", name, value, r.release)
-	text += fmt.Sprintf(kept, name+"_last", value)
+	if r.epoch == 0 {
+		text += fmt.Sprintf(kept, name+"_last", value)
+	}
 	if r.keeps {
 		text += fmt.Sprintf(kept, name+"_kept", value)
 	}
@@ -203,7 +222,7 @@ func (s *relayStack) files(name, origin string) map[string]string {
 	case "cue":
 		const header = "package estate\nimport tofu \"terraform.io/builtin/functions\"\n"
 		if name == "spec" {
-			return map[string]string{name + "/estate.cue": header + s.spec}
+			return map[string]string{name + "/estate.cue": header + "$output: anchor: (tofu.#upper & {#args: [\"a\"]}).result\n" + s.spec}
 		}
 		return map[string]string{name + "/estate.cue": header + fmt.Sprintf(relaySpecRead, s.specReads) + s.spec}
 	case "unit":
@@ -243,6 +262,8 @@ var relayActions = []plantedAction{
 	{name: "rotate", repository: plantedRepository{relays: true, keeps: true, release: 1, generation: 1}},
 	{name: "remove", repository: plantedRepository{relays: true, release: 2, generation: 1}},
 	{name: "stop-reading", repository: plantedRepository{relays: true, generation: 1, removed: true}},
+	{name: "create", repository: plantedRepository{relays: true, generation: 1, epoch: 1}},
+	{name: "unmark", repository: plantedRepository{relays: true, generation: 1, epoch: 1, detached: true}},
 }
 
 // TestPlantedRelays is [TestPlantedSecrets] for the routes by which a secret loses its mark.

@@ -91,7 +91,9 @@ type Job struct {
 	formerDir  string       // the stack's directory at the base commit, if the stack has been renamed
 	output     bytes.Buffer // in a rollout, everything printed about the stack
 	report     diagnostic.Report
-	outputs    *outputindex.Index // the outputs of its dependencies
+
+	outputs       *outputindex.Index // the outputs of its dependencies
+	formerOutputs *outputindex.Index // the same before the change; see [Job.indexFormerOutputs]
 
 	expectsLaterState bool         // another CI job may have applied the stack since its plan
 	laterState        *api.Binding // the inputs as they were observed after such an apply, or nil

@@ -2,6 +2,8 @@ package checkout
 
 import (
 	"context"
+	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -50,17 +52,44 @@ func (j *Job) findDependencies() []stack.Key {
 
 func (j *Job) indexOutputs() *outputindex.Index {
 	if j.outputs == nil {
-		j.outputs = outputindex.New(j.driver.graph.get(j.Config), j.Config.UnitOptions())
+		j.outputs = outputindex.New(j.driver.graph.get(j.Config), j.Config.UnitOptions(), nil)
 	}
 	return j.outputs
 }
 
+// indexFormerOutputs returns the index of the code before the change, or nil if the change cannot have edited one of
+// the dependencies.
+func (j *Job) indexFormerOutputs(dependencies []stack.Key) *outputindex.Index {
+	if j.formerOutputs != nil || len(dependencies) == 0 {
+		return j.formerOutputs
+	}
+	graph := j.driver.graph.get(j.Config)
+	root, edited := j.readFormerCode()
+	version := rootmodule.Version{}
+	isRelevant := false
+	for name, text := range edited {
+		if !tfconfig.HasExtension(name) {
+			continue
+		}
+		version[filepath.Join(root, name)] = text
+		owners := graph.In(path.Dir(name)) // a module has none
+		isRelevant = isRelevant || len(owners) == 0 || slices.ContainsFunc(owners, func(k stack.Key) bool { return slices.Contains(dependencies, k) })
+	}
+	if isRelevant {
+		j.formerOutputs = outputindex.New(graph, j.Config.UnitOptions(), version)
+	}
+	return j.formerOutputs
+}
+
 func (j *Job) listOutputs() [][]string { return j.indexOutputs().Names(j.findDependencies()) }
 
-// declareOutputs returns how the job's present and former dependencies declare their outputs.
+// declareOutputs returns how the job's present and former dependencies declare their outputs, before and after the change.
 func (j *Job) declareOutputs() secret.Declarations {
 	dependencies := j.findDependencies()
 	all := j.indexOutputs().Declare(j.Key, dependencies)
+	if index := j.indexFormerOutputs(dependencies); index != nil {
+		all = all.WithFormer(index.Declare(j.Key, dependencies))
+	}
 	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dependencies, name) })
 	return j.declareRemoved(all, removed)
 }

@@ -25,3 +25,11 @@ type StackInputs struct {
 func (i StackInputs) DeclareOutputs() secret.Declarations {
 	return secret.Declarations{Sensitive: i.SensitiveReads, Public: i.PublicReads, Passed: i.PassedReads}
 }
+
+// SetDeclarations is the inverse of [StackInputs.DeclareOutputs].
+func (i *StackInputs) SetDeclarations(declared secret.Declarations) {
+	declared = declared.Limit(secret.DeclarationsMax)
+	i.SensitiveReads = declared.Sensitive
+	i.PassedReads = declared.Passed
+	i.PublicReads = declared.Public
+}

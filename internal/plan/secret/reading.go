@@ -68,6 +68,12 @@ func (d Declarations) With(other Declarations) Declarations {
 	}
 }
 
+// WithFormer adds the secrets of the declarations before a change. It leaves out their public outputs, which the change
+// may have made sensitive.
+func (d Declarations) WithFormer(former Declarations) Declarations {
+	return d.With(Declarations{Sensitive: former.Sensitive, Passed: former.Passed})
+}
+
 // HasSecrets reports whether an output is sensitive, or may pass on a secret.
 func (d Declarations) HasSecrets() bool { return len(d.Sensitive)+len(d.Passed) > 0 }
 

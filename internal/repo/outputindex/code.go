@@ -63,7 +63,7 @@ func (x *Index) readUnit(dir string) code {
 		c.anywhere = append(c.anywhere, listKeys(u.Refs())...)
 		return c
 	}
-	c.received = ReceivedByUnit(u, slices.Collect(maps.Keys(rootmodule.ReadSource("tofu", c.dirs).Variables)))
+	c.received = ReceivedByUnit(u, slices.Collect(maps.Keys(x.version.Source(c.dirs).Variables)))
 	return c
 }
 

@@ -17,9 +17,10 @@ import (
 
 // An Index reads each stack once. It is not safe for concurrent use.
 type Index struct {
-	root  string
-	graph stack.Graph
-	units *terragrunt.Loader
+	root    string
+	graph   stack.Graph
+	units   *terragrunt.Loader
+	version rootmodule.Version
 
 	directories map[string]directory
 	flows       map[stack.Key]*flow
@@ -39,12 +40,14 @@ type flow struct {
 	isOpaque  bool     // the stack may receive a secret, and no code shows where it goes
 }
 
-// New returns the index of the stacks in graph, whose repository is at options.Root.
-func New(graph stack.Graph, options terragrunt.Options) *Index {
+// New returns the index of the stacks in graph, whose repository is at options.Root. With a version, it tells about the
+// code before a change. The dependencies that the change removes are then unknown, like those in other repositories.
+func New(graph stack.Graph, options terragrunt.Options, version rootmodule.Version) *Index {
 	return &Index{
 		root:        options.Root,
 		graph:       graph,
 		units:       terragrunt.NewLoader(os.DirFS(options.Root), options),
+		version:     version,
 		directories: map[string]directory{},
 		flows:       map[stack.Key]*flow{},
 	}
@@ -75,6 +78,7 @@ func (x *Index) Declare(key stack.Key, dependencies []stack.Key) (all secret.Dec
 
 	for _, k := range slices.Concat(dependencies, x.listPossibleDependencies(reader)) {
 		upstream := x.follow(k)
+		all.Sensitive = append(all.Sensitive, upstream.sensitive...)
 		all.Passed = append(all.Passed, upstream.passed...)
 		if upstream.isOpaque {
 			all.Passed = append(all.Passed, x.listTaken(reader, k)...)
@@ -130,8 +134,8 @@ func readsState(s stack.Stack) bool { return len(s.Reads)+len(s.PartialReads) > 
 
 func (x *Index) readDirectory(dir string) directory {
 	if _, isRead := x.directories[dir]; !isRead {
-		path := filepath.Join(x.root, dir)
-		x.directories[dir] = directory{names: rootmodule.DeclaredOutputs(path), declared: rootmodule.DeclaredSensitivity(path)}
+		files := x.version.Files(filepath.Join(x.root, dir))
+		x.directories[dir] = directory{names: rootmodule.OutputsIn(files), declared: rootmodule.SensitivityIn(files)}
 	}
 	return x.directories[dir]
 }
@@ -146,7 +150,8 @@ func (x *Index) follow(key stack.Key) *flow {
 	c := x.readCode(s)
 	f := &flow{known: c.names, sensitive: c.declared.Sensitive}
 	x.flows[key] = f
-	if !readsState(s) && len(s.DependsOn)+len(s.OutputInputs) == 0 {
+	takesOutputs := readsState(s) || len(s.DependsOn)+len(s.OutputInputs) > 0
+	if !takesOutputs && len(x.version) == 0 { // the graph does not speak for another version
 		return f
 	}
 
@@ -162,7 +167,7 @@ func (x *Index) follow(key stack.Key) *flow {
 
 	// A downloaded module can read a state that only depends_on tells of.
 	downloadsMayRead := s.Unit == "" && len(s.DependsOn) > 0 && slices.ContainsFunc(upstreams, (*flow).hasSecrets)
-	sources := rootmodule.TraceOutputs(c.dirs, c.received)
+	sources := x.version.Source(c.dirs).TraceOutputs(c.received)
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		isDeclared := slices.Contains(c.declared.Sensitive, name) || slices.Contains(c.declared.Public, name)
 		outputs := slices.Concat(sources[name].Outputs, c.anywhere)

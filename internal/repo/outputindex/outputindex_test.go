@@ -55,7 +55,7 @@ func listPassed(t *testing.T, files map[string]string) []string {
 		t.Fatal(err)
 	}
 	reader := stack.Key{Path: "reader"}
-	passed := outputindex.New(graph, config.UnitOptions()).Declare(reader, graph.Dependencies(reader)).Passed
+	passed := outputindex.New(graph, config.UnitOptions(), nil).Declare(reader, graph.Dependencies(reader)).Passed
 	return slices.Compact(slices.Sorted(slices.Values(passed)))
 }
 

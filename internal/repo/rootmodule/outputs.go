@@ -33,15 +33,13 @@ func SensitivityIn(files []tfconfig.File) (declared secret.Declarations) {
 	return declared
 }
 
-// DeclaredSensitivity is [SensitivityIn] for the module in dir.
-func DeclaredSensitivity(dir string) secret.Declarations {
-	return SensitivityIn(loadFiles(dir, "tofu")) // OpenTofu loads both .tf and .tofu files
-}
-
 // DeclaredOutputs returns the names of the outputs of the module in dir, or nil if the module
 // has no files, or has a file that is unreadable or invalid.
-func DeclaredOutputs(dir string) (names []string) {
-	for _, file := range loadFiles(dir, "tofu") {
+func DeclaredOutputs(dir string) []string { return OutputsIn(loadFiles(dir, "tofu")) }
+
+// OutputsIn is [DeclaredOutputs] for the files of a module.
+func OutputsIn(files []tfconfig.File) (names []string) {
+	for _, file := range files {
 		blocks, valid := file.Blocks(outputSchema)
 		if !valid {
 			return nil

@@ -1,5 +1,21 @@
 package rootmodule
 
+import "github.com/assize-iac/assize/internal/tfconfig"
+
+// A Version is the code on disk, with other texts for some files. It has those by their absolute paths, and nil for a
+// file that it lacks.
+type Version map[string][]byte
+
+func (v Version) newTree() *moduleTree {
+	return &moduleTree{tool: "tofu", replaced: v} // OpenTofu loads both .tf and .tofu files
+}
+
+// Files returns the files of the module in dir.
+func (v Version) Files(dir string) []tfconfig.File { return v.newTree().loadFiles(dir) }
+
+// Source is [ReadSource] for this version.
+func (v Version) Source(dirs []string) *Source { return readSource(v.newTree(), dirs) }
+
 // Received lists, for each root variable, the outputs of other stacks that its value is computed from. A name may be
 // [secret.AnyOutput].
 type Received map[string][]string
@@ -10,19 +26,18 @@ type OutputSources struct {
 	HasDownload bool     // an output of a module that is not installed
 }
 
-// TraceOutputs returns the sources of each output of a root module whose files are in dirs. It leaves out the variables
-// that are declared sensitive, because the tool tracks those.
-func TraceOutputs(dirs []string, received Received) map[string]OutputSources {
-	source := ReadSource("tofu", dirs)
-	tracer := &InputTracer{modules: source.modules, hidden: true, received: Received{}}
+// TraceOutputs returns the sources of each output. It leaves out the variables that are declared sensitive, because the
+// tool tracks those.
+func (s *Source) TraceOutputs(received Received) map[string]OutputSources {
+	tracer := &InputTracer{modules: s.modules, hidden: true, received: Received{}}
 	for name, outputs := range received {
-		if isSensitive := source.Variables[name]; !isSensitive {
+		if isSensitive := s.Variables[name]; !isSensitive {
 			tracer.received[name] = outputs
 		}
 	}
 
 	all := map[string]OutputSources{}
-	root := source.modules.root
+	root := s.modules.root
 	for name, value := range root.outputs {
 		var sources OutputSources
 		tracer.metDownload = false

@@ -13,8 +13,10 @@ type Source struct {
 }
 
 // ReadSource reads a root module whose files are in several directories. Local module sources are relative to the first directory.
-func ReadSource(tool string, dirs []string) *Source {
-	s := &Source{Variables: map[string]bool{}, Outputs: map[string]bool{}, modules: &moduleTree{tool: tool}}
+func ReadSource(tool string, dirs []string) *Source { return readSource(&moduleTree{tool: tool}, dirs) }
+
+func readSource(modules *moduleTree, dirs []string) *Source {
+	s := &Source{Variables: map[string]bool{}, Outputs: map[string]bool{}, modules: modules}
 	if len(dirs) == 0 {
 		return s
 	}

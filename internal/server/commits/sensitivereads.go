@@ -5,7 +5,6 @@ import (
 	"path"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/outputindex"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
@@ -14,8 +13,8 @@ import (
 // addSensitiveReads records, for each selected stack, the names of the sensitive outputs of its present and former
 // dependencies, before and after the change. terraform_remote_state does not keep them marked as sensitive.
 func (r *selector) addSensitiveReads() {
-	head := outputindex.New(r.head.Graph, r.head.Config.UnitOptions())
-	base := outputindex.New(r.former.Graph, r.former.Config.UnitOptions())
+	head := outputindex.New(r.head.Graph, r.head.Config.UnitOptions(), nil)
+	base := outputindex.New(r.former.Graph, r.former.Config.UnitOptions(), nil)
 	for _, m := range r.drafts {
 		var upstreams []stack.Key
 		for _, upstream := range r.out.Upstream[m.Key] {
@@ -24,13 +23,8 @@ func (r *selector) addSensitiveReads() {
 			}
 		}
 		own, _ := stack.ParseKey(m.Key)
-		declared := head.Declare(own, upstreams)
 		former := base.Declare(own, r.former.Graph.Dependencies(own))
-		former.Public = nil // the change may have made such an output sensitive
-		declared = declared.With(former).Limit(secret.DeclarationsMax)
-		m.SensitiveReads = declared.Sensitive
-		m.PassedReads = declared.Passed
-		m.PublicReads = declared.Public
+		m.SetDeclarations(head.Declare(own, upstreams).WithFormer(former))
 	}
 }
 

@@ -122,6 +122,9 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 		if n.Reviewed, err = p.reviewedVariables(ctx, m); err != nil {
 			return err
 		}
+		if err := p.addReviewedReads(ctx, m, &n.Rollout.StackInputs); err != nil {
+			return err
+		}
 	case r.Kind == v1.RolloutDrift:
 		n.Rollout.Mode = "drift"
 		n.Source = run.FromDrift
@@ -204,6 +207,22 @@ func (p *pass) plannedOutputs(ctx context.Context, m *hosted.Member, cache previ
 		return nil, nil
 	}
 	return json.Marshal(pending)
+}
+
+// addReviewedReads keeps masking the outputs that a stack's current plan has found to be secret. The applies of its
+// dependencies may since have removed the marks.
+func (p *pass) addReviewedReads(ctx context.Context, m *hosted.Member, inputs *run.StackInputs) error {
+	if m.Run == "" {
+		return nil
+	}
+	reviewed, err := p.Control.Run(ctx, postgres.Server(), m.Run)
+	if err != nil && problem.Code(err) == api.NotFound { // the later comparison of the two plans reports this
+		return nil
+	} else if err != nil {
+		return err
+	}
+	inputs.SetDeclarations(inputs.DeclareOutputs().WithFormer(reviewed.Request.Reads))
+	return nil
 }
 
 // reviewedVariables returns the variable values in a Terragrunt unit's current plan, because its replan keeps some of
