@@ -9,7 +9,8 @@ import (
 )
 
 // A knownValue recognises the values that were computed from one value of an output. It has a test for each of the
-// output's secret texts. If none is secret, it has one for each harmless text, because those may have replaced a secret.
+// output's secret texts. If a received output has none, it has a test for each harmless text, because those may have
+// replaced a secret unnoticed.
 type knownValue []func(computed any) bool
 
 func newKnownValue(r Reading) knownValue {
@@ -25,7 +26,7 @@ func newKnownValue(r Reading) knownValue {
 		}
 		return false
 	})
-	if len(secret) > 0 {
+	if len(secret) > 0 || !r.Received {
 		return secret
 	}
 	return harmless

@@ -30,7 +30,7 @@ func TestOutdatedParts(t *testing.T) {
 			{now: form(first, "Full moon 6 ever"), outdated: true},
 			{now: "none", outdated: true},
 		} {
-			search := secret.NewOutdatedSearch([]secret.Reading{{Name: "login", Value: c.now, Output: true, Sensitive: true}}, secret.Declarations{})
+			search := secret.NewOutdatedSearch([]secret.Reading{{Name: "login", Value: c.now, Output: true, Sensitive: true, Received: true}}, secret.Declarations{})
 			if got := search.IsOutdated(secret.Derivation{Output: "login"}, old); got != c.outdated {
 				t.Errorf("%s, now %v: outdated is %t", name, c.now, got)
 			}
@@ -38,5 +38,15 @@ func TestOutdatedParts(t *testing.T) {
 				t.Errorf("%s: a value from an ordinary output is outdated", name)
 			}
 		}
+	}
+}
+
+func TestPartOfHarmlessOutputIsCurrent(t *testing.T) {
+	t.Parallel()
+	const arn = "arn:aws:sqs:eu-west-1:123456789012:refunds"
+	queue := secret.Reading{Name: "queue", Value: map[string]any{"arn": arn, "host": "sqs.example.com"}, Output: true, Passed: true}
+	search := secret.NewOutdatedSearch([]secret.Reading{queue}, secret.Declarations{})
+	if search.IsOutdated(secret.Derivation{Output: "queue", Status: secret.Ended}, `{"Action":"sqs:ReceiveMessage","Resource":"`+arn+`"}`) {
+		t.Error("the policy is outdated, although the state shows that the output had no secret")
 	}
 }

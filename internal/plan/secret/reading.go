@@ -16,6 +16,7 @@ type Reading struct {
 	Output    bool   `json:"output,omitempty"`    // the value is an output of another state
 	Sensitive bool   `json:"sensitive,omitempty"` // false for an output whose declaration has to be looked up
 	Passed    bool   `json:"passed,omitempty"`    // see [Declarations]
+	Received  bool   `json:"received,omitempty"`  // a variable gets the output, so no state records its earlier value
 }
 
 // Declarations has the names of the outputs that a stack's present and former dependencies declare as sensitive or not.

@@ -39,6 +39,7 @@ func (s *Secrets) listPassed() (passed []secret.Reading) {
 	}
 	declared := s.Declarations()
 	for _, r := range received {
+		r.Received = true
 		r.Passed = declared.Classify(r).Passed
 		if r.Passed {
 			passed = append(passed, r)
