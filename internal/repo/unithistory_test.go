@@ -120,6 +120,32 @@ func TestFormerSecretInputs(t *testing.T) {
 	}
 }
 
+func TestFormerSecretInputsBehindRelay(t *testing.T) {
+	const (
+		read   = "data \"terraform_remote_state\" \"s\" { backend = \"local\" }\n"
+		call   = "module \"child\" { source = \"./child\" }\n"
+		input  = "dependency \"keys\" { config_path = \"../keys\" }\ninputs = { v = dependency.keys.outputs.id }"
+		remote = "include { path = find_in_parent_folders(\"root.hcl\") }\nterraform { source = \"tfr:///a/b/c?version=1.0.0\" }\n"
+	)
+	type files = map[string]string
+	for name, c := range map[string]struct {
+		base files
+		want string
+	}{
+		"a read":              {files{"code/service/more.tf": read}, "v"},
+		"a read in a child":   {files{"code/service/more.tf": call, "code/service/child/main.tf": read}, "v"},
+		"a child without one": {files{"code/service/more.tf": call, "code/service/child/main.tf": "# no \"terraform_remote_state\"\n"}, ""},
+		"a downloaded unit":   {files{"db/terragrunt.hcl": unitText + input, "keys/terragrunt.hcl": remote}, "v"},
+		"a harmless output":   {files{"db/terragrunt.hcl": unitText + input, "keys/terragrunt.hcl": unitText}, ""},
+	} {
+		c.base["app/terragrunt.hcl"] = unitText + "dependency \"db\" { config_path = \"../db\" }\ninputs = { v = dependency.db.outputs.id }"
+		r := openChange(t, c.base, files{"app/terragrunt.hcl": unitText})
+		if got := strings.Join(r.FormerSecretInputs(t.Context(), []string{"app"})["app"], " "); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestFormerSecretInputsAfterDependencyDropsOutput(t *testing.T) {
 	r := openChange(t, map[string]string{"app/terragrunt.hcl": unitText + "dependency \"db\" { config_path = \"../db\" }\ninputs = dependency.db.outputs"},
 		map[string]string{"code/service/main.tf": "output \"id\" { value = 1 }"})

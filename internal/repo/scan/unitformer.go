@@ -5,12 +5,12 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
@@ -138,20 +138,21 @@ func (t *FormerTree) receivesSecret(dir string, visited map[string]bool) bool {
 	}
 	return t.readsState(u) || slices.ContainsFunc(usedOutputs(u, u.Refs()), func(output usedOutput) bool {
 		declared := t.declaredOutputs(output.dir)
-		return declared[output.name] || output.name == "" && slices.Contains(slices.Collect(maps.Values(declared)), true) || t.receivesSecret(output.dir, visited)
+		isSensitive, isKnown := declared[output.name]
+		if output.name == "" {
+			isSensitive = slices.Contains(slices.Collect(maps.Values(declared)), true)
+			isKnown = len(declared) > 0
+		}
+		return isSensitive || !isKnown || t.receivesSecret(output.dir, visited)
 	})
 }
 
-// readsState reports whether a unit's local root module has a terraform_remote_state, which drops the marks of outputs.
+// readsState reports whether a unit's local modules may use terraform_remote_state, which drops the marks of outputs.
 func (t *FormerTree) readsState(u *terragrunt.Unit) bool {
-	for _, dir := range u.ModuleDirs() {
-		for _, text := range readModule(t.files, dir) {
-			if strings.Contains(text, `"terraform_remote_state"`) {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(u.ModuleDirs(), func(dir string) bool {
+		reading, err := Reads(t.files, settings.Effective{Path: dir}, "tofu") // OpenTofu reads both .tf and .tofu files
+		return err != nil || slices.ContainsFunc(reading.Reads, func(r Read) bool { return r.Kind == "terraform_remote_state" })
+	})
 }
 
 // declaredOutputs reports for each output in a unit's local code whether it is sensitive.
