@@ -194,9 +194,25 @@ func (r plantedRepository) relayFiles() map[string]string {
 		".gitignore":  ".terraform*\n.terragrunt-cache\n*.tfstate*\n.assize-ci\nbackend.tf\n",
 	}
 	for name, s := range stacks {
+		if len(s.reads) > 0 {
+			s.reads["namesake"] = true
+		}
 		maps.Copy(files, s.files(name, r.origin))
 	}
+	maps.Copy(files, newNamesake().files("namesake", r.origin))
 	return files
+}
+
+// newNamesake returns a stack that has an ordinary output under each name on the routes. It must make no difference.
+func newNamesake() *relayStack {
+	s := &relayStack{}
+	s.publish("namesake", "anchor", `"none"`)
+	for _, route := range relayRoutes() {
+		for n := 1; n < len(route); n++ {
+			s.publish("namesake", route.name(n), `"none"`)
+		}
+	}
+	return s
 }
 
 // relayResources returns an object that follows a secret, and two that keep its first value. The step that ends r.keeps
@@ -251,7 +267,7 @@ func (s *relayStack) unitFiles(name, origin, module string) map[string]string {
 		return map[string]string{name + "/terragrunt.hcl": config, relayModuleFile: module}
 	}
 	// The unit runs in a copy, where a relative path would not lead to the other state.
-	module = strings.ReplaceAll(module, `"../db/`, `"${var.root}/db/`) + "variable \"root\" {}\n"
+	module = strings.ReplaceAll(module, `"../`, `"${var.root}/`) + "variable \"root\" {}\n"
 	config = strings.Replace(config, "inputs = {\n", "inputs = {\n  root = \"${get_terragrunt_dir()}/..\"\n", 1)
 	return map[string]string{name + "/terragrunt.hcl": config, name + "/main.tf": module}
 }

@@ -123,7 +123,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
 	s.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
 	s.Secrets.Declare = j.declareOutputs
-	s.Secrets.ListOutputs = j.listOutputs
+	s.Secrets.ListDependencies = j.listDependencies
 	s.Secrets.FormerCode = j.readFormerCode
 	s.Binder.Written = func() []string { return d.graph.get(cfg).Written() }
 	s.Binder.FirstApply = &d.firstApply

@@ -3,7 +3,6 @@ package checkout
 import (
 	"context"
 	"path"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/outputindex"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
@@ -65,23 +65,28 @@ func (j *Job) indexFormerOutputs(dependencies []stack.Key) *outputindex.Index {
 	}
 	graph := j.driver.graph.get(j.Config)
 	root, edited := j.readFormerCode()
-	version := rootmodule.Version{}
 	isRelevant := false
-	for name, text := range edited {
+	for name := range edited {
 		if !tfconfig.HasExtension(name) {
 			continue
 		}
-		version[filepath.Join(root, name)] = text
 		owners := graph.In(path.Dir(name)) // a module has none
 		isRelevant = isRelevant || len(owners) == 0 || slices.ContainsFunc(owners, func(k stack.Key) bool { return slices.Contains(dependencies, k) })
 	}
 	if isRelevant {
-		j.formerOutputs = outputindex.New(graph, j.Config.UnitOptions(), version)
+		j.formerOutputs = outputindex.New(graph, j.Config.UnitOptions(), rootmodule.NewVersion(root, edited))
 	}
 	return j.formerOutputs
 }
 
-func (j *Job) listOutputs() [][]string { return j.indexOutputs().Names(j.findDependencies()) }
+func (j *Job) listDependencies() (all []masking.Dependency) {
+	graph := j.driver.graph.get(j.Config)
+	for _, k := range j.findDependencies() {
+		upstream, _ := graph.Stack(k)
+		all = append(all, masking.Dependency{States: upstream.States(), Outputs: j.indexOutputs().Names(k)})
+	}
+	return all
+}
 
 // declareOutputs returns how the job's present and former dependencies declare their outputs, before and after the change.
 func (j *Job) declareOutputs() secret.Declarations {
@@ -90,14 +95,16 @@ func (j *Job) declareOutputs() secret.Declarations {
 	if index := j.indexFormerOutputs(dependencies); index != nil {
 		all = all.WithFormer(index.Declare(j.Key, dependencies))
 	}
-	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), func(name string) bool { return j.outputs.HasOutput(dependencies, name) })
-	return j.declareRemoved(all, removed)
+	return j.declareRemoved(all, dependencies)
 }
 
-// declareRemoved adds the outputs that the stack has read, and that no dependency has any longer. It searches every edited
+// declareRemoved adds the outputs that the stack has read, and that their owners no longer have. It searches every edited
 // file for their former declarations, because the change may delete the dependency altogether. The edited files do not
 // show where an undeclared output came from, so it may have passed on a secret if there was any.
-func (j *Job) declareRemoved(all secret.Declarations, removed []string) secret.Declarations {
+func (j *Job) declareRemoved(all secret.Declarations, dependencies []stack.Key) secret.Declarations {
+	isElsewhere := func(name string) bool { return j.indexOutputs().HasOutput(dependencies, name) }
+	removed := slices.DeleteFunc(j.Stack.Secrets.StoredOutputs(), isElsewhere)
+	removed = append(removed, j.Stack.Secrets.UndeclaredOutputs()...)
 	if len(removed) == 0 {
 		return all
 	}
@@ -114,7 +121,7 @@ func (j *Job) declareRemoved(all secret.Declarations, removed []string) secret.D
 		switch {
 		case slices.Contains(former.Sensitive, name):
 			all.Sensitive = append(all.Sensitive, name)
-		case hadSecrets && !slices.Contains(former.Public, name):
+		case hadSecrets && !slices.Contains(former.Public, name) && !isElsewhere(name): // the lookup covers a namesake
 			all.Passed = append(all.Passed, name)
 		}
 	}

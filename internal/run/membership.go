@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan/cause"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -96,6 +97,8 @@ type Upstream struct {
 	Name string `json:"name"`
 	Key  string `json:"key,omitempty"`
 	Path string `json:"path,omitempty"` // the path of its state file, if it uses the local backend
+
+	State stack.State `json:"state,omitzero"` // the address by which other stacks read its state, if that is known
 }
 
 // OfRepositoryStack reports whether the run takes its settings from its repository.

@@ -17,7 +17,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/workdir"
@@ -155,7 +154,7 @@ func planReads(ctx context.Context, session tofu.Session, v *Saved, args []strin
 // plan really read, for comparison with the dependency graph.
 func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 	o.State = s.Work.InitialisedState()
-	o.Reads = s.locateReads(p.Reads)
+	o.Reads = s.Work.LocateReads(p.Reads)
 	o.Incomplete = len(narrowingFlags(p.Binding)) > 0 || len(o.Reads) < len(p.Reads)
 	previous, _ := tofu.ReadPreviousState(p.File()) // an error is ignored, because the tool has just read the plan file
 	o.StoredReads = s.StoredReads(previous)
@@ -164,20 +163,8 @@ func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 
 // StoredReads returns the upstream states that the data sources in a state file have read.
 func (s *Stack) StoredReads(state []byte) []stack.State {
-	return s.locateReads(plan.StoredReads(state))
+	return s.Work.LocateReads(plan.StoredReads(state))
 }
 
 // FormerReads is [Stack.StoredReads] for the states that the run has read so far.
-func (s *Stack) FormerReads() []stack.State { return s.locateReads(s.Secrets.StoredReads()) }
-
-// locateReads returns the address of the state behind each read. It omits a read whose address cannot be determined.
-func (s *Stack) locateReads(reads []plan.StateRead) (states []stack.State) {
-	dir, _ := filepath.Rel(s.Work.Root, s.Work.ToolDir()) // Rel cannot fail, because both paths are absolute
-	dir = filepath.ToSlash(dir)
-	for _, r := range reads {
-		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Work.Tool().Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
-			states = append(states, s.Work.StateFromRoot(state))
-		}
-	}
-	return states
-}
+func (s *Stack) FormerReads() []stack.State { return s.Work.LocateReads(s.Secrets.StoredReads()) }

@@ -21,6 +21,21 @@ type PartialRead struct {
 	Through  string  // the module that contains the data source; "" for the stack itself
 }
 
+// A NamedRead is one instance of a data source that reads a state.
+type NamedRead struct {
+	Name     string  // the name of the block, without its module
+	Patterns []State // the state, or patterns for it; nil if the backend is unknown
+}
+
+// LikelyReads reports whether a read of one of the patterns is likely to get one of the states, which may be patterns
+// too. It is the test behind a probable edge.
+func LikelyReads(patterns, states []State) bool {
+	return anyPair(addressesOf(patterns...), addressesOf(states...), likelyMatch)
+}
+
+// States returns the stack's state, and the patterns for the other states that it may use.
+func (s Stack) States() []State { return append([]State{s.State}, s.StatePatterns...) }
+
 // An address is a state or pattern, split so that a wildcard in the bucket cannot
 // match part of the key.
 type address struct {
@@ -52,9 +67,7 @@ func addressesOf(states ...State) (all []address) {
 	return all
 }
 
-func (s Stack) stateAddresses() []address {
-	return append(addressesOf(s.State), addressesOf(s.StatePatterns...)...)
-}
+func (s Stack) stateAddresses() []address { return addressesOf(s.States()...) }
 
 // canonical returns the form in which states are compared. HCP Terraform ignores
 // the case of names.

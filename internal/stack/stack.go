@@ -39,6 +39,7 @@ type Stack struct {
 	MayDependOn   []string
 	StatePatterns []State // wildcard patterns for the other states that the stack may use
 	PartialReads  []PartialRead
+	NamedReads    []NamedRead // the entries of Reads and PartialReads that are in HCL, by their blocks
 	// OtherReads are the further remote states that the stack may read, if the variables set outside the repository are
 	// treated as unknown.
 	OtherReads []PartialRead

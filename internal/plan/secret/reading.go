@@ -39,9 +39,7 @@ const AnyOutput = "*"
 func (d Declarations) Limit(n int) Declarations {
 	sensitive, lostSensitive := limitNames(d.Sensitive, n)
 	passed, lostPassed := limitNames(d.Passed, n)
-	// Another dependency may have a secret under the same name.
-	public := slices.DeleteFunc(slices.Clone(d.Public), func(name string) bool { return slices.Contains(d.Sensitive, name) })
-	public, _ = limitNames(public, n)
+	public, _ := limitNames(without(d.Public, d.Sensitive), n) // another dependency may have a secret under the same name
 	if lostSensitive {
 		sensitive[n-1] = AnyOutput
 	}
@@ -60,19 +58,28 @@ func (d Declarations) covers(names []string, name string) bool {
 	return slices.Contains(names, name) || slices.Contains(names, AnyOutput) && !slices.Contains(d.Public, name)
 }
 
-// With returns the declarations of both.
+// With adds the declarations of other states. A name stays public only if they pass on no secret under it.
 func (d Declarations) With(other Declarations) Declarations {
 	return Declarations{
 		Sensitive: slices.Concat(d.Sensitive, other.Sensitive),
-		Public:    slices.Concat(d.Public, other.Public),
+		Public:    slices.Concat(without(d.Public, other.Passed), without(other.Public, d.Passed)),
 		Passed:    slices.Concat(d.Passed, other.Passed),
 	}
 }
 
-// WithFormer adds the secrets of the declarations before a change. It leaves out their public outputs, which the change
-// may have made sensitive.
+func without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
+}
+
+// WithFormer adds the secrets of the declarations before a change. The change alone decides which outputs are public.
 func (d Declarations) WithFormer(former Declarations) Declarations {
-	return d.With(Declarations{Sensitive: former.Sensitive, Passed: former.Passed})
+	return Declarations{Sensitive: slices.Concat(d.Sensitive, former.Sensitive), Public: d.Public, Passed: slices.Concat(d.Passed, former.Passed)}
+}
+
+// HasPublicNamesake reports whether [AnyOutput] fails to cover an undeclared output, only because another state has a
+// public output of that name.
+func (d Declarations) HasPublicNamesake(name string) bool {
+	return slices.Contains(d.Passed, AnyOutput) && slices.Contains(d.Public, name)
 }
 
 // HasSecrets reports whether an output is sensitive, or may pass on a secret.

@@ -53,17 +53,12 @@ func New(graph stack.Graph, options terragrunt.Options, version rootmodule.Versi
 	}
 }
 
-// Names returns the outputs in the directory of each stack.
-func (x *Index) Names(keys []stack.Key) (names [][]string) {
-	for _, k := range keys {
-		names = append(names, x.readDirectory(k.Path).names)
-	}
-	return names
-}
+// Names returns the outputs in the directory of a stack.
+func (x *Index) Names(key stack.Key) []string { return x.readDirectory(key.Path).names }
 
 // HasOutput reports whether the directory of one of the stacks has an output of that name.
 func (x *Index) HasOutput(keys []stack.Key, name string) bool {
-	return slices.ContainsFunc(x.Names(keys), func(names []string) bool { return slices.Contains(names, name) })
+	return slices.ContainsFunc(keys, func(k stack.Key) bool { return slices.Contains(x.Names(k), name) })
 }
 
 // Declare returns the sensitivity of the outputs that a stack may get from its present and former dependencies.
@@ -78,10 +73,9 @@ func (x *Index) Declare(key stack.Key, dependencies []stack.Key) (all secret.Dec
 
 	for _, k := range slices.Concat(dependencies, x.listPossibleDependencies(reader)) {
 		upstream := x.follow(k)
-		all.Sensitive = append(all.Sensitive, upstream.sensitive...)
-		all.Passed = append(all.Passed, upstream.passed...)
+		all = all.With(secret.Declarations{Sensitive: upstream.sensitive, Passed: upstream.passed})
 		if upstream.isOpaque {
-			all.Passed = append(all.Passed, x.listTaken(reader, k)...)
+			all = all.With(secret.Declarations{Passed: x.listTaken(reader, k)})
 		}
 	}
 	return all
@@ -155,40 +149,44 @@ func (x *Index) follow(key stack.Key) *flow {
 		return f
 	}
 
-	var upstreams []*flow
-	for _, k := range x.graph.Dependencies(key) {
-		upstreams = append(upstreams, x.follow(k))
+	var suspectVariables []string
+	for name, references := range c.received {
+		if slices.ContainsFunc(references, x.mayBeSecret) {
+			suspectVariables = append(suspectVariables, name)
+		}
 	}
-	isSuspect := func(name string) bool { return mayBeSecret(upstreams, name) }
+	mayBeAnywhere := slices.ContainsFunc(c.anywhere, x.mayBeSecret)
 	if c.names == nil {
-		f.isOpaque = readsState(s) || slices.ContainsFunc(c.listReceived(), isSuspect)
+		f.isOpaque = readsState(s) || mayBeAnywhere || len(suspectVariables) > 0
 		return f
 	}
 
+	owners := x.locateReads(s, c.dirs)
+	isSuspect := func(o rootmodule.StateOutput) bool { return x.mayBeSecret(reference{owners[o.Block], o.Name}) }
 	// A downloaded module can read a state that only depends_on tells of.
-	downloadsMayRead := s.Unit == "" && len(s.DependsOn) > 0 && slices.ContainsFunc(upstreams, (*flow).hasSecrets)
-	sources := x.version.Source(c.dirs).TraceOutputs(c.received)
+	downloadsMayRead := s.Unit == "" && len(s.DependsOn) > 0 && slices.ContainsFunc(x.graph.Dependencies(key), x.hasSecrets)
+	sources := x.version.Source(c.dirs).TraceOutputs(suspectVariables)
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		isDeclared := slices.Contains(c.declared.Sensitive, name) || slices.Contains(c.declared.Public, name)
-		outputs := slices.Concat(sources[name].Outputs, c.anywhere)
-		if !isDeclared && (slices.ContainsFunc(outputs, isSuspect) || sources[name].HasDownload && downloadsMayRead) {
+		if slices.Contains(c.declared.Sensitive, name) || slices.Contains(c.declared.Public, name) {
+			continue
+		}
+		from := sources[name]
+		if mayBeAnywhere || from.HasVariable || slices.ContainsFunc(from.States, isSuspect) || from.HasDownload && downloadsMayRead {
 			f.passed = append(f.passed, name)
 		}
 	}
 	return f
 }
 
-func (f *flow) hasSecrets() bool { return len(f.sensitive)+len(f.passed) > 0 || f.isOpaque }
+func (x *Index) hasSecrets(key stack.Key) bool {
+	f := x.follow(key)
+	return len(f.sensitive)+len(f.passed) > 0 || f.isOpaque
+}
 
-// mayBeSecret reports whether an output of one of the upstreams may hold a secret. So may any output that none of them
-// declares.
-func mayBeSecret(upstreams []*flow, name string) bool {
-	isKnown := false
-	for _, f := range upstreams {
-		if slices.Contains(f.sensitive, name) || slices.Contains(f.passed, name) {
-			return true
-		}
-		isKnown = isKnown || slices.Contains(f.known, name)
-	}
-	return !isKnown
+// mayBeSecret reports whether an output may hold a secret. It is harmless only if the code of each possible owner says so.
+func (x *Index) mayBeSecret(r reference) bool {
+	return len(r.owners) == 0 || slices.ContainsFunc(r.owners, func(k stack.Key) bool {
+		f := x.follow(k)
+		return slices.Contains(f.sensitive, r.name) || slices.Contains(f.passed, r.name) || !slices.Contains(f.known, r.name)
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/outputindex"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -30,8 +31,9 @@ func dependency(dir string) string {
 	return fmt.Sprintf("dependency \"up\" { config_path = \"../%s\" }\n", dir)
 }
 
-// listPassed returns the sorted outputs that may pass a secret to the stack in the directory reader.
-func listPassed(t *testing.T, files map[string]string) []string {
+// listPassed returns the sorted outputs that may pass a secret to the stack in the directory reader. With former files,
+// it tells about the code before a change.
+func listPassed(t *testing.T, files map[string]string, former map[string][]byte) []string {
 	root := t.TempDir()
 	files["assize.yaml"] = "terragrunt: {enabled: true}\n"
 	for name, text := range files {
@@ -55,7 +57,7 @@ func listPassed(t *testing.T, files map[string]string) []string {
 		t.Fatal(err)
 	}
 	reader := stack.Key{Path: "reader"}
-	passed := outputindex.New(graph, config.UnitOptions(), nil).Declare(reader, graph.Dependencies(reader)).Passed
+	passed := outputindex.New(graph, config.UnitOptions(), rootmodule.NewVersion(root, former)).Declare(reader, graph.Dependencies(reader)).Passed
 	return slices.Compact(slices.Sorted(slices.Values(passed)))
 }
 
@@ -106,7 +108,7 @@ output "loop" { value = local.loop }
 				"reader/main.tf": backend + reads("edge"),
 				"pick/main.tf": "output \"secret\" { value = var.all.secret }\noutput \"plain\" { value = var.all.plain }\n" +
 					"output \"once\" { value = var.all.once }\noutput \"open\" { value = var.all.open }\n",
-			})
+			}, nil)
 			if !slices.Equal(got, []string{"once", "twice"}) {
 				t.Errorf("%s with %s passes on %q", read, pass, got)
 			}
@@ -114,7 +116,22 @@ output "loop" { value = local.loop }
 	}
 }
 
+// addNamesake returns the files with a further dependency of the relay, whose outputs have the opposite marks of core's.
+func addNamesake(files map[string]string) map[string]string {
+	files = maps.Clone(files)
+	files["net/main.tf"] = strings.NewReplacer("secret", "plain", "plain", "secret").Replace(core)
+	if files["relay/terragrunt.hcl"] == "" {
+		files["net/backend.tf"] = backend
+		files["relay/net.tf"] = strings.Replace(reads("net"), `"up"`, `"net"`, 1)
+	} else {
+		files["net/terragrunt.hcl"] = unit
+		files["relay/terragrunt.hcl"] += strings.Replace(dependency("net"), `"up"`, `"net"`, 1)
+	}
+	return files
+}
+
 // TestRoutes crosses the kinds of stack that have a secret with the kinds that pass it on, and with the kinds of reader.
+// The outputs of a stack off the route must make no difference.
 func TestRoutes(t *testing.T) {
 	t.Parallel()
 	sources := []struct {
@@ -173,8 +190,10 @@ func TestRoutes(t *testing.T) {
 					if isUnsure := relay.opaque && reader.name == "a second relay"; output == "plain" && source.known && !isUnsure {
 						want = nil
 					}
-					if got := listPassed(t, files); !slices.Equal(got, want) {
-						t.Errorf("%s from %s, through %s, to %s: got %q, want %q", output, source.name, relay.name, reader.name, got, want)
+					for _, files := range []map[string]string{files, addNamesake(files)} {
+						if got := listPassed(t, files, nil); !slices.Equal(got, want) {
+							t.Errorf("%s from %s, through %s, to %s, in %d files: got %q, want %q", output, source.name, relay.name, reader.name, len(files), got, want)
+						}
 					}
 				}
 			}
@@ -210,8 +229,23 @@ func TestSpecialOutputs(t *testing.T) {
 	} {
 		files := map[string]string{"core/main.tf": backend + core, "reader/main.tf": backend + reads("relay")}
 		maps.Copy(files, c.files)
-		if got := listPassed(t, files); !slices.Equal(got, c.want) {
+		if got := listPassed(t, files, nil); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestFormerReadOfAnotherState(t *testing.T) {
+	t.Parallel()
+	relay := func(upstream, comment string) string {
+		return backend + comment + strings.Replace(reads("core"), "../core", "../${local.upstream}", 1) +
+			fmt.Sprintf("locals { upstream = %q }\noutput \"a\" { value = data.terraform_remote_state.up.outputs.plain }\n", upstream)
+	}
+	for upstream, want := range map[string][]string{"core": nil, "foreign": {"a"}} {
+		files := map[string]string{"core/main.tf": backend + core, "relay/main.tf": relay("core", ""), "reader/main.tf": backend + reads("relay")}
+		former := map[string][]byte{"relay/main.tf": []byte(relay(upstream, "# edited\n"))}
+		if got := listPassed(t, files, former); !slices.Equal(got, want) {
+			t.Errorf("after reading %s: got %q, want %q", upstream, got, want)
 		}
 	}
 }

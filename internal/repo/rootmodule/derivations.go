@@ -52,8 +52,8 @@ type download struct {
 }
 
 // Derivations returns the arguments of the initialised root module in dir that may be computed from the outputs of
-// other states. former has the earlier text of each edited file by its absolute path, or nil for a new file.
-func Derivations(dir, dataDir, tool string, former map[string][]byte, reads Reads) []secret.Derivation {
+// other states. former is the code before the change.
+func Derivations(dir, dataDir, tool string, former Version, reads Reads) []secret.Derivation {
 	lost := reads.Stored.LostReads()
 	formerlyReceived := Received{}
 	maps.Copy(formerlyReceived, reads.Received)
@@ -169,10 +169,11 @@ func explainRead(before, after codeSide, stored secret.Provenance, block, read s
 	return filterInputs(before, after, block, read, outputs), ""
 }
 
-// deriveFromVariables covers the stored resources whose code is gone. No state records which variables they used.
+// deriveFromVariables covers the stored resources whose former code is not at hand, as in a renamed directory. No state
+// records which variables they used.
 func deriveFromVariables(before, after codeSide, blocks []string, received Received, lost map[string]bool) (found []secret.Derivation) {
 	for _, block := range blocks {
-		if before.blocks[block] || after.blocks[block] {
+		if before.blocks[block] {
 			continue
 		}
 		for variable, outputs := range received {
@@ -180,6 +181,8 @@ func deriveFromVariables(before, after codeSide, blocks []string, received Recei
 			d := secret.Derivation{Block: block, Argument: secret.AnyArgument}
 			if lost[read] {
 				d.Status = secret.Lost
+			} else if after.blocks[block] {
+				continue
 			}
 			for _, name := range filterInputs(before, after, block, read, outputs) {
 				d.Output = name

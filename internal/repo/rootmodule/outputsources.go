@@ -1,10 +1,26 @@
 package rootmodule
 
-import "github.com/assize-iac/assize/internal/tfconfig"
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/tfconfig"
+)
 
 // A Version is the code on disk, with other texts for some files. It has those by their absolute paths, and nil for a
 // file that it lacks.
 type Version map[string][]byte
+
+// NewVersion returns the version that has files, whose names are relative to root.
+func NewVersion(root string, files map[string][]byte) Version {
+	v := Version{}
+	for name, text := range files {
+		v[filepath.Join(root, name)] = text
+	}
+	return v
+}
 
 func (v Version) newTree() *moduleTree {
 	return &moduleTree{tool: "tofu", replaced: v} // OpenTofu loads both .tf and .tofu files
@@ -20,19 +36,26 @@ func (v Version) Source(dirs []string) *Source { return readSource(v.newTree(), 
 // [secret.AnyOutput].
 type Received map[string][]string
 
-// OutputSources lists what an output may be computed from.
+// A StateOutput is an output that the terraform_remote_state blocks of one name read.
+type StateOutput struct {
+	Block string
+	Name  string // may be [secret.AnyOutput]
+}
+
+// OutputSources lists the origins of an output's value.
 type OutputSources struct {
-	Outputs     []string // the outputs of other stacks
-	HasDownload bool     // an output of a module that is not installed
+	States      []StateOutput
+	HasVariable bool // one of the traced variables
+	HasDownload bool // an output of a module that is not installed
 }
 
 // TraceOutputs returns the sources of each output. It leaves out the variables that are declared sensitive, because the
 // tool tracks those.
-func (s *Source) TraceOutputs(received Received) map[string]OutputSources {
+func (s *Source) TraceOutputs(variables []string) map[string]OutputSources {
 	tracer := &InputTracer{modules: s.modules, hidden: true, received: Received{}}
-	for name, outputs := range received {
+	for _, name := range variables {
 		if isSensitive := s.Variables[name]; !isSensitive {
-			tracer.received[name] = outputs
+			tracer.received[name] = []string{secret.AnyOutput}
 		}
 	}
 
@@ -42,10 +65,43 @@ func (s *Source) TraceOutputs(received Received) map[string]OutputSources {
 		var sources OutputSources
 		tracer.metDownload = false
 		for _, output := range tracer.findStateOutputs(root, nil, expressionOf(value)) {
-			sources.Outputs = append(sources.Outputs, output.name)
+			if strings.HasPrefix(output.read, variableRead("")) {
+				sources.HasVariable = true
+				continue
+			}
+			block := output.read[strings.LastIndex(output.read, ".")+1:]
+			sources.States = append(sources.States, StateOutput{Block: block, Name: output.name})
 		}
 		sources.HasDownload = tracer.metDownload
 		all[name] = sources
 	}
 	return all
+}
+
+// DescribeReads returns, for each name of a terraform_remote_state block, the sorted expressions that select its state.
+func (s *Source) DescribeReads() map[string][]string {
+	all := map[string][]string{}
+	tracer := &InputTracer{modules: s.modules}
+	for m, block := range s.modules.allBlocks() {
+		if block.Type != "data" || block.Labels[0] != "terraform_remote_state" {
+			continue
+		}
+		name := block.Labels[1]
+		tracer.trace(m, block, allExpressions(block))
+		for e := range tracer.visited {
+			all[name] = append(all[name], s.modules.quote(e))
+		}
+		slices.Sort(all[name])
+	}
+	return all
+}
+
+// quote returns the text of an expression.
+func (t *moduleTree) quote(e tracedExpression) string {
+	for _, file := range t.loadFiles(e.module.dir) {
+		if file.Name == e.at.Filename {
+			return string(e.at.SliceBytes(file.Text))
+		}
+	}
+	return ""
 }

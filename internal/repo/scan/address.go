@@ -42,10 +42,11 @@ func (s scope) addReads(st *stack.Stack, b *stackBuild) {
 		for _, r := range module.d.reads {
 			for instance, e := range module.instanceScopes(r.repetition) {
 				state, patterns := instance.stateAddress(r)
+				if state != (stack.State{}) {
+					patterns = []stack.State{state}
+				}
+				st.NamedReads = append(st.NamedReads, stack.NamedRead{Name: r.name, Patterns: patterns})
 				if state == (stack.State{}) || e.Maybe && r.forEach != nil {
-					if state != (stack.State{}) {
-						patterns = []stack.State{state}
-					}
 					block := fmt.Sprintf("%s: data.%s.%s", formatPosition(r.at), r.kind, quotePath(r.name))
 					st.PartialReads = append(st.PartialReads, stack.PartialRead{Patterns: patterns, Block: block, Through: via})
 					continue

@@ -31,6 +31,7 @@ func (s *scanner) addTerraformInputs(st *stack.Stack, e settings.Effective, modu
 		}
 	}
 	st.Reads = sortedStates(slices.Concat(st.Reads, read.Reads))
+	st.NamedReads = slices.Concat(st.NamedReads, read.NamedReads)
 	st.WatchPaths = sortedSet(slices.Concat(st.WatchPaths, read.WatchPaths))
 	st.WatchGlobs = sortedSet(slices.Concat(st.WatchGlobs, read.WatchGlobs))
 	st.Inputs = sortedSet(slices.Concat(st.Inputs, read.Inputs))

@@ -3,9 +3,11 @@ package inputs
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/runner/runnertest"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
@@ -69,4 +71,22 @@ func TestFileMayNotReplaceAnInput(t *testing.T) {
 	}
 	runnertest.WriteFiles(t, s.work, map[string]string{"app/terraform.tfvars": `id = "other"`})
 	runnertest.CheckError(t, s.Check(), "terraform.tfvars sets this variable too")
+}
+
+func TestDroppedVariables(t *testing.T) {
+	inputs := []byte("inputs: {id: {stack: net}}")
+	for name, c := range map[string]struct {
+		former map[string][]byte
+		want   []string
+	}{
+		"no edit":               {},
+		"the input removed":     {map[string][]byte{"app/.assize.yaml": inputs}, []string{"id"}},
+		"the directory renamed": {map[string][]byte{"old/.assize.yaml": inputs, "app/main.tf": nil}, []string{"id"}},
+		"another stack deleted": {former: map[string][]byte{"old/.assize.yaml": inputs, "app/main.tf": []byte("# edited")}},
+	} {
+		s := newSet(t, "", "{}")
+		if got := s.DroppedVariables(rootmodule.NewVersion(s.work.Root, c.former)); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
 }

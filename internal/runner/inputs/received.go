@@ -23,22 +23,42 @@ func (s *Set) ReceivedVariables() rootmodule.Received {
 }
 
 // DroppedVariables returns the variables whose input the change removes, or points at another output.
-func (s *Set) DroppedVariables(former map[string][]byte) (variables []string) {
+func (s *Set) DroppedVariables(former rootmodule.Version) (variables []string) {
 	path := filepath.Join(s.work.Root, s.work.Settings.Path, settings.DirectoryFile)
-	text, isEdited := former[path]
-	if !isEdited {
-		return nil
-	}
 	current, _ := os.ReadFile(path) // the change may delete the file
-	before := s.parseInputs(text)
 	after := s.parseInputs(current)
-	for _, name := range slices.Sorted(maps.Keys(before)) {
-		isKept := before[name].Stack.Value == after[name].Stack.Value && before[name].Output.Value == after[name].Output.Value
-		if before[name].Stack.Value != "" && !isKept {
-			variables = append(variables, name)
+	for _, text := range findFormerSettings(former, path) {
+		for name, before := range s.parseInputs(text) {
+			isKept := before.Stack.Value == after[name].Stack.Value && before.Output.Value == after[name].Output.Value
+			if before.Stack.Value != "" && !isKept {
+				variables = append(variables, name)
+			}
 		}
 	}
-	return variables
+	slices.Sort(variables)
+	return slices.Compact(variables)
+}
+
+// findFormerSettings returns the texts that the settings file at path may have had, if the change edits it. A directory
+// with a new file may be a renamed one, so any settings file that the change deletes may have been its own.
+func findFormerSettings(former rootmodule.Version, path string) (texts [][]byte) {
+	if former[path] != nil {
+		return [][]byte{former[path]}
+	}
+	hasNewFile := false
+	for name, text := range former {
+		hasNewFile = hasNewFile || text == nil && filepath.Dir(name) == filepath.Dir(path)
+		if filepath.Base(name) != settings.DirectoryFile {
+			continue
+		}
+		if _, err := os.Stat(name); err != nil {
+			texts = append(texts, text)
+		}
+	}
+	if !hasNewFile {
+		return nil
+	}
+	return texts
 }
 
 // parseInputs returns the stack's inputs in a directory's settings. Invalid settings have none, because no plan accepts them.

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
@@ -129,12 +128,9 @@ func (s *Secrets) findDerivations(readings []secret.Reading) []secret.Derivation
 	if s.sources.isTraced {
 		return s.sources.derivations
 	}
-	former := map[string][]byte{}
+	var former rootmodule.Version
 	if s.FormerCode != nil {
-		root, files := s.FormerCode()
-		for name, text := range files {
-			former[filepath.Join(root, name)] = text
-		}
+		former = rootmodule.NewVersion(s.FormerCode())
 	}
 	dropped := s.Receiver.DroppedVariables(former)
 	if !s.mayHoldOutdated(readings, dropped) {

@@ -56,14 +56,15 @@ func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.D
 		if _, asked := s.marks[at]; !asked && inUse[at] && len(s.marks) < lookupsMax {
 			s.marks[at], _ = s.readMarks(ctx, at) // a state that cannot be read fails nothing
 		}
+		declared := s.Declarations()
 		hasFailed := inUse[at] && s.marks[at] == nil
 		for name, value := range read.Outputs {
-			// A present value that the state lacks is a default.
-			isUnknown := slices.Contains(undeclared, name) && (hasFailed || !present[encodeText(value)])
+			isUnknown := hasFailed || !present[encodeText(value)] // a present value that the state lacks is a default
 			switch mark := s.marks[at][name]; {
 			case mark == sensitiveOutput:
 				s.learnt.Sensitive = append(s.learnt.Sensitive, name)
-			case mark == passedOutput, mark == missingOutput && isUnknown:
+			case !slices.Contains(undeclared, name):
+			case mark == passedOutput, mark == missingOutput && isUnknown, declared.HasPublicNamesake(name):
 				s.learnt.Passed = append(s.learnt.Passed, name)
 			}
 		}
@@ -72,29 +73,40 @@ func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.D
 	return s.learnt
 }
 
-// findUndeclared returns the outputs of a read that the code of the best matching dependency lacks.
+// A Dependency is a stack of the same repository.
+type Dependency struct {
+	States  []stack.State // see [stack.Stack.States]
+	Outputs []string      // the outputs that its HCL declares
+}
+
+// findUndeclared returns the outputs of a read that the code of the state's owner does not declare.
 func (s *Secrets) findUndeclared(read plan.StateRead) []string {
 	if read.Type == "tfe_outputs" { // it keeps the marks
 		return nil
 	}
-	all := slices.Collect(maps.Keys(read.Outputs))
-	if s.ListOutputs == nil || len(all) == 0 {
-		return all
+	undeclared := slices.Collect(maps.Keys(read.Outputs))
+	if s.ListDependencies == nil || len(undeclared) == 0 {
+		return undeclared
 	}
-	fewest := all
-	for _, declared := range s.ListOutputs() {
-		lacking := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(declared, name) })
-		if len(lacking) < len(fewest) {
-			fewest = lacking
+	states := s.work.LocateReads([]plan.StateRead{read})
+	for _, d := range s.ListDependencies() {
+		if stack.LikelyReads(states, d.States) {
+			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return slices.Contains(d.Outputs, name) })
 		}
 	}
-	return fewest
+	return undeclared
+}
+
+// UndeclaredOutputs returns the outputs that the stack read at its last apply, and that their owners' code does not declare.
+func (s *Secrets) UndeclaredOutputs() (names []string) {
+	for _, read := range s.sources.reads {
+		names = append(names, s.findUndeclared(read)...)
+	}
+	return names
 }
 
 // HasUndeclaredReads reports whether the stack has read a state that only [Secrets.LookUp] can tell about.
-func (s *Secrets) HasUndeclaredReads() bool {
-	return slices.ContainsFunc(s.sources.reads, func(read plan.StateRead) bool { return len(s.findUndeclared(read)) > 0 })
-}
+func (s *Secrets) HasUndeclaredReads() bool { return len(s.UndeclaredOutputs()) > 0 }
 
 // A stateLocation identifies the state of a terraform_remote_state.
 type stateLocation struct {

@@ -14,17 +14,16 @@ type Receiver interface {
 	UnmarkedOutputs() []secret.Reading
 	// ReceivedVariables returns the outputs that each variable gets.
 	ReceivedVariables() rootmodule.Received
-	// DroppedVariables returns the variables that got another output before the change. former has the earlier text of
-	// each edited file by its absolute path.
-	DroppedVariables(former map[string][]byte) []string
+	// DroppedVariables returns the variables that got another output before the change.
+	DroppedVariables(former rootmodule.Version) []string
 }
 
 // noReceiver is the [Receiver] of a stack that gets no outputs as variables.
 type noReceiver struct{}
 
-func (noReceiver) UnmarkedOutputs() []secret.Reading           { return nil }
-func (noReceiver) ReceivedVariables() rootmodule.Received      { return nil }
-func (noReceiver) DroppedVariables(map[string][]byte) []string { return nil }
+func (noReceiver) UnmarkedOutputs() []secret.Reading            { return nil }
+func (noReceiver) ReceivedVariables() rootmodule.Received       { return nil }
+func (noReceiver) DroppedVariables(rootmodule.Version) []string { return nil }
 
 // listReadings returns the values from elsewhere that may be secret.
 func (s *Secrets) listReadings() []secret.Reading {

@@ -24,8 +24,8 @@ import (
 type Secrets struct {
 	// Declare says which outputs of other states are sensitive. It may be nil.
 	Declare plan.Declarer
-	// ListOutputs returns the names of the outputs in the code of each dependency. It may be nil.
-	ListOutputs func() [][]string
+	// ListDependencies returns the present and former dependencies. It may be nil.
+	ListDependencies func() []Dependency
 	// FormerCode returns the repository's directory, and the files that the change edits as they were before. It may be nil.
 	FormerCode func() (root string, files codeedit.Former)
 	// Receiver gives the stack's variables the outputs of other stacks.

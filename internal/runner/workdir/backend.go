@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/stack"
@@ -138,4 +139,16 @@ func (w *Dir) UsersSelection() string {
 	}
 	data, _ := disk.ReadRegular(w.SelectionFile()) // the default workspace has no such file
 	return strings.TrimSpace(string(data))
+}
+
+// LocateReads returns the address of the state behind each read. It omits a read whose address cannot be determined.
+func (w *Dir) LocateReads(reads []plan.StateRead) (states []stack.State) {
+	dir, _ := filepath.Rel(w.Root, w.ToolDir()) // Rel cannot fail, because both paths are absolute
+	dir = filepath.ToSlash(dir)
+	for _, r := range reads {
+		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, w.Tool().Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
+			states = append(states, w.StateFromRoot(state))
+		}
+	}
+	return states
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
@@ -271,10 +272,11 @@ func (c *Control) RunAttempts(ctx context.Context, who identity.Principal, id st
 
 func describeMembership(m *run.Membership) *attempt.Repository {
 	r := &attempt.Repository{Key: m.Key, Mode: m.Mode, Branch: m.Branch, PastMoves: m.PastMoves, StackInputs: m.StackInputs,
-		LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
+		LocalStates: map[string]string{}, LocalStacks: map[string]string{}, DependencyStates: map[string]stack.State{}}
 	for _, u := range m.Upstream {
 		if u.Key != "" {
 			r.Dependencies = append(r.Dependencies, u.Key)
+			r.DependencyStates[u.Key] = u.State
 		}
 		if u.Path != "" {
 			r.LocalStacks[u.Key] = u.Name

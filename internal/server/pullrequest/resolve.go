@@ -118,7 +118,7 @@ func (p *pass) linkStacks(ctx context.Context, r *hosted.Rollout, found commits.
 		}
 		var upstream []run.Upstream
 		for _, up := range found.Upstream[m.Key] {
-			u := run.Upstream{ID: stacks[up.Key].Stack, Name: stacks[up.Key].StackName, Key: up.Key}
+			u := run.Upstream{ID: stacks[up.Key].Stack, Name: stacks[up.Key].StackName, Key: up.Key, State: up.State}
 			if up.State.Type == "local" && u.ID != "" {
 				u.Path = up.State.ID
 			}

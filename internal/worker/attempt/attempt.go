@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/cause"
 	"github.com/assize-iac/assize/internal/plan/codeedit"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
@@ -144,6 +145,8 @@ type Repository struct {
 	LocalStacks map[string]string `json:"local_stacks,omitempty"`
 	// Dependencies are the keys of the stacks whose states the run may read.
 	Dependencies []string `json:"dependencies,omitempty"`
+	// DependencyStates has the addresses of those states by key, as far as they are known.
+	DependencyStates map[string]stack.State `json:"dependency_states,omitempty"`
 	// PastMoves are the earlier moves of objects between states that concern the stack, as in [run.Membership].
 	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
 

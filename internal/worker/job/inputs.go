@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -40,14 +41,14 @@ func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
 	}
 }
 
-// listUpstreamOutputs returns the names of the outputs in the code of each dependency.
-func (w *stackWorkspace) listUpstreamOutputs() (names [][]string) {
+func (w *stackWorkspace) listDependencies() (all []masking.Dependency) {
 	for _, text := range w.Repository.Dependencies {
 		if key, err := stack.ParseKey(text); err == nil && key.Repo == "" {
-			names = append(names, rootmodule.DeclaredOutputs(filepath.Join(w.tree.Name(), key.Path)))
+			outputs := rootmodule.DeclaredOutputs(filepath.Join(w.tree.Name(), key.Path))
+			all = append(all, masking.Dependency{States: []stack.State{w.Repository.DependencyStates[text]}, Outputs: outputs})
 		}
 	}
-	return names
+	return all
 }
 
 func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {

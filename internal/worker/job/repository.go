@@ -63,7 +63,7 @@ func (w *stackWorkspace) openRepository() error {
 	opened.Work.Revision = &workdir.Revision{Commit: w.Request.Commit, Branch: w.Repository.Branch}
 	w.useStack(opened)
 	w.stack.Secrets.Declare = w.Repository.DeclareOutputs
-	w.stack.Secrets.ListOutputs = sync.OnceValue(w.listUpstreamOutputs)
+	w.stack.Secrets.ListDependencies = sync.OnceValue(w.listDependencies)
 	w.stack.UnitDetails.SetFormerInputs(w.Repository.FormerInputs)
 	w.keepPublicRoots()
 	w.addSecrets(opened.Secrets.Given().Texts())

@@ -32,4 +32,4 @@ func (u *Unit) ReceivedVariables() rootmodule.Received {
 }
 
 // DroppedVariables returns nil, because [Unit.SetFormerInputs] covers them.
-func (u *Unit) DroppedVariables(map[string][]byte) []string { return nil }
+func (u *Unit) DroppedVariables(rootmodule.Version) []string { return nil }
