@@ -71,15 +71,6 @@ func (x *Index) locateReads(s stack.Stack, dirs []string) map[string][]stack.Key
 	return owners
 }
 
-// ReceivedInputs returns the outputs that the entries of an inputs setting pass.
-func ReceivedInputs(inputs []stack.Input) rootmodule.Received {
-	received := rootmodule.Received{}
-	for _, in := range inputs {
-		received[in.Variable] = []string{in.Output}
-	}
-	return received
-}
-
 func (x *Index) readUnit(dir string) code {
 	u, _ := x.units.Load(dir, nil)
 	if u == nil {

@@ -71,14 +71,16 @@ func (x *Index) Declare(key stack.Key, dependencies []stack.Key) (all secret.Dec
 		return all
 	}
 
+	var secrets secret.Declarations
 	for _, k := range slices.Concat(dependencies, x.listPossibleDependencies(reader)) {
 		upstream := x.follow(k)
-		all = all.With(secret.Declarations{Sensitive: upstream.sensitive, Passed: upstream.passed})
+		secrets.Sensitive = append(secrets.Sensitive, upstream.sensitive...)
+		secrets.Passed = append(secrets.Passed, upstream.passed...)
 		if upstream.isOpaque {
-			all = all.With(secret.Declarations{Passed: x.listTaken(reader, k)})
+			secrets.Passed = append(secrets.Passed, x.listTaken(reader, k)...)
 		}
 	}
-	return all
+	return all.With(secrets)
 }
 
 // usesOnlyTerragrunt reports whether dependency blocks are the only way for an output to reach a unit.

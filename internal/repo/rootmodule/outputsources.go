@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/hcl/v2"
+
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
@@ -82,6 +84,7 @@ func (s *Source) TraceOutputs(variables []string) map[string]OutputSources {
 func (s *Source) DescribeReads() map[string][]string {
 	all := map[string][]string{}
 	tracer := &InputTracer{modules: s.modules}
+	files := map[string][]tfconfig.File{} // by directory
 	for m, block := range s.modules.allBlocks() {
 		if block.Type != "data" || block.Labels[0] != "terraform_remote_state" {
 			continue
@@ -89,18 +92,22 @@ func (s *Source) DescribeReads() map[string][]string {
 		name := block.Labels[1]
 		tracer.trace(m, block, allExpressions(block))
 		for e := range tracer.visited {
-			all[name] = append(all[name], s.modules.quote(e))
+			dir := e.module.dir
+			if files[dir] == nil {
+				files[dir] = s.modules.loadFiles(dir)
+			}
+			all[name] = append(all[name], quoteRange(files[dir], e.at))
 		}
 		slices.Sort(all[name])
 	}
 	return all
 }
 
-// quote returns the text of an expression.
-func (t *moduleTree) quote(e tracedExpression) string {
-	for _, file := range t.loadFiles(e.module.dir) {
-		if file.Name == e.at.Filename {
-			return string(e.at.SliceBytes(file.Text))
+// quoteRange returns the text of a range in one of the files.
+func quoteRange(files []tfconfig.File, at hcl.Range) string {
+	for _, file := range files {
+		if file.Name == at.Filename {
+			return string(at.SliceBytes(file.Text))
 		}
 	}
 	return ""

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/repo/outputindex"
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
 )
@@ -19,7 +18,11 @@ func (s *Set) UnmarkedOutputs() []secret.Reading { return s.unmarked }
 
 // ReceivedVariables returns the output that each input passes.
 func (s *Set) ReceivedVariables() rootmodule.Received {
-	return outputindex.ReceivedInputs(s.work.Settings.Inputs)
+	received := rootmodule.Received{}
+	for _, in := range s.work.Settings.Inputs {
+		received[in.Variable] = []string{in.Output}
+	}
+	return received
 }
 
 // DroppedVariables returns the variables whose input the change removes, or points at another output.

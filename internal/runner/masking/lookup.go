@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -46,6 +47,7 @@ func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.D
 			present[encodeText(value)] = true
 		}
 	}
+	declare := sync.OnceValue(s.Declarations)
 	for _, read := range slices.Concat(planned, s.sources.reads) {
 		undeclared := s.findUndeclared(read)
 		if len(undeclared) == 0 {
@@ -56,7 +58,6 @@ func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.D
 		if _, asked := s.marks[at]; !asked && inUse[at] && len(s.marks) < lookupsMax {
 			s.marks[at], _ = s.readMarks(ctx, at) // a state that cannot be read fails nothing
 		}
-		declared := s.Declarations()
 		hasFailed := inUse[at] && s.marks[at] == nil
 		for name, value := range read.Outputs {
 			isUnknown := hasFailed || !present[encodeText(value)] // a present value that the state lacks is a default
@@ -64,7 +65,7 @@ func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.D
 			case mark == sensitiveOutput:
 				s.learnt.Sensitive = append(s.learnt.Sensitive, name)
 			case !slices.Contains(undeclared, name):
-			case mark == passedOutput, mark == missingOutput && isUnknown, declared.HasPublicNamesake(name):
+			case mark == passedOutput, mark == missingOutput && isUnknown, declare().HasPublicNamesake(name):
 				s.learnt.Passed = append(s.learnt.Passed, name)
 			}
 		}
