@@ -79,6 +79,8 @@ type Binding struct {
 	// declares them, and UnknownReads the outputs whose sensitivity could not be found out. Neither is compared.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
 	UnknownReads   []string `json:"unknown_reads,omitempty"`
+	// PresumedReads names those among UnknownReads that may hold a sensitive output verbatim. It is not compared.
+	PresumedReads []string `json:"presumed_reads,omitempty"`
 	// Causes is the evidence for the causes of the plan's changes, in a format of Assize's own. It is not compared.
 	Causes json.RawMessage `json:"causes,omitempty"`
 	// Moves are those between stacks that the plan takes part in.

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
@@ -91,8 +92,14 @@ func (r relayRoute) findEnd() int {
 	return 0
 }
 
+// secret returns a short name, which no guess would take for a credential.
 func (r relayRoute) secret(generation int) string {
-	return cell{source: r.String()}.fixedSecret(generation)
+	digest := sha256.Sum256(fmt.Append(nil, r, generation))
+	var letters []byte
+	for _, b := range digest[:10] {
+		letters = append(letters, 'a'+b%26)
+	}
+	return fmt.Sprintf("%s-%s-lamp", letters[:5], letters[5:])
 }
 
 // relayHarmless returns values that travel with the secret of the route with that index, and must stay readable.

@@ -164,7 +164,7 @@ func TestEveryFieldIsCompared(t *testing.T) {
 		"Reads": true, "Generated": true, "Rollout": true, "RolloutVersion": true, "Values": true, "Options": true, // Variables is the digest of Values
 		"Watched": true, "Written": true, // like Reads, they select the files of Inputs
 		"Unrefreshed": true, "ReadOnly": true, "Ignored": true, "Causes": true, "Moves": true, // they describe the plan, whose digest is compared
-		"SensitiveReads": true, "UnknownReads": true, // they affect only masking
+		"SensitiveReads": true, "UnknownReads": true, "PresumedReads": true, // they affect only masking
 		"Address": true, "Targets": true, // empty in this binding; see TestAddressesAndLogins in runner
 		"Checks": true, // the verdicts decide
 		"Unit":   true} // nil in this binding; see TestCompareUnit

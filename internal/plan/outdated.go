@@ -30,18 +30,12 @@ func (p *Plan) guessOutdated() secret.Collector {
 func (p *Plan) findDerived(search *secret.OutdatedSearch) secret.Collector {
 	for c, derivations := range p.derivedChanges(p.Supplement.Outside.Derivations) {
 		for name, old := range differingFields(c.Before, c.After) {
-			isOutdated := func(d secret.Derivation) bool {
-				return (d.Argument == name || d.Argument == secret.AnyArgument) && search.IsOutdated(d, old)
-			}
-			if slices.ContainsFunc(derivations, isOutdated) {
-				search.Add(name, old)
-			}
+			isOfOther := func(d secret.Derivation) bool { return d.Argument != name && d.Argument != secret.AnyArgument }
+			search.Search(name, old, slices.DeleteFunc(slices.Clone(derivations), isOfOther))
 		}
 	}
 	for o, derivations := range p.derivedOutputs(p.Supplement.Outside.Derivations) {
-		if slices.ContainsFunc(derivations, func(d secret.Derivation) bool { return search.IsOutdated(d, o.Before) }) {
-			search.Add(o.Name, o.Before)
-		}
+		search.Search(o.Name, o.Before, derivations)
 	}
 	return search.Except(p.currentTexts)
 }

@@ -120,6 +120,34 @@ func TestPassedOutputIsMaskedLikeAMember(t *testing.T) {
 	}
 }
 
+// TestPresumedOutput crosses the names and shapes of an output with secrets that look like settings.
+func TestPresumedOutput(t *testing.T) {
+	t.Parallel()
+	shapes := map[string]func(name, text string) any{
+		"text":   func(_, text string) any { return text },
+		"list":   func(_, text string) any { return []any{text} },
+		"object": func(name, text string) any { return map[string]any{name: text} },
+		"JSON":   func(name, text string) any { return fmt.Sprintf(`{%q:%q}`, name, text) },
+	}
+	values := map[string]bool{ // true for a secret
+		"purple-tiger-lamp": true, "orders_admin_7731": true, "Blue moon 4 ever": true,
+		"db.example.com": false, "subnet-0a1b2c3d4e5f60718": false, "arn:aws:sqs:eu-west-1:123456789012:refunds": false,
+	}
+	for shape, wrap := range shapes {
+		for _, name := range []string{"word", "db_user", "url", "name", "user_id"} {
+			for text, isSecret := range values {
+				var declared secret.Declarations
+				declared.Presume(name)
+				read := plan.Outside{Readings: []secret.Reading{{Name: name, Value: wrap(name, text), Output: true}}}
+				p := decodeUpdate(t, `{}`, `{"input":"`+text+`"}`).WithOutside(read, func() secret.Declarations { return declared })
+				if got := p.Redact(text); (got != text) != isSecret {
+					t.Errorf("%s %s: %q becomes %q", shape, name, text, got)
+				}
+			}
+		}
+	}
+}
+
 func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 	t.Parallel()
 	readings := []secret.Reading{
@@ -130,6 +158,7 @@ func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 	}
 	for _, tt := range []struct{ name, output, old, want string }{
 		{"an outdated secret", "login", "deploy as before", "(sensitive)"},
+		{"an outdated secret like a name", "login", "purple-tiger-lamp", "(sensitive)"},
 		{"one of several outputs", secret.AnyOutput, "deploy as before", "(sensitive)"},
 		{"the present secret", "login", "deploy the new one", "deploy (sensitive)"},
 		{"an earlier document with the same line", "file", "# settings\nas before", "(sensitive)\n(sensitive)"},

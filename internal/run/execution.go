@@ -47,7 +47,7 @@ func (r *Remote) RecordFlags(f plan.Flags, stack Settings) error {
 	}
 	q.RefreshOnly, q.SkipRefresh, q.Targets, q.Replace, q.Exclude, q.Options = f.RefreshOnly, f.SkipRefresh, f.Targets, f.Replace, f.Exclude, f.Options
 	q.Unrefreshed, q.Moves = max(f.Unrefreshed, 0), f.Moves
-	q.Reads = secret.Declarations{Sensitive: f.Reads.Sensitive, Passed: f.Reads.Passed}.Limit(secret.DeclarationsMax)
+	q.Reads = secret.Declarations{Sensitive: f.Reads.Sensitive, Passed: f.Reads.Passed, Presumed: f.Reads.Presumed}.Limit(secret.DeclarationsMax)
 	for _, m := range q.Moves {
 		if r.Rollout == nil || !slices.ContainsFunc(r.Rollout.Moved, func(e statemove.Entry) bool { return e.Bare() == statemove.EntryOf(m, "") }) {
 			return problem.New(api.Invalid, "the runner reports a move that the commit does not declare")

@@ -17,13 +17,15 @@ type StackInputs struct {
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
 	PublicReads    []string `json:"public_reads,omitempty"`
 	PassedReads    []string `json:"passed_reads,omitempty"`
+	// PresumedReads names those among PassedReads that may hold a sensitive output verbatim.
+	PresumedReads []string `json:"presumed_reads,omitempty"`
 	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
 	FormerInputs []string `json:"former_inputs,omitempty"`
 }
 
 // DeclareOutputs returns how the stack's dependencies declare their outputs.
 func (i StackInputs) DeclareOutputs() secret.Declarations {
-	return secret.Declarations{Sensitive: i.SensitiveReads, Public: i.PublicReads, Passed: i.PassedReads}
+	return secret.Declarations{Sensitive: i.SensitiveReads, Public: i.PublicReads, Passed: i.PassedReads, Presumed: i.PresumedReads}
 }
 
 // SetDeclarations is the inverse of [StackInputs.DeclareOutputs].
@@ -31,5 +33,6 @@ func (i *StackInputs) SetDeclarations(declared secret.Declarations) {
 	declared = declared.Limit(secret.DeclarationsMax)
 	i.SensitiveReads = declared.Sensitive
 	i.PassedReads = declared.Passed
+	i.PresumedReads = declared.Presumed
 	i.PublicReads = declared.Public
 }

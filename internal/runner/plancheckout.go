@@ -357,6 +357,7 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 	p.Flags.Reads = s.Secrets.LookUp(ctx, p.Reads)
 	p.Binding.SensitiveReads = p.Flags.Reads.Sensitive
 	p.Binding.UnknownReads = p.Flags.Reads.Passed
+	p.Binding.PresumedReads = p.Flags.Reads.Presumed
 	if p.Plan, err = s.decodePlan(shown, p.Flags); err != nil {
 		return err
 	}

@@ -87,6 +87,7 @@ type position struct {
 	inLogin  bool   // the value is in an object that has a password of its own
 	embedded bool   // the value is a member of a text
 	derived  bool   // the value is, or is in, a text that may be marked only because it holds a secret
+	presumed bool   // the value may be a whole secret that has lost its mark and its name
 	depth    int    // the number of texts around the value
 }
 
@@ -121,6 +122,7 @@ func (p position) memberPosition(key string) position {
 		inStore:  p.inStore || storeName().MatchString(snakeCase(p.name)),
 		embedded: p.embedded,
 		derived:  p.derived,
+		presumed: p.presumed,
 		depth:    p.depth,
 	}
 }

@@ -74,13 +74,16 @@ const (
 type OutdatedSearch struct {
 	found    Collector
 	readings []Reading
-	declared Declarations
 	known    map[string][]knownValue // by the output's name
 }
 
 // NewOutdatedSearch returns a search that knows the values which the outputs have before and after the change.
 func NewOutdatedSearch(readings []Reading, declared Declarations) *OutdatedSearch {
-	return &OutdatedSearch{found: Collector{}, readings: readings, declared: declared, known: map[string][]knownValue{}}
+	s := &OutdatedSearch{found: Collector{}, known: map[string][]knownValue{}}
+	for _, r := range readings {
+		s.readings = append(s.readings, declared.Classify(r))
+	}
+	return s
 }
 
 // IsOutdated reports whether the old value of a derived argument may hold a secret that the search does not know. That
@@ -93,11 +96,32 @@ func (s *OutdatedSearch) IsOutdated(d Derivation, old any) bool {
 	return len(known) > 0 && !slices.ContainsFunc(known, func(value knownValue) bool { return value.isIn(old) })
 }
 
-// Add takes the old value of an argument for a member of a secret. It adds a document only by its lines and members, so
-// that the harmless ones stay readable.
-func (s *OutdatedSearch) Add(argument string, old any) {
+// Search takes the old value of an argument or an output for a member of a secret, if one of its derivations is outdated.
+func (s *OutdatedSearch) Search(name string, old any, derivations []Derivation) {
+	r := Reading{Name: name, Value: old}
+	for _, d := range derivations {
+		if s.IsOutdated(d, old) {
+			r.Passed = true
+			r.Presumed = r.Presumed || s.mayHoldMarked(d)
+		}
+	}
+	if r.Passed {
+		s.add(r)
+	}
+}
+
+// mayHoldMarked reports whether the code shows that a derived value may have held a sensitive output verbatim.
+func (s *OutdatedSearch) mayHoldMarked(d Derivation) bool {
+	if d.Argument == AnyArgument && !strings.HasPrefix(d.Block, OutputBlock("")) {
+		return false
+	}
+	return d.Status == Lost || slices.ContainsFunc(s.listSources(d.Output), Reading.hasMarkedValue)
+}
+
+// add adds a document only by its lines and members, so that the harmless ones stay readable.
+func (s *OutdatedSearch) add(r Reading) {
 	found := Collector{}
-	found.addPassed(Reading{Name: argument, Value: old})
+	found.addPassed(r)
 	maps.DeleteFunc(found, func(text string, _ evidence) bool {
 		_, isJSON, _ := planjson.Inner(text)
 		return isJSON || strings.Contains(strings.TrimSpace(text), "\n")
@@ -117,22 +141,28 @@ func (s *OutdatedSearch) Except(public iter.Seq[string]) Collector {
 	return s.found.Without(search.Found)
 }
 
-// valuesOf returns the known values of an output, if it is sensitive or may pass on a secret.
+// valuesOf returns the known values of the sources of an output.
 func (s *OutdatedSearch) valuesOf(output string) []knownValue {
 	if known, isListed := s.known[output]; isListed {
 		return known
 	}
 	var known []knownValue
-	for _, r := range s.readings {
-		r = s.declared.Classify(r)
-		isSource := r.Output && (r.Name == output || output == AnyOutput)
-		if !isSource || !r.Sensitive && !r.Passed {
-			continue
-		}
+	for _, r := range s.listSources(output) {
 		if value := newKnownValue(r); len(value) > 0 {
 			known = append(known, value)
 		}
 	}
 	s.known[output] = known
 	return known
+}
+
+// listSources returns the readings of an output, if it is sensitive or may pass on a secret.
+func (s *OutdatedSearch) listSources(output string) (sources []Reading) {
+	for _, r := range s.readings {
+		isSource := r.Output && (r.Name == output || output == AnyOutput)
+		if isSource && (r.Sensitive || r.Passed) {
+			sources = append(sources, r)
+		}
+	}
+	return sources
 }

@@ -90,10 +90,17 @@ func (p position) plainnessOf(text string) plainness {
 		return notPlain
 	}
 	found := p.matchMember(text)
-	if found == notPlain || AssignsCredential(text) {
+	if found == notPlain || AssignsCredential(text) || p.presumed && !p.isReferenceOrMeasure(text) {
 		return notPlain
 	}
 	return found
+}
+
+// isReferenceOrMeasure reports whether text is an ID, an address or a measure. Unlike a name, it is not in a form that a
+// person would choose for a secret.
+func (p position) isReferenceOrMeasure(text string) bool {
+	isID := identifierName().MatchString(snakeCase(p.label)) && !shortName().MatchString(text)
+	return isID || amazonName().MatchString(text) || hasTechnicalForm(text)
 }
 
 // looksLikeCredential reports whether the name or the value of a member that is not plain gives a reason to hide it.
@@ -164,10 +171,14 @@ var (
 
 // isOrdinaryValue reports whether a value is no credential, whatever its name.
 func isOrdinaryValue(text string) bool {
-	if isAddress(text) || objectID().MatchString(text) || version().MatchString(text) || quantity().MatchString(text) {
+	if hasTechnicalForm(text) {
 		return true
 	}
 	return (IsCommon(text) || shortName().MatchString(text)) && !passwordWord().MatchString(text)
+}
+
+func hasTechnicalForm(text string) bool {
+	return isAddress(text) || objectID().MatchString(text) || version().MatchString(text) || quantity().MatchString(text)
 }
 
 // isAddress reports whether text is an IP address, a host, a path, or a URL that grants no access.

@@ -16,6 +16,7 @@ type Reading struct {
 	Output    bool   `json:"output,omitempty"`    // the value is an output of another state
 	Sensitive bool   `json:"sensitive,omitempty"` // false for an output whose declaration has to be looked up
 	Passed    bool   `json:"passed,omitempty"`    // see [Declarations]
+	Presumed  bool   `json:"presumed,omitempty"`  // see [Declarations]
 	Received  bool   `json:"received,omitempty"`  // a variable gets the output, so no state records its earlier value
 }
 
@@ -26,6 +27,14 @@ type Declarations struct {
 	Public    []string `json:"public,omitempty"` // declared with sensitive = false
 	// Passed are undeclared, but computed from a sensitive output of a further state, or of unknown sensitivity.
 	Passed []string `json:"passed,omitempty"`
+	// Presumed are those among Passed that may hold a sensitive output verbatim, so that even a plain name can be secret.
+	Presumed []string `json:"presumed,omitempty"`
+}
+
+// Presume adds outputs that may hold a sensitive output verbatim.
+func (d *Declarations) Presume(names ...string) {
+	d.Passed = append(d.Passed, names...)
+	d.Presumed = append(d.Presumed, names...)
 }
 
 // DeclarationsMax is the [Declarations.Limit] of the declarations that are stored with a plan or a rollout.
@@ -37,16 +46,21 @@ const AnyOutput = "*"
 // Limit returns declarations with at most n names in each list. The names that it drops are not forgotten: [AnyOutput]
 // takes their place.
 func (d Declarations) Limit(n int) Declarations {
-	sensitive, lostSensitive := limitNames(d.Sensitive, n)
-	passed, lostPassed := limitNames(d.Passed, n)
 	public, _ := limitNames(without(d.Public, d.Sensitive), n) // another dependency may have a secret under the same name
-	if lostSensitive {
-		sensitive[n-1] = AnyOutput
+	return Declarations{
+		Sensitive: limitSecrets(d.Sensitive, n),
+		Public:    public,
+		Passed:    limitSecrets(d.Passed, n),
+		Presumed:  limitSecrets(d.Presumed, n),
 	}
-	if lostPassed {
-		passed[n-1] = AnyOutput
+}
+
+func limitSecrets(names []string, n int) []string {
+	kept, lostAny := limitNames(names, n)
+	if lostAny {
+		kept[n-1] = AnyOutput
 	}
-	return Declarations{Sensitive: sensitive, Public: public, Passed: passed}
+	return kept
 }
 
 func limitNames(names []string, n int) (kept []string, lostAny bool) {
@@ -64,6 +78,7 @@ func (d Declarations) With(other Declarations) Declarations {
 		Sensitive: slices.Concat(d.Sensitive, other.Sensitive),
 		Public:    slices.Concat(without(d.Public, other.Passed), without(other.Public, d.Passed)),
 		Passed:    slices.Concat(d.Passed, other.Passed),
+		Presumed:  slices.Concat(d.Presumed, other.Presumed),
 	}
 }
 
@@ -73,7 +88,9 @@ func without(names, others []string) []string {
 
 // WithFormer adds the secrets of the declarations before a change. The change alone decides which outputs are public.
 func (d Declarations) WithFormer(former Declarations) Declarations {
-	return Declarations{Sensitive: slices.Concat(d.Sensitive, former.Sensitive), Public: d.Public, Passed: slices.Concat(d.Passed, former.Passed)}
+	both := d.With(former)
+	both.Public = d.Public
+	return both
 }
 
 // HasPublicNamesake reports whether [AnyOutput] fails to cover an undeclared output, only because another state has a
@@ -90,6 +107,7 @@ func (d Declarations) Classify(r Reading) Reading {
 	if r.Output {
 		r.Sensitive = r.Sensitive || d.covers(d.Sensitive, r.Name)
 		r.Passed = r.Passed || d.covers(d.Passed, r.Name)
+		r.Presumed = r.Presumed || d.covers(d.Presumed, r.Name)
 	}
 	return r
 }
@@ -155,6 +173,16 @@ func PassesOn(readings []Reading) func(value any) bool {
 	return members.In
 }
 
+// CopiesSecret returns the test for a value that holds one of the sensitive or presumed outputs among readings.
+func CopiesSecret(readings []Reading, declared Declarations) func(value any) bool {
+	outputs := slices.DeleteFunc(slices.Clone(readings), func(r Reading) bool { return !declared.Classify(r).hasMarkedValue() })
+	members := CollectReadings(outputs, declared, nil).Index()
+	return members.In
+}
+
+// hasMarkedValue reports whether a classified reading is a sensitive output, or may hold one verbatim.
+func (r Reading) hasMarkedValue() bool { return r.Output && (r.Sensitive || r.Presumed) }
+
 // Uncommon adds the texts in v that are not common. It is for a value that has lost its sensitive mark.
 func (c Collector) Uncommon(v any) {
 	found := Collector{}
@@ -174,7 +202,7 @@ func CommonSecrets(v any) func(text string) bool {
 // only a harmless part of that secret.
 func (c Collector) addPassed(r Reading) {
 	members := Collector{}
-	members.collectAll(position{class: member}, map[string]any{r.Name: r.Value})
+	members.collectAll(position{class: member, presumed: r.Presumed}, map[string]any{r.Name: r.Value})
 	for text := range members.secrets() {
 		if text != r.Name && !IsCommon(text) {
 			c.addSecret(text, guess)

@@ -26,6 +26,16 @@ type code struct {
 	anywhere []reference            // the outputs that Terragrunt writes into files or options
 }
 
+// selectVariables returns the variables that receive an output for which test is true.
+func (c code) selectVariables(test func(reference) bool) (names []string) {
+	for name, references := range c.received {
+		if slices.ContainsFunc(references, test) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func (x *Index) readCode(s stack.Stack) code {
 	if s.Unit != "" {
 		return x.readUnit(s.Key.Path)

@@ -37,7 +37,9 @@ type flow struct {
 	known     []string // the outputs that the code declares; nil if the stack may have others
 	sensitive []string
 	passed    []string // the unmarked outputs that may pass on a secret
+	presumed  []string // those among passed into which the code may copy a sensitive output
 	isOpaque  bool     // the stack may receive a secret, and no code shows where it goes
+	behind    []string // for an opaque stack, the sensitive and presumed outputs that it may receive
 }
 
 // New returns the index of the stacks in graph, whose repository is at options.Root. With a version, it tells about the
@@ -76,11 +78,25 @@ func (x *Index) Declare(key stack.Key, dependencies []stack.Key) (all secret.Dec
 		upstream := x.follow(k)
 		secrets.Sensitive = append(secrets.Sensitive, upstream.sensitive...)
 		secrets.Passed = append(secrets.Passed, upstream.passed...)
+		secrets.Presumed = append(secrets.Presumed, upstream.presumed...)
 		if upstream.isOpaque {
-			secrets.Passed = append(secrets.Passed, x.listTaken(reader, k)...)
+			secrets = secrets.With(x.declareOpaque(reader, k))
 		}
 	}
 	return all.With(secrets)
+}
+
+// declareOpaque returns the secrets that a reader may get from an opaque stack.
+func (x *Index) declareOpaque(reader stack.Stack, key stack.Key) secret.Declarations {
+	behind := x.follow(key).behind
+	secrets := secret.Declarations{Passed: x.listTaken(reader, key)}
+	if len(behind) > 0 {
+		secrets.Presumed = slices.Clone(secrets.Passed)
+	}
+	if upstream, _ := x.graph.Stack(key); upstream.Unit == "" { // the reader's run finds these names in the stack's state
+		secrets.Presume(behind...)
+	}
+	return secrets
 }
 
 // usesOnlyTerragrunt reports whether dependency blocks are the only way for an output to reach a unit.
@@ -151,15 +167,11 @@ func (x *Index) follow(key stack.Key) *flow {
 		return f
 	}
 
-	var suspectVariables []string
-	for name, references := range c.received {
-		if slices.ContainsFunc(references, x.mayBeSecret) {
-			suspectVariables = append(suspectVariables, name)
-		}
-	}
+	suspectVariables := c.selectVariables(x.mayBeSecret)
 	mayBeAnywhere := slices.ContainsFunc(c.anywhere, x.mayBeSecret)
 	if c.names == nil {
 		f.isOpaque = readsState(s) || mayBeAnywhere || len(suspectVariables) > 0
+		f.behind = x.listMarked(x.graph.Dependencies(key))
 		return f
 	}
 
@@ -167,7 +179,8 @@ func (x *Index) follow(key stack.Key) *flow {
 	isSuspect := func(o rootmodule.StateOutput) bool { return x.mayBeSecret(reference{owners[o.Block], o.Name}) }
 	// A downloaded module can read a state that only depends_on tells of.
 	downloadsMayRead := s.Unit == "" && len(s.DependsOn) > 0 && slices.ContainsFunc(x.graph.Dependencies(key), x.hasSecrets)
-	sources := x.version.Source(c.dirs).TraceOutputs(suspectVariables)
+	source := x.version.Source(c.dirs)
+	sources := source.TraceOutputs(suspectVariables)
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		if slices.Contains(c.declared.Sensitive, name) || slices.Contains(c.declared.Public, name) {
 			continue
@@ -177,7 +190,31 @@ func (x *Index) follow(key stack.Key) *flow {
 			f.passed = append(f.passed, name)
 		}
 	}
+	if len(f.passed) > 0 {
+		f.presumed = x.selectCopies(f.passed, source.TraceCopies(c.selectVariables(x.mayBeMarked)), owners)
+	}
 	return f
+}
+
+// selectCopies returns the outputs into which the code may copy a sensitive output.
+func (x *Index) selectCopies(outputs []string, sources map[string]rootmodule.OutputSources, owners map[string][]stack.Key) (copies []string) {
+	isMarked := func(o rootmodule.StateOutput) bool { return x.mayBeMarked(reference{owners[o.Block], o.Name}) }
+	for _, name := range outputs {
+		if from := sources[name]; from.HasVariable || slices.ContainsFunc(from.States, isMarked) {
+			copies = append(copies, name)
+		}
+	}
+	return copies
+}
+
+// listMarked returns the sensitive and presumed outputs of stacks, and those behind the opaque ones.
+func (x *Index) listMarked(keys []stack.Key) (names []string) {
+	for _, k := range keys {
+		f := x.follow(k)
+		names = slices.Concat(names, f.sensitive, f.presumed, f.behind)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func (x *Index) hasSecrets(key stack.Key) bool {
@@ -190,5 +227,17 @@ func (x *Index) mayBeSecret(r reference) bool {
 	return len(r.owners) == 0 || slices.ContainsFunc(r.owners, func(k stack.Key) bool {
 		f := x.follow(k)
 		return slices.Contains(f.sensitive, r.name) || slices.Contains(f.passed, r.name) || !slices.Contains(f.known, r.name)
+	})
+}
+
+// mayBeMarked reports whether an output may be sensitive, or hold a sensitive output verbatim.
+func (x *Index) mayBeMarked(r reference) bool {
+	return len(r.owners) == 0 || slices.ContainsFunc(r.owners, func(k stack.Key) bool {
+		f := x.follow(k)
+		marked := slices.Concat(f.sensitive, f.presumed)
+		if r.name == secret.AnyOutput {
+			return len(marked) > 0 || f.known == nil
+		}
+		return slices.Contains(marked, r.name) || !slices.Contains(f.known, r.name)
 	})
 }

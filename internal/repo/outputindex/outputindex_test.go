@@ -31,9 +31,9 @@ func dependency(dir string) string {
 	return fmt.Sprintf("dependency \"up\" { config_path = \"../%s\" }\n", dir)
 }
 
-// listPassed returns the sorted outputs that may pass a secret to the stack in the directory reader. With former files,
-// it tells about the code before a change.
-func listPassed(t *testing.T, files map[string]string, former map[string][]byte) []string {
+// declare returns the outputs that may pass a secret to the stack in the directory reader. With former files, it tells
+// about the code before a change.
+func declare(t *testing.T, files map[string]string, former map[string][]byte) secret.Declarations {
 	root := t.TempDir()
 	files["assize.yaml"] = "terragrunt: {enabled: true}\n"
 	for name, text := range files {
@@ -57,8 +57,8 @@ func listPassed(t *testing.T, files map[string]string, former map[string][]byte)
 		t.Fatal(err)
 	}
 	reader := stack.Key{Path: "reader"}
-	passed := outputindex.New(graph, config.UnitOptions(), rootmodule.NewVersion(root, former)).Declare(reader, graph.Dependencies(reader)).Passed
-	return slices.Compact(slices.Sorted(slices.Values(passed)))
+	index := outputindex.New(graph, config.UnitOptions(), rootmodule.NewVersion(root, former))
+	return index.Declare(reader, graph.Dependencies(reader)).Limit(secret.DeclarationsMax)
 }
 
 // TestPassedOutputs crosses the ways to read an output with the ways to pass it on, through one and two stacks.
@@ -84,16 +84,18 @@ output "loop" { value = local.loop }
 		"local.state.outputs.%s",
 		"module.pick.%s",
 	}
-	passes := []string{
+	copies := []string{
 		`output "%[1]s" { value = %[2]s }`,
 		`output "%[1]s" { value = { url = "x://u:${%[2]s}@h" } }`,
 		"locals { %[1]s = upper(%[2]s) }\noutput \"%[1]s\" { value = local.%[1]s }",
 		"resource \"x\" \"%[1]s\" { a = %[2]s }\noutput \"%[1]s\" { value = x.%[1]s.a }",
+	}
+	computations := []string{
 		"resource \"x\" \"%[1]s\" { a = %[2]s }\noutput \"%[1]s\" { value = x.%[1]s.computed }",
 		"module \"%[1]s\" {\n source = \"a/b/c\"\n a = %[2]s\n}\noutput \"%[1]s\" { value = module.%[1]s.any }",
 	}
 	for _, read := range uses {
-		for _, pass := range passes {
+		for _, pass := range slices.Concat(copies, computations) {
 			module := func(upstream string, outputs ...[2]string) string {
 				text := backend + reads(upstream) + shared
 				for _, o := range outputs {
@@ -101,7 +103,7 @@ output "loop" { value = local.loop }
 				}
 				return text
 			}
-			got := listPassed(t, map[string]string{
+			got := declare(t, map[string]string{
 				"core/main.tf":   backend + core,
 				"app/main.tf":    module("core", [2]string{"once", "secret"}, [2]string{"open", "plain"}),
 				"edge/main.tf":   module("app", [2]string{"twice", "once"}, [2]string{"still_open", "open"}),
@@ -109,7 +111,11 @@ output "loop" { value = local.loop }
 				"pick/main.tf": "output \"secret\" { value = var.all.secret }\noutput \"plain\" { value = var.all.plain }\n" +
 					"output \"once\" { value = var.all.once }\noutput \"open\" { value = var.all.open }\n",
 			}, nil)
-			if !slices.Equal(got, []string{"once", "twice"}) {
+			want := secret.Declarations{Passed: []string{"once", "twice"}}
+			if slices.Contains(copies, pass) {
+				want.Presumed = want.Passed
+			}
+			if !slices.Equal(got.Passed, want.Passed) || !slices.Equal(got.Presumed, want.Presumed) {
 				t.Errorf("%s with %s passes on %q", read, pass, got)
 			}
 		}
@@ -191,7 +197,9 @@ func TestRoutes(t *testing.T) {
 						want = nil
 					}
 					for _, files := range []map[string]string{files, addNamesake(files)} {
-						if got := listPassed(t, files, nil); !slices.Equal(got, want) {
+						got := declare(t, files, nil)
+						isCopied := !relay.opaque || source.known && output == "secret"
+						if !slices.Equal(got.Passed, want) || isCopied && !slices.Equal(got.Presumed, want) {
 							t.Errorf("%s from %s, through %s, to %s, in %d files: got %q, want %q", output, source.name, relay.name, reader.name, len(files), got, want)
 						}
 					}
@@ -229,7 +237,7 @@ func TestSpecialOutputs(t *testing.T) {
 	} {
 		files := map[string]string{"core/main.tf": backend + core, "reader/main.tf": backend + reads("relay")}
 		maps.Copy(files, c.files)
-		if got := listPassed(t, files, nil); !slices.Equal(got, c.want) {
+		if got := declare(t, files, nil).Passed; !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -244,7 +252,7 @@ func TestFormerReadOfAnotherState(t *testing.T) {
 	for upstream, want := range map[string][]string{"core": nil, "foreign": {"a"}} {
 		files := map[string]string{"core/main.tf": backend + core, "relay/main.tf": relay("core", ""), "reader/main.tf": backend + reads("relay")}
 		former := map[string][]byte{"relay/main.tf": []byte(relay(upstream, "# edited\n"))}
-		if got := listPassed(t, files, former); !slices.Equal(got, want) {
+		if got := declare(t, files, former).Passed; !slices.Equal(got, want) {
 			t.Errorf("after reading %s: got %q, want %q", upstream, got, want)
 		}
 	}

@@ -23,6 +23,7 @@ type InputTracer struct {
 	// is not installed then depend on all its arguments.
 	onStateRead func(stateOutput)
 	received    Received // a root variable counts as a read of these outputs
+	onlyCopies  bool     // the outputs of such a module depend on nothing
 	metDownload bool     // a trace has reached a module that is not installed
 }
 
@@ -174,7 +175,7 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 		if child == nil {
 			return false
 		}
-		if t.onStateRead != nil && child.dir == "" {
+		if t.onStateRead != nil && child.dir == "" && !t.onlyCopies {
 			t.metDownload = true
 			return t.usesInput(m, child.call, allExpressions(child.call))
 		}

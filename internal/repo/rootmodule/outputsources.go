@@ -54,7 +54,16 @@ type OutputSources struct {
 // TraceOutputs returns the sources of each output. It leaves out the variables that are declared sensitive, because the
 // tool tracks those.
 func (s *Source) TraceOutputs(variables []string) map[string]OutputSources {
-	tracer := &InputTracer{modules: s.modules, hidden: true, received: Received{}}
+	return s.traceOutputs(&InputTracer{modules: s.modules, hidden: true}, variables)
+}
+
+// TraceCopies is [Source.TraceOutputs] without the attributes that a provider or a downloaded module computes.
+func (s *Source) TraceCopies(variables []string) map[string]OutputSources {
+	return s.traceOutputs(&InputTracer{modules: s.modules, onlyCopies: true}, variables)
+}
+
+func (s *Source) traceOutputs(tracer *InputTracer, variables []string) map[string]OutputSources {
+	tracer.received = Received{}
 	for _, name := range variables {
 		if isSensitive := s.Variables[name]; !isSensitive {
 			tracer.received[name] = []string{secret.AnyOutput}

@@ -73,7 +73,9 @@ func (s *Secrets) NoteUpstream(planned map[string]map[string]plan.Output) {
 		for name, o := range outputs {
 			r := secret.Reading{Name: name, Output: true}
 			r.Sensitive = !o.Public && (mark.Any(o.BeforeSensitive) || mark.Any(o.AfterSensitive))
-			r.Passed = declared.Classify(r).Passed || o.PassesSecret && !slices.Contains(declared.Public, name)
+			known := declared.Classify(r)
+			r.Presumed = known.Presumed || o.PassesSecret && !slices.Contains(declared.Public, name)
+			r.Passed = known.Passed || r.Presumed
 			if !r.Sensitive && !r.Passed {
 				continue
 			}

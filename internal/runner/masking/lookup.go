@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -24,6 +25,9 @@ import (
 
 // lookupsMax limits the states that one run asks about. Any further state counts as unreadable.
 const lookupsMax = 50
+
+// formerTimeout limits the lookups of the states that a plan no longer reads, whose hosts may be gone.
+const formerTimeout = 30 * time.Second
 
 // Declarations returns all that the run knows about the sensitivity of other states' outputs.
 func (s *Secrets) Declarations() secret.Declarations {
@@ -48,30 +52,59 @@ func (s *Secrets) LookUp(ctx context.Context, planned []plan.StateRead) secret.D
 		}
 	}
 	declare := sync.OnceValue(s.Declarations)
+	s.askStates(ctx, planned, declare)
+	s.askFormerStates(ctx)
+
 	for _, read := range slices.Concat(planned, s.sources.reads) {
 		undeclared := s.findUndeclared(read)
 		if len(undeclared) == 0 {
 			continue
 		}
 		at := s.locate(read)
-		// Some backends create a state that is missing, so leave alone one that the plan has not opened.
-		if _, asked := s.marks[at]; !asked && inUse[at] && len(s.marks) < lookupsMax {
-			s.marks[at], _ = s.readMarks(ctx, at) // a state that cannot be read fails nothing
-		}
 		hasFailed := inUse[at] && s.marks[at] == nil
 		for name, value := range read.Outputs {
-			isUnknown := hasFailed || !present[encodeText(value)] // a present value that the state lacks is a default
-			switch mark := s.marks[at][name]; {
-			case mark == sensitiveOutput:
+			text := encodeText(value)
+			isUnknown := hasFailed || !present[text] // a present value that the state lacks is a default
+			switch stored := s.marks[at][name]; {
+			case stored.mark == sensitiveOutput:
 				s.learnt.Sensitive = append(s.learnt.Sensitive, name)
 			case !slices.Contains(undeclared, name):
-			case mark == passedOutput, mark == missingOutput && isUnknown, declare().HasPublicNamesake(name):
+			case stored.mark == copiedOutput, stored.mark == missingOutput && isUnknown, declare().HasPublicNamesake(name):
+				s.learnt.Presume(name)
+			case stored.mark == passedOutput, !inUse[at] && isUnknown && stored.value != text:
 				s.learnt.Passed = append(s.learnt.Passed, name)
 			}
 		}
 	}
 	s.learnt = s.learnt.Limit(secret.DeclarationsMax)
 	return s.learnt
+}
+
+// askStates reads the marks of the states that have undeclared outputs, each once.
+func (s *Secrets) askStates(ctx context.Context, reads []plan.StateRead, declare plan.Declarer) {
+	for _, read := range reads {
+		at := s.locate(read)
+		if _, asked := s.marks[at]; !asked && len(s.marks) < lookupsMax && len(s.findUndeclared(read)) > 0 {
+			s.marks[at], _ = s.readMarks(ctx, at, declare()) // a state that cannot be read fails nothing
+		}
+	}
+}
+
+// askFormerStates asks the states that the stack read at its last apply. The change may delete the code that showed which
+// of their readings are sensitive, so all of those are presumed to be.
+func (s *Secrets) askFormerStates(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, formerTimeout)
+	defer cancel()
+	var all secret.Declarations
+	all.Presume(secret.AnyOutput)
+	s.askStates(ctx, slices.DeleteFunc(slices.Clone(s.sources.reads), mayCreateState), func() secret.Declarations { return all })
+}
+
+// mayCreateState reports whether opening a state could write it. Most backends create a state that is missing, so only a
+// plan that reads such a state may ask it.
+func mayCreateState(read plan.StateRead) bool {
+	isDefault := read.Workspace == "" || read.Workspace == "default"
+	return !isDefault || !slices.Contains([]string{"local", "s3", "http", "consul"}, read.Backend)
 }
 
 // A Dependency is a stack of the same repository.
@@ -126,7 +159,7 @@ func (s *Secrets) locate(read plan.StateRead) stateLocation {
 }
 
 // readMarks returns the marks of a state's outputs. It needs no more access than terraform_remote_state.
-func (s *Secrets) readMarks(ctx context.Context, at stateLocation) (map[string]outputMark, error) {
+func (s *Secrets) readMarks(ctx context.Context, at stateLocation, declared secret.Declarations) (map[string]storedOutput, error) {
 	scratch, err := s.work.NewScratch()
 	if err != nil {
 		return nil, err
@@ -145,7 +178,7 @@ func (s *Secrets) readMarks(ctx context.Context, at stateLocation) (map[string]o
 	if err != nil {
 		return nil, err
 	}
-	return parseMarks(state)
+	return parseMarks(state, declared)
 }
 
 // An outputMark is the sensitivity of an output, according to its state file.
@@ -156,25 +189,35 @@ const (
 	ordinaryOutput
 	sensitiveOutput
 	passedOutput // it holds a value that the stack has read from a further state, whose mark is unknown
+	copiedOutput // it holds an output of a further state that is sensitive, or presumed to be
 )
 
-func parseMarks(state []byte) (map[string]outputMark, error) {
+// A storedOutput is an output as its state file has it now.
+type storedOutput struct {
+	mark  outputMark
+	value string // in JSON
+}
+
+func parseMarks(state []byte, declared secret.Declarations) (map[string]storedOutput, error) {
 	found, err := statediff.ReadSecrets(bytes.TrimSpace(state))
 	if err != nil {
 		return nil, err
 	}
 
-	marks := map[string]outputMark{}
+	marks := map[string]storedOutput{}
+	copiesSecret := secret.CopiesSecret(found.Readings, declared)
 	passesOn := secret.PassesOn(found.Readings)
 	for _, o := range found.Outputs {
+		mark := ordinaryOutput
 		switch {
 		case o.Sensitive:
-			marks[o.Name] = sensitiveOutput
+			mark = sensitiveOutput
+		case copiesSecret(o.Value):
+			mark = copiedOutput
 		case passesOn(o.Value):
-			marks[o.Name] = passedOutput
-		default:
-			marks[o.Name] = ordinaryOutput
+			mark = passedOutput
 		}
+		marks[o.Name] = storedOutput{mark: mark, value: encodeText(o.Value)}
 	}
 	return marks, nil
 }

@@ -39,7 +39,9 @@ func (s *Secrets) listPassed() (passed []secret.Reading) {
 	declared := s.Declarations()
 	for _, r := range received {
 		r.Received = true
-		r.Passed = declared.Classify(r).Passed
+		known := declared.Classify(r)
+		r.Passed = known.Passed
+		r.Presumed = known.Presumed
 		if r.Passed {
 			passed = append(passed, r)
 		}

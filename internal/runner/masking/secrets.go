@@ -43,8 +43,8 @@ type Secrets struct {
 	tracksMarks bool                // see [Secrets.maskMarked]
 	hold        *planHold           // not nil while the tool plans
 
-	learnt secret.Declarations                     // see [Secrets.LookUp]
-	marks  map[stateLocation]map[string]outputMark // the results of [Secrets.readMarks]; nil for a failure
+	learnt secret.Declarations                       // see [Secrets.LookUp]
+	marks  map[stateLocation]map[string]storedOutput // the results of [Secrets.readMarks]; nil for a failure
 
 	sources sources
 	plan    *plan.Plan     // the latest plan; may be nil
@@ -61,7 +61,7 @@ type Secrets struct {
 
 // New returns the Secrets of the stack in work.
 func New(work *workdir.Dir, ownSecrets []string) *Secrets {
-	return &Secrets{Receiver: noReceiver{}, work: work, ownSecrets: ownSecrets, marks: map[stateLocation]map[string]outputMark{}}
+	return &Secrets{Receiver: noReceiver{}, work: work, ownSecrets: ownSecrets, marks: map[stateLocation]map[string]storedOutput{}}
 }
 
 // Given returns the secrets that the stack was given, which must stay out of the tool's output.

@@ -74,5 +74,5 @@ func Of(b api.Binding) (plan.Flags, error) {
 
 // ReadsOf returns the [plan.Flags.Reads] that a binding records.
 func ReadsOf(b api.Binding) secret.Declarations {
-	return secret.Declarations{Sensitive: b.SensitiveReads, Passed: b.UnknownReads}
+	return secret.Declarations{Sensitive: b.SensitiveReads, Passed: b.UnknownReads, Presumed: b.PresumedReads}
 }

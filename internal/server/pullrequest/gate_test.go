@@ -89,7 +89,7 @@ func TestSensitiveOutputsOfDependenciesAreNoted(t *testing.T) {
 	})
 	// dns stops reading app, but its state still has the outputs.
 	w.openPull("change", files{"app/main.tf": stackFile("changed", "net"), "dns/main.tf": stackFile("d2", "")}).awaitComment("Ready")
-	for name, outputs := range map[string]string{"sensitive_reads": `["hook"]`, "passed_reads": `["copy"]`} {
+	for name, outputs := range map[string]string{"sensitive_reads": `["hook"]`, "passed_reads": `["copy"]`, "presumed_reads": `["copy"]`} {
 		if n := w.queryCount(`SELECT count(*) FROM runs WHERE record #>> '{rollout,` + name + `}' = '` + outputs + `'`); n == 0 {
 			t.Errorf("no run has the %s %s", name, outputs)
 		}
