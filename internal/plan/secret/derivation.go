@@ -74,12 +74,19 @@ const (
 type OutdatedSearch struct {
 	found    Collector
 	readings []Reading
-	known    map[string][]knownValue // by the output's name
+	sources  map[string]secretSource // by the output's name
+}
+
+// A secretSource describes the readings of an output that is sensitive or may pass on a secret.
+type secretSource struct {
+	values     []knownValue
+	isMarked   bool // see [Reading.hasMarkedValue]
+	isLikeName bool // it is marked, and one of its secrets is made of words
 }
 
 // NewOutdatedSearch returns a search that knows the values which the outputs have before and after the change.
 func NewOutdatedSearch(readings []Reading, declared Declarations) *OutdatedSearch {
-	s := &OutdatedSearch{found: Collector{}, known: map[string][]knownValue{}}
+	s := &OutdatedSearch{found: Collector{}, sources: map[string]secretSource{}}
 	for _, r := range readings {
 		s.readings = append(s.readings, declared.Classify(r))
 	}
@@ -92,7 +99,7 @@ func (s *OutdatedSearch) IsOutdated(d Derivation, old any) bool {
 	if d.Status == Lost {
 		return true
 	}
-	known := s.valuesOf(d.Output)
+	known := s.describeSource(d.Output).values
 	return len(known) > 0 && !slices.ContainsFunc(known, func(value knownValue) bool { return value.isIn(old) })
 }
 
@@ -110,12 +117,14 @@ func (s *OutdatedSearch) Search(name string, old any, derivations []Derivation) 
 	}
 }
 
-// mayHoldMarked reports whether the code shows that a derived value may have held a sensitive output verbatim.
+// mayHoldMarked reports whether even a name in a derived value may be an earlier value of a sensitive output. If no code
+// says which argument has the output, that would hide all the names of an object, so the known secret must be like a name.
 func (s *OutdatedSearch) mayHoldMarked(d Derivation) bool {
+	source := s.describeSource(d.Output)
 	if d.Argument == AnyArgument && !strings.HasPrefix(d.Block, OutputBlock("")) {
-		return false
+		return source.isLikeName
 	}
-	return d.Status == Lost || slices.ContainsFunc(s.listSources(d.Output), Reading.hasMarkedValue)
+	return d.Status == Lost || source.isMarked
 }
 
 // add adds a document only by its lines and members, so that the harmless ones stay readable.
@@ -141,28 +150,35 @@ func (s *OutdatedSearch) Except(public iter.Seq[string]) Collector {
 	return s.found.Without(search.Found)
 }
 
-// valuesOf returns the known values of the sources of an output.
-func (s *OutdatedSearch) valuesOf(output string) []knownValue {
-	if known, isListed := s.known[output]; isListed {
-		return known
+// describeSource returns the zero value for a harmless output.
+func (s *OutdatedSearch) describeSource(output string) secretSource {
+	source, isListed := s.sources[output]
+	if isListed {
+		return source
 	}
-	var known []knownValue
-	for _, r := range s.listSources(output) {
-		if value := newKnownValue(r); len(value) > 0 {
-			known = append(known, value)
-		}
-	}
-	s.known[output] = known
-	return known
-}
-
-// listSources returns the readings of an output, if it is sensitive or may pass on a secret.
-func (s *OutdatedSearch) listSources(output string) (sources []Reading) {
 	for _, r := range s.readings {
 		isSource := r.Output && (r.Name == output || output == AnyOutput)
-		if isSource && (r.Sensitive || r.Passed) {
-			sources = append(sources, r)
+		if !isSource || !r.Sensitive && !r.Passed {
+			continue
+		}
+		if value := newKnownValue(r); len(value) > 0 {
+			source.values = append(source.values, value)
+		}
+		if r.hasMarkedValue() {
+			source.isMarked = true
+			source.isLikeName = source.isLikeName || hasSecretName(r)
 		}
 	}
-	return sources
+	s.sources[output] = source
+	return source
+}
+
+// hasSecretName reports whether one of a reading's secrets could pass for a name.
+func hasSecretName(r Reading) bool {
+	for text := range CollectReadings([]Reading{r}, Declarations{}, nil).secrets() {
+		if isSettingValue(text) && !hasTechnicalForm(text) {
+			return true
+		}
+	}
+	return false
 }
