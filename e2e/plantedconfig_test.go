@@ -29,7 +29,7 @@ var plantedFormats = []struct{ name, template string }{
 	{name: "base64", template: "SECRET"},
 }
 
-// plantedLength is that of a line of a PEM block. The other secrets are shorter, and have only lower-case letters, so
+// plantedLength is that of a line of a PEM block. The other secrets are shorter, and have only lower-case words, so
 // that nothing but their source reveals them.
 const (
 	plantedLength    = 24
@@ -75,6 +75,10 @@ func (c cell) fixedSecret(generation int) string {
 	for i := range c.length() {
 		sum := sha256.Sum256(fmt.Append(nil, c.name(), generation, i))
 		letters = append(letters, 'a'+sum[0]%26)
+	}
+	if c.format != "pem" { // three words look like a name
+		letters[7] = '-'
+		letters[15] = '-'
 	}
 	return string(letters)
 }
@@ -247,7 +251,7 @@ func (c cell) extract() string {
 	if c.format == "base64" {
 		document = "base64decode(" + document + ")"
 	}
-	return fmt.Sprintf(`regex("[a-z]{%d}", %s)`, c.length(), document)
+	return fmt.Sprintf(`regex("[a-z-]{%d}", %s)`, c.length(), document)
 }
 
 // resources returns the holder and the copy. The copy loses its mark, as an attribute does that a provider computes.

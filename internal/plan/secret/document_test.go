@@ -110,6 +110,18 @@ func TestTextThatOnlyHoldsASecret(t *testing.T) {
 	checkMasks(t, c.Index(), []string{script, "sysctl -w vm.max_map_count=262144"}, nil)
 }
 
+func TestNameLikeKeyOfASecretText(t *testing.T) {
+	t.Parallel()
+	c := Collector{}
+	c.MarkedAs("document", "# settings\nTEAM=Payments EU\nAPP_KEY=purple-tiger-lamp\n", true)
+	set := c.Index()
+	coincidences := map[string]bool{}
+	set.Coincidences(coincidences, "purple-tiger-lamp, Payments EU", FromState)
+	if !set.In("purple-tiger-lamp") || coincidences["purple-tiger-lamp"] || !coincidences["Payments EU"] {
+		t.Errorf("the coincidences are %v", coincidences)
+	}
+}
+
 func TestGuesser(t *testing.T) {
 	t.Parallel()
 	const generated = "Qm7xK2pLw9ZrT4vB8n"

@@ -33,6 +33,8 @@ func (c Collector) collectText(at position, s string) {
 		}
 	case at.derived && at.looksLikeCredential(trimmed):
 		at.derived = false
+	case at.derived && found.class == credential && !IsCommon(trimmed) && !hasTechnicalForm(trimmed):
+		found = evidence{part: credential} // its name counts if the text turns out to be a secret as a whole
 	case at.derived:
 		found = evidence{part: fragment}
 	}
