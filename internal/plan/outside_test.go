@@ -184,14 +184,18 @@ func TestRemovedObjectHidesOutdatedSecret(t *testing.T) {
 
 func TestNamesOfAnObjectWithoutCode(t *testing.T) {
 	t.Parallel()
-	for present, hidden := range map[string]bool{"green-lion-desk": true, generatedValue: false, "db.example.com": false} {
+	for present, hidden := range map[string]bool{"green-lion-desk": true, generatedValue: false, "db.example.com": false, "": true} {
 		outside := plan.Outside{
 			Readings:    []secret.Reading{{Name: "login", Value: present, Output: true, Sensitive: true}},
 			Derivations: []secret.Derivation{{Block: "a.b", Argument: secret.AnyArgument, Output: "login"}},
 		}
+		if present == "" { // a failed apply has dropped the reading
+			outside.Readings = nil
+			outside.Derivations[0].Status = secret.Lost
+		}
 		p := decodeChange(t, "delete", `{"run":"purple-tiger-lamp"}`, "null").WithOutside(outside, nil)
 		if got := p.HasSecret("purple-tiger-lamp"); got != hidden {
-			t.Errorf("the secret is now %s: hidden is %t", present, got)
+			t.Errorf("the secret is now %q: hidden is %t", present, got)
 		}
 	}
 }

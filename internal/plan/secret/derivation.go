@@ -118,13 +118,16 @@ func (s *OutdatedSearch) Search(name string, old any, derivations []Derivation) 
 }
 
 // mayHoldMarked reports whether even a name in a derived value may be an earlier value of a sensitive output. If no code
-// says which argument has the output, that would hide all the names of an object, so the known secret must be like a name.
+// says which argument has the output, that would hide all the names of an object, so a known secret must be like a name.
 func (s *OutdatedSearch) mayHoldMarked(d Derivation) bool {
+	if d.Status == Lost {
+		return true
+	}
 	source := s.describeSource(d.Output)
 	if d.Argument == AnyArgument && !strings.HasPrefix(d.Block, OutputBlock("")) {
 		return source.isLikeName
 	}
-	return d.Status == Lost || source.isMarked
+	return source.isMarked
 }
 
 // add adds a document only by its lines and members, so that the harmless ones stay readable.
