@@ -24,6 +24,7 @@ import (
 	"cuelang.org/go/cue/cuecontext"
 	"cuelang.org/go/encoding/yaml"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/tooltest"
 )
@@ -82,6 +83,9 @@ type sample struct {
 	refusal    error
 }
 
+// isLimited reports whether the sample exhausted the compiler's time or memory.
+func (s *sample) isLimited() bool { return s.refusal != nil && problem.Code(s.refusal) == api.Limited }
+
 // A result is the state after an apply.
 type result struct {
 	resources map[string]map[string]any // the attributes, by the names of the resources
@@ -93,8 +97,8 @@ type result struct {
 func TestAgreesWithCUE(t *testing.T) {
 	t.Parallel()
 	seed, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 32)
-	tools := readToolbox(t)
-	shared, err := compileText(sharedSources, tools)
+	tools := readTools(t)
+	shared, err := compileText(t, sharedSources, tools)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,8 +114,14 @@ func TestAgreesWithCUE(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	var limited []string
 	runBatch := func(batch []*sample) (refused int) {
-		compileSamples(batch, tools)
+		compileSamples(t, batch, tools)
+		for _, s := range batch {
+			if s.isLimited() {
+				limited = append(limited, s.body)
+			}
+		}
 		writeFile(t, filepath.Join(dir, "terraform.tfstate"), sharedState)
 		return compareSamples(t, batch, applyConfiguration(t, dir, combineSamples(t, shared, batch)))
 	}
@@ -138,6 +148,10 @@ func TestAgreesWithCUE(t *testing.T) {
 		*specifications, faulty, refused, int(next-seed*1_000_000)-*specifications)
 	if refused*3 > *specifications-faulty {
 		t.Error("more than a third were refused")
+	}
+	t.Logf("%d exhausted a limit:\n%s", len(limited), strings.Join(limited, "\n"))
+	if len(limited)*1000 > *specifications {
+		t.Error("more than one in a thousand exhausted a limit")
 	}
 }
 
@@ -223,13 +237,13 @@ func decodeDocument(text string) any {
 	return data
 }
 
-func compileSamples(batch []*sample, tools Toolbox) {
+func compileSamples(t *testing.T, batch []*sample, tools []byte) {
 	const workers = 2
 	var running sync.WaitGroup
 	for worker := range workers {
 		running.Go(func() {
 			for i := worker; i < len(batch); i += workers {
-				batch[i].config, batch[i].refusal = compileText(sharedSources+batch[i].body, tools)
+				batch[i].config, batch[i].refusal = compileText(t, sharedSources+batch[i].body, tools)
 			}
 		})
 	}
@@ -331,7 +345,9 @@ func compareSamples(t *testing.T, batch []*sample, state result) (refused int) {
 }
 
 func checkRefusal(t *testing.T, s *sample) {
-	if _, isRefusal := errors.AsType[*Error](s.refusal); !isRefusal || problem.Hint(s.refusal) == "" || !position.MatchString(s.refusal.Error()) {
+	_, isRefusal := errors.AsType[*Error](s.refusal)
+	lacksPosition := !position.MatchString(s.refusal.Error()) && !s.isLimited() // a killed process cannot tell where it was
+	if !isRefusal || problem.Hint(s.refusal) == "" || lacksPosition {
 		t.Errorf("%s\nis refused without a position or a hint: %v", s.body, s.refusal)
 	} else if testing.Verbose() {
 		t.Logf("%s\nis refused: %v", s.body, s.refusal)
@@ -340,23 +356,31 @@ func checkRefusal(t *testing.T, s *sample) {
 
 var position = regexp.MustCompile(`estate\.cue:\d+`)
 
-func readToolbox(t *testing.T) Toolbox {
+func readTools(t *testing.T) []byte {
 	schemas, errSchemas := os.ReadFile("testdata/schema.json")
 	functions, errFunctions := os.ReadFile("testdata/functions.json")
-	tools, err := Tools{Schemas: schemas, Functions: functions}.Decode(nil)
+	tools, err := json.Marshal(Tools{Schemas: schemas, Functions: functions})
 	if err := errors.Join(errSchemas, errFunctions, err); err != nil {
 		t.Fatal(err)
 	}
 	return tools
 }
 
-// compileText compiles a specification in this process, and keeps its state in the tool's directory.
-func compileText(text string, tools Toolbox) (config map[string]any, err error) {
-	s, err := parseScript(script{Name: ".", Dir: home, Module: module, Files: map[string][]byte{home + "/estate.cue": []byte(text)}})
+// compileText compiles a specification within the program's limits, and keeps its state in the tool's directory.
+func compileText(t *testing.T, text string, tools []byte) (config map[string]any, err error) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "estate.cue"), []byte(text), 0o600); err != nil {
+		return nil, err
+	}
+	e, err := Begin(Root{Dir: dir, Name: "."}, Limits{})
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := s.compileSpecification(tools)
+	defer e.Close()
+	if err := e.SetTools(tools); err != nil {
+		return nil, err
+	}
+	compiled, err := e.Compile()
 	if err != nil {
 		return nil, err
 	}
