@@ -43,7 +43,8 @@ const DuplicateComment = "This comment was a duplicate. See the other comments o
 
 func (st *State) observeSticky(comments []forge.Comment) {
 	marker := st.ownerMarker()
-	st.Published.SetCommentID(findSticky(comments, st.Published.Comment, marker))
+	stored := st.Published.Comment
+	st.Published.SetCommentID(findSticky(comments, stored, marker))
 	for _, c := range comments {
 		if c.Own && c.ID != st.Published.Comment && strings.HasPrefix(c.Body, marker) {
 			st.Duplicates = append(st.Duplicates, c.ID)
@@ -51,9 +52,13 @@ func (st *State) observeSticky(comments []forge.Comment) {
 	}
 	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
 
-	// The record does not know what a reader has last been told if a restore has lost a comment, or if a stalled replica has posted an old one.
+	// The record does not know what a reader has last been told if a restore has lost a comment, or if a pass that did
+	// not save its record has posted an old one. That is either a duplicate, or the only sticky comment.
 	for _, c := range comments {
-		if c.Own && c.ID > st.LastComment && (st.predatesResume(c.Created) || slices.Contains(st.Duplicates, c.ID)) {
+		isAdopted := c.ID == st.Published.Comment && c.ID != stored
+		isOutdated := isAdopted && (st.Rollout == nil || c.Body != st.renderSticky())
+		isUnrecorded := c.Own && c.ID > st.LastComment && (st.predatesResume(c.Created) || slices.Contains(st.Duplicates, c.ID))
+		if isOutdated || isUnrecorded {
 			st.Published.forgetKnown()
 		}
 	}
@@ -104,13 +109,18 @@ func (st *State) RenderComment() string {
 		st.ScheduleAfter(wait)
 		return ""
 	}
-	preview := st.renderDestroyPreview()
-	body := st.ownerMarker() + strings.TrimPrefix(comment.PullRequestWithin(forgeDocument(r), comment.PullRequestMax-len(preview)), report.StickyMarker) + preview
+	body := st.renderSticky()
 	if s.Comment != 0 && rollout.ShortDigest(body) == s.Body {
 		st.Reviews.observeShown(st.Rollout, st.Now)
 		return ""
 	}
 	return body
+}
+
+func (st *State) renderSticky() string {
+	preview := st.renderDestroyPreview()
+	plans := comment.PullRequestWithin(forgeDocument(st.Rollout), comment.PullRequestMax-len(preview))
+	return st.ownerMarker() + strings.TrimPrefix(plans, report.StickyMarker) + preview
 }
 
 // startDelay is how long the sticky comment waits before it says that plans or applies have started. Quick work then takes one edit instead of two.
