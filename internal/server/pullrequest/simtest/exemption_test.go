@@ -22,6 +22,7 @@ const (
 	addedByBase
 	moveOfBranch
 	pauseAwaitsPoll
+	warnedBeforeReplan
 
 	// These excuse a refusal.
 	underFault
@@ -29,6 +30,7 @@ const (
 	branchPending
 	otherKey
 	deferredPlan
+	readsOtherBranch
 )
 
 var exemptions = []string{
@@ -48,12 +50,14 @@ var exemptions = []string{
 	addedByBase:               "the base has added a stack that a pull request applied and gave up",
 	moveOfBranch:              "a move is the branch's to finish",
 	pauseAwaitsPoll:           "a pause has come to hold up a queued apply since the last poll",
+	warnedBeforeReplan:        "only the comment before a replan has had a warning",
 
-	underFault:    "may refuse: a fault, a pause or a manual lock may interfere",
-	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
-	branchPending: "may refuse: the branch has pending changes",
-	otherKey:      "may refuse: the stack has had other keys or settings",
-	deferredPlan:  "may refuse: a plan may be deferred",
+	underFault:       "may refuse: a fault, a pause or a manual lock may interfere",
+	hasOperation:     "may refuse: the pull request has an operation, a skip or a move",
+	branchPending:    "may refuse: the branch has pending changes",
+	otherKey:         "may refuse: the stack has had other keys or settings",
+	deferredPlan:     "may refuse: a plan may be deferred",
+	readsOtherBranch: "may refuse: a new plan will read outputs that another branch has applied",
 }
 
 // exempt returns applies, and counts the exemption if it does.

@@ -155,13 +155,16 @@ func (w *world) listPlans(p *pull, slot int) []*savedPlan {
 	return slices.DeleteFunc(slices.Clone(w.plans), func(plan *savedPlan) bool { return plan.pull != p || plan.slot != slot })
 }
 
+// hasNewerUpstream reports whether a stack's upstream has been applied since the pull request's last plan of the stack.
+func (w *world) hasNewerUpstream(p *pull, slot int) bool {
+	plans := w.listPlans(p, slot)
+	return len(plans) > 0 && w.lastApply(w.upstreamOf(slot)).at > plans[len(plans)-1].finished
+}
+
 // hasAcceptablePlan reports whether a stack's code is valid, and passes the policy and the approval rule.
 func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 	plans := w.listPlans(p, slot)
-	up := w.upstreamOf(slot)
-	// A stack whose upstream is on another branch is planned again if the apply includes that upstream's own upstream.
-	readsAcross := up != noSlot && w.branchOf(up) != w.branchOf(slot) && w.upstreamOf(up) != noSlot
-	if (w.Replan || readsAcross) && len(plans) > 0 && w.lastApply(up).at > plans[len(plans)-1].finished {
+	if w.Replan && w.hasNewerUpstream(p, slot) {
 		return false // the apply's own plan will read outputs that nobody has seen in it
 	}
 	if stopped := w.lastPlanCancel(p); stopped != 0 && !slices.ContainsFunc(plans, func(plan *savedPlan) bool { return plan.finished > stopped }) {
@@ -196,6 +199,11 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 	operates := func(r *request) bool {
 		return r.pull == p && slices.Contains([]string{"destroy", "target", "replace", "import", "state-rm", "skip"}, r.verb)
 	}
+	// A stack whose upstream is on another branch is planned again if the apply includes that upstream's own upstream.
+	readsAcross := func(slot int) bool {
+		up := w.upstreamOf(slot)
+		return up != noSlot && w.branchOf(up) != w.branchOf(slot) && w.upstreamOf(up) != noSlot && w.hasNewerUpstream(p, slot)
+	}
 	switch {
 	case w.fault != "" || w.nextApply != "" || w.paused || len(w.restores)+w.manualLocks > 0, slices.ContainsFunc(w.applies, hasFailed):
 		return underFault, true
@@ -209,6 +217,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 		return otherKey, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
+	case slices.ContainsFunc(stacks, readsAcross):
+		return readsOtherBranch, true
 	}
 	return 0, false
 }

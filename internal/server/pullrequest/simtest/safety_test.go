@@ -136,11 +136,10 @@ func (w *world) hasMentioned(a apply, text string) bool {
 	if a.pull == nil {
 		return strings.Contains(strings.Join(w.branchRollout(w.branchOf(a.slot)).Document().Warnings, "\n"), text)
 	}
-	shown := a.pull.sticky()
-	if readComment(shown).working { // an apply that has waited for new plans was asked for on the earlier ones
-		shown = strings.Join(a.pull.shown, "\n")
-	}
-	return strings.Contains(strings.ReplaceAll(shown, "`", ""), text) || w.exempt(commentLags, w.disturbed)
+	mentions := func(body string) bool { return strings.Contains(strings.ReplaceAll(body, "`", ""), text) }
+	// An apply that has waited for new plans was asked for on the earlier ones.
+	warnedEarlier := readComment(a.pull.sticky()).working && slices.ContainsFunc(a.pull.shown, mentions)
+	return mentions(a.pull.sticky()) || w.exempt(warnedBeforeReplan, warnedEarlier) || w.exempt(commentLags, w.disturbed)
 }
 
 func (w *world) checkOrder(a apply) {
