@@ -355,11 +355,8 @@ func (w *world) findUnmet(a apply, t moment) string {
 	current := tip.tree
 	if p != nil && !isMerged {
 		current, _ = w.mergeCommits(tip, a.commit)
-	} else if w.exempt(mergesInTurn, isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot]) {
-		// Its plans are of the tip at the time of the request, or of a later one if it had to wait.
-		for since := max(a.requested, p.merged); since <= t && current.stacks[a.slot] != a.commit.stacks[a.slot]; since++ {
-			current = w.branches[w.branchOf(a.slot)].at(since).tree
-		}
+	} else if isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot] && w.isMergeInTurn(a) {
+		current = a.commit.tree
 	}
 
 	switch {
@@ -398,6 +395,24 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return "consent: secrets"
 	}
 	return w.findUnmetReview(a, p, need, t)
+}
+
+// isMergeInTurn reports whether the apply of a merged pull request has the files that its branch had at the request. If
+// it had to wait, it may have those that the branch got before its plan ended, which are newer.
+func (w *world) isMergeInTurn(a apply) bool {
+	hadFiles := func(t moment) bool {
+		return w.branches[w.branchOf(a.slot)].at(t).stacks[a.slot] == a.commit.stacks[a.slot]
+	}
+	asked := max(a.requested, a.pull.merged)
+	if w.exempt(mergesInTurn, hadFiles(asked)) {
+		return true
+	}
+	for t := asked + 1; t <= a.finished; t++ {
+		if w.exempt(plannedWhileWaiting, hadFiles(t)) {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *world) hasConflicts(p *pull, t moment) bool {

@@ -12,6 +12,7 @@ const (
 	settingsAtMerge
 	commitsSeenAsOne
 	mergesInTurn
+	plannedWhileWaiting
 	lostInRestore
 	confirmedRepeat
 	keptInRace
@@ -40,6 +41,7 @@ var exemptions = []string{
 	settingsAtMerge:           "the settings were raised after the merge",
 	commitsSeenAsOne:          "the server may have seen several commits as one",
 	mergesInTurn:              "a later merge has changed the stack",
+	plannedWhileWaiting:       "a merge's apply has waited, and has planned a later commit than the request's",
 	lostInRestore:             "a restore has lost the server's record",
 	confirmedRepeat:           "an operator confirmed a repeat after a restore",
 	keptInRace:                "an apply overtook the keeping of a plan",
