@@ -153,8 +153,7 @@ func (w *world) traceCauses(x *postgres.Run, p *savedPlan) {
 	for i, c := range document.Changes {
 		found := document.CauseOf(&document.Changes[i])
 		t := map[string]truth{"main": main, "extra": extra}[c.Name]
-		mayBeUnknown := !x.Rollout.History.Known || x.Rollout.History.UpstreamInDoubt
-		if found == nil || t.inDoubt || found.Kind == api.CauseUnknown && mayBeUnknown {
+		if found == nil || t.inDoubt || found.Kind == api.CauseUnknown && w.mayNotKnowCause(p, c.Name) {
 			continue
 		}
 		if found.Kind == api.CauseUnknown || (found.Kind == api.CauseOwn) != t.causes {
@@ -167,6 +166,17 @@ func (w *world) traceCauses(x *postgres.Run, p *savedPlan) {
 			w.checkOrigin(p, e)
 		}
 	}
+}
+
+// mayNotKnowCause reports whether the server lacks the evidence for the cause of a resource's change.
+func (w *world) mayNotKnowCause(p *savedPlan, resource string) bool {
+	base := w.branches[w.branchOf(p.slot)]
+	if w.exempt(baseJustChanged, base.at(w.calmBefore(w.runsCreated[p.runID])) != base.now()) {
+		return true
+	}
+	readsChange := resource == "main" && p.before.upstream != p.after.upstream
+	upstream := w.listPlans(p.pull, w.upstreamOf(p.slot))
+	return w.exempt(upstreamMoves, readsChange && len(upstream) > 0 && len(upstream[len(upstream)-1].moves) > 0)
 }
 
 // checkOrigin checks that the source of an inherited edit is not invented, and that drift is named.

@@ -88,6 +88,7 @@ func (c controller) CreateRun(_ context.Context, _ identity.Principal, stack str
 	}
 
 	c.previews[id] = previewOf(n)
+	c.runsCreated[id] = c.began
 	if n.Upstream != nil {
 		c.count("outcome", "preview")
 	}

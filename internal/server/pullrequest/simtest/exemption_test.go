@@ -24,6 +24,8 @@ const (
 	moveOfBranch
 	pauseAwaitsPoll
 	warnedBeforeReplan
+	baseJustChanged
+	upstreamMoves
 
 	// These excuse a refusal.
 	underFault
@@ -53,6 +55,8 @@ var exemptions = []string{
 	moveOfBranch:              "a move is the branch's to finish",
 	pauseAwaitsPoll:           "a pause has come to hold up a queued apply since the last poll",
 	warnedBeforeReplan:        "only the comment before a replan has had a warning",
+	baseJustChanged:           "a cause is unknown while the server may not have read the base",
+	upstreamMoves:             "a cause is unknown while an object moves into or out of the upstream",
 
 	underFault:       "may refuse: a fault, a pause or a manual lock may interfere",
 	hasOperation:     "may refuse: the pull request has an operation, a skip or a move",

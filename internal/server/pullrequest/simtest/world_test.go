@@ -107,10 +107,11 @@ type world struct {
 
 	leaseholders map[string]*replica // by subject
 
-	onTrial  bool
-	rollouts int
-	runIDs   map[string]string
-	previews map[string]value // the planned upstream output of a run
+	onTrial     bool
+	rollouts    int
+	runIDs      map[string]string
+	runsCreated map[string]moment
+	previews    map[string]value // the planned upstream output of a run
 
 	*observer
 	violation violation
@@ -133,6 +134,7 @@ func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world
 	}
 	first.stacks[dns].approvals = s.DNSApprovals
 	w.holds[net] = true
+	w.runsCreated = map[string]moment{}
 	w.leaseholders = map[string]*replica{}
 	w.merges = map[[2]*commit]*commit{}
 	root := w.addCommit(first)
