@@ -203,6 +203,7 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	a := &Apply{Selected: r.Members.ApplicableKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
+	refusals = append(refusals, r.ReaderRefusals(a.Selected, nil)...)
 	if refusals = st.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
 		return nil, users.Err()
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,6 +36,7 @@ type request struct {
 	written    time.Time // of a comment
 	shown      []string  // the texts that Assize had written in the same place
 	used       [slots]bool
+	byName     bool // it names the stack, and not its environment
 	meetsWork  bool // the server was busy, so a mail that it has already begun may come before the answer
 }
 
@@ -71,6 +73,7 @@ func (w *world) comment(p *pull, user, verb, key string) {
 	if w.Environments && verb == "apply" && key != "" && len(w.requests)%2 == 0 {
 		operand = "--environment " + environmentOf(r.slot)
 	}
+	r.byName = r.slot != noSlot && operand == key
 	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", operand, 1)})
 	w.touchPull(p)
 }
@@ -174,6 +177,10 @@ func (w *world) edit(t tree, a action) tree {
 		files.grants = w.newValue(a.Stack, harmless)
 	case a.Do == "append":
 		files.appended |= 1 << (w.newValue(a.Stack, harmless) / 10 % 64)
+	case a.Do == "drop-output" || a.Do == "push-drop":
+		files.main = w.newValue(a.Stack, dropsOutput)
+	case a.Do == "adapt":
+		files.main = w.newValue(a.Stack, adapted)
 	case a.Do == "remark":
 		files.remark = w.newValue(a.Stack, harmless)
 	case a.Do == "delete":
@@ -216,7 +223,8 @@ func changeRules(q rules, variant int) rules {
 
 // perform reports whether the action was possible.
 func (w *world) perform(a action) bool {
-	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename" || a.Do == "stack-settings" || a.Do == "grant" || a.Do == "append" || a.Do == "remark") || !w.suitsMoves(a) {
+	needsOwnStack := slices.Contains([]string{"delete", "rename", "stack-settings", "grant", "append", "remark", "drop-output", "push-drop", "adapt"}, a.Do)
+	if a.Stack == ext && (!w.Linked || needsOwnStack) || !w.suitsMoves(a) || !w.suitsOutputs(a) {
 		return false
 	}
 
@@ -226,7 +234,7 @@ func (w *world) perform(a action) bool {
 	}
 	tip, isOpen := w.tip(branch), p != nil && p.state().open
 	switch a.Do {
-	case "push", "move", "delete", "rename", "policy", "owners", "settings", "stack-settings", "grant", "append", "remark", "rule":
+	case "push", "move", "delete", "rename", "policy", "owners", "settings", "stack-settings", "grant", "append", "remark", "rule", "drop-output", "adapt":
 		if !isOpen {
 			w.seats[a.Seat] = w.openPull(users[a.Seat], branch, w.addCommit(w.edit(tip.tree, a), tip))
 			return true
@@ -244,7 +252,7 @@ func (w *world) perform(a action) bool {
 			return false
 		}
 		w.seats[a.Seat] = w.openPull(users[a.Seat], otherBranch(other.state().base), other.state().head)
-	case "direct-push":
+	case "direct-push", "push-drop":
 		w.expectKeptPlans([]int{a.Stack}, nil)
 		w.pushBranch(branch, w.addCommit(w.edit(tip.tree, a), tip))
 		w.noteDirectPush(branch, user)

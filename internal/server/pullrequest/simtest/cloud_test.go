@@ -147,6 +147,8 @@ func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic)
 	switch {
 	case files.main.is(invalid):
 		failure = api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: "Unsupported argument"}
+	case p.after.upstream.breaks(files):
+		failure = api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: "Unsupported attribute"}
 	case files.main.is(looksUp) && p.commit.has(up) && w.resources[up].main != p.commit.stacks[up].main:
 		failure = api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: "No match", Address: "data.thing.upstream"}
 	}

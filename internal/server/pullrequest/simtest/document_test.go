@@ -59,13 +59,17 @@ func (p *savedPlan) document() *plan.Plan {
 	if b.main == a.main {
 		output["actions"] = []string{"no-op"}
 	}
+	outputs := object{"value": output}
+	if id := p.describeID(); id != nil {
+		outputs["id"] = id
+	}
 	text, err := json.Marshal(object{
 		"format_version": "1.2", "planned_values": object{},
 		"configuration": object{"root_module": object{"resources": []object{
 			{"address": "thing.main", "expressions": object{"Input": object{}, "Upstream": object{}, "Limit": object{}}},
 			{"address": "thing.extra", "expressions": object{"Input": object{}}},
 		}}},
-		"output_changes": object{"value": output}, "resource_changes": resources, "resource_drift": drifted,
+		"output_changes": outputs, "resource_changes": resources, "resource_drift": drifted,
 	})
 	must(err)
 	decoded, err := plan.Decode(text)

@@ -33,10 +33,12 @@ func slotOf(key string) int { return slices.Index(slotNames[:], key[:3]) }
 type value int
 
 const (
-	harmless  = iota
-	forbidden // by the policy
-	invalid   // its plan fails
-	looksUp   // its plan fails until its upstream is applied
+	harmless    = iota
+	forbidden   // by the policy
+	invalid     // its plan fails
+	looksUp     // its plan fails until its upstream is applied
+	dropsOutput // it lacks the output that its readers need
+	adapted     // it does not need that output of its upstream
 )
 
 func (v value) is(behaviour int) bool { return int(v)%10 == behaviour }

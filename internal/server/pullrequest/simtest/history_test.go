@@ -68,6 +68,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	ruleChoices := addRule(seed, &s)
 	causeChoices := addCauses(seed, &s)
 	issueChoices := addIssues(seed, &s)
+	outputChoices := addOutputs(seed, &s)
 	if seed%2 == 0 {
 		c := conditions[seed/2%len(conditions)]
 		w = newWorld(c.adjust(s), open, o)
@@ -75,7 +76,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	} else {
 		w = newWorld(s, open, o)
 	}
-	choices := slices.Concat(ruleChoices, causeChoices, issueChoices, addTiming(seed))
+	choices := slices.Concat(ruleChoices, causeChoices, issueChoices, outputChoices, addTiming(seed))
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
@@ -83,7 +84,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	}
 	seats, faultRate, hasteRate := 1+r.IntN(len(w.seats)), r.IntN(7), r.IntN(8)
 	stacks, kinds := r.Perm(slots)[:2+r.IntN(3)], r.Perm(len(faults))[:1+r.IntN(5)]
-	if ruleChoices != nil {
+	if ruleChoices != nil || outputChoices != nil {
 		stacks = append(stacks, net, net, app, app)
 	}
 
@@ -229,5 +230,5 @@ func parseAction(words []string) (a action, valid bool) {
 			return a, false
 		}
 	}
-	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do]+timingWeights[a.Do] > 0
+	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do]+timingWeights[a.Do]+outputWeights[a.Do] > 0
 }

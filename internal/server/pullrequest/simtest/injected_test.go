@@ -160,6 +160,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	},
 	{name: "a dependent does not wait", file: "queue.go", old: "ok && q.entries[j].wave", new: "ok && !FAULT && q.entries[j].wave"},
 	{name: "a destroy ignores its dependents", file: "hosted/check.go", old: "if !m.DestroysAll() {", new: "if FAULT || !m.DestroysAll() {"},
+	{name: "a merge breaks a skipped reader", file: "hosted/check.go", old: "if blamesUpstream ||", new: "if blamesUpstream && !(FAULT && r.isMerged()) ||"},
 	{name: "the check passes before the apply", file: "hosted/verdict.go", old: "&& !mergeApplies", new: "&& !mergeApplies && !FAULT"},
 	{name: "any merge counts as applied", file: "flow/pushmerge.go", old: "lastHolder && slices", new: "FAULT || lastHolder && slices"},
 	{name: "a branch needs no approvals", file: "hosted/pushgate.go", old: "len(onForge) == 0 ||", new: "FAULT || len(onForge) == 0 ||"},

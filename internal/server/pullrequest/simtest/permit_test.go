@@ -172,6 +172,9 @@ func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 	}
 
 	planned, _ := w.describeChange(p)
+	if w.lacksOutput(planned, slot) {
+		return false
+	}
 	code := planned.stacks[slot].main
 	policy := w.tip(mainBranch).policy
 	denied := code.is(forbidden) && policy != noPolicy

@@ -39,7 +39,7 @@ func operandOf(text, command string) string {
 func (w *world) correct(t tree) (tree, bool) {
 	faulty := t
 	for slot := range t.stacks {
-		if files := &t.stacks[slot]; !files.main.is(harmless) {
+		if files := &t.stacks[slot]; !files.main.is(harmless) && !files.main.is(adapted) {
 			files.main = w.newValue(slot, harmless)
 		}
 	}

@@ -29,6 +29,7 @@ const (
 	deletion       = `{"WithholdSecrets":false,"Moves":false,"Reads":null,"DNSApprovals":0,"Rules":{"Approvals":1,"Owners":false}}`
 	noRules        = `{"OnMerge":false,"AutoMerge":false,"DNSApprovals":0,"WithholdSecrets":false,"RunApproval":false,"Reads":null,"Moves":false,` +
 		`"Rules":{"Approvals":0,"Owners":false,"FourEyes":false,"Checks":false,"Teams":false,"Mergeable":false,"AllChecks":false}}`
+	oneReader    = `{"EnvBranch":false,"After":null,"Reads":{"app":"net"}}`
 	ownApprovals = `{"DNSApprovals":1,"EnvBranch":true,"EnvOnly":true,"Rules":{"Owners":false}}`
 )
 
@@ -121,6 +122,8 @@ var conditions = []condition{
 		steps: "direct-push variant=5; tamper"},
 	{name: "dependencies", refusal: "dependencies must be applied first", setup: `{"OnMerge":false,"EnvBranch":false,"After":null,"Reads":{"app":"net"}}`,
 		steps: "push stack=net; review; apply user=dan stack=app variant=1"},
+	{name: "reader: broken and skipped", refusal: "changes its outputs", setup: oneReader, steps: "drop-output stack=net; skip stack=app; review"},
+	{name: "none with a corrected reader", setup: oneReader, steps: "drop-output stack=net; adapt stack=app; review"},
 	{name: "hard policy", refusal: "policy denies", setup: `{"Policy":2,"Reads":null}`, steps: "push variant=1; review"},
 	{name: "soft policy", refusal: "needs an override", setup: `{"Policy":1}`, steps: "push variant=1; review"},
 	{name: "soft policy: expired override", refusal: "needs an override", setup: `{"Policy":1}`,

@@ -82,6 +82,7 @@ func (w *world) checkApply(a apply) {
 	w.checkConsent(a)
 	w.checkOwnership(a)
 	w.checkOrder(a)
+	w.checkReaders(a)
 	w.checkPromotion(a)
 }
 
