@@ -84,8 +84,9 @@ type cloud struct {
 	applies      []apply
 	holds        [slots]bool // the states that have the moving object
 
-	plans   []*savedPlan
-	running map[string]run.Outcome // of the granted applies, by run
+	plans       []*savedPlan
+	failedPlans []*savedPlan
+	running     map[string]run.Outcome // of the granted applies, by run
 }
 
 func (c *cloud) planOf(x *postgres.Run) *savedPlan {
@@ -162,6 +163,7 @@ func (w *world) planRun(x *postgres.Run) {
 	w.checkNotCancelled(p)
 	if failure.Summary != "" {
 		w.count("outcome", "plan failed")
+		w.failedPlans = append(w.failedPlans, p)
 		w.db.changeRun(x.ID, func(x *postgres.Run, by run.Actor) {
 			x.Report.Diagnostics = []api.Diagnostic{failure}
 			x.EndAttempt(by, run.OutcomeFailed, problem.Notice{Message: "the plan failed"})

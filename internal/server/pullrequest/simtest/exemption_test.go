@@ -26,6 +26,8 @@ const (
 	warnedBeforeReplan
 	baseJustChanged
 	upstreamMoves
+	readerIsDestroyed
+	readerNotPlanned
 
 	// These excuse a refusal.
 	underFault
@@ -57,6 +59,8 @@ var exemptions = []string{
 	warnedBeforeReplan:        "only the comment before a replan has had a warning",
 	baseJustChanged:           "a cause is unknown while the server may not have read the base",
 	upstreamMoves:             "a cause is unknown while an object moves into or out of the upstream",
+	readerIsDestroyed:         "the pull request destroys the reader of a removed output",
+	readerNotPlanned:          "a rollout that inherits the removal of an output lacks its reader",
 
 	underFault:       "may refuse: a fault, a pause or a manual lock may interfere",
 	hasOperation:     "may refuse: the pull request has an operation, a skip or a move",
