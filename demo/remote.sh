@@ -35,7 +35,7 @@ EOF
 
 say "Run a stack on the server, under a policy and with a second person's approval."
 run 0 "assize stack create payments"
-run 0 "assize stack set payments --execution-mode remote --approvals 1 --no-self-approval"
+run 0 "assize stack set payments --execution-mode remote --approvals 1"
 run 0 "assize policy publish baseline ../baseline"
 run 0 "assize policy attach baseline --everywhere"
 run 0 "assize member create reviewer >../reviewer.token"

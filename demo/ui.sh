@@ -44,7 +44,7 @@ start() {
 	sed 's/small/huge/' "$root/demo/ui/network/main.tf" >network/main.tf
 	ASSIZE_API_KEY=$developer start 5 network-staging network "Enlarge the subnets"
 	start 0 payments-prod payments "Create the payments service"
-	assize stack set payments-prod --approvals 1 --approver-teams platform --no-self-approval
+	assize stack set payments-prod --approvals 1 --approver-teams platform
 	echo 'next = true' >payments/terraform.tfvars
 	ASSIZE_API_KEY=$developer start 0 payments-prod payments "Add refunds and upgrade the database"
 } >/dev/null

@@ -69,7 +69,7 @@ type PolicyAttachment struct {
 	Target             string          `json:"target_id"`
 	TargetName         string          `json:"target"`
 	Enforcement        api.Enforcement `json:"enforcement_mode"`
-	ForbidAutoOverride bool            `json:"forbid_auto_override"`
+	ForbidAutoOverride bool            `json:"forbid_auto_override" doc:"has no effect: -auto-approve never overrides"`
 	Created            time.Time       `json:"created"`
 	Warning            string          `json:"warning,omitempty" doc:"names covered stacks that are not in remote mode, where nothing is enforced"`
 }
@@ -79,7 +79,7 @@ type AttachmentOptions struct {
 	Set                string          `json:"policy_set_id,omitempty" doc:"if given, must be the version's set"`
 	Version            string          `json:"policy_version_id"`
 	Enforcement        api.Enforcement `json:"enforcement_mode" doc:"advisory, soft_mandatory or hard_mandatory"`
-	ForbidAutoOverride bool            `json:"forbid_auto_override,omitzero" doc:"refuse the override that -auto-approve makes"`
+	ForbidAutoOverride bool            `json:"forbid_auto_override,omitzero" doc:"has no effect: -auto-approve never overrides"`
 	Replace            bool            `json:"replace,omitzero" doc:"atomically replace the set's attachment to the same target"`
 }
 
@@ -94,7 +94,7 @@ type AppliedPolicy struct {
 	Attachment         string          `json:"attachment_id,omitempty"`
 	BundleDigest       string          `json:"bundle_digest"`
 	Enforcement        api.Enforcement `json:"enforcement_mode"`
-	ForbidAutoOverride bool            `json:"forbid_auto_override"`
+	ForbidAutoOverride bool            `json:"forbid_auto_override" doc:"has no effect: -auto-approve never overrides"`
 }
 
 // StackPolicies are the policies that a new run of a stack would get.

@@ -24,7 +24,9 @@ type RunSettings struct {
 type ApprovalRule struct {
 	Required       int      `json:"required" doc:"0 to 10; with 0, one confirmation is enough"`
 	Teams          []string `json:"teams,omitempty" doc:"ids of the teams that may approve; omit for any"`
-	NoSelfApproval bool     `json:"no_self_approval,omitzero"`
+	NoSelfApproval bool     `json:"no_self_approval,omitzero" doc:"the default; only allow_self_approval turns it off"`
+
+	AllowSelfApproval bool `json:"allow_self_approval,omitzero" doc:"count the approval of a run's author, unless no_self_approval is true"`
 }
 
 // LaunchControls stop runs from starting.

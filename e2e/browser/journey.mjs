@@ -125,7 +125,7 @@ async function resumeLog(page, url) {
 }
 
 assize("stack create orders");
-assize("stack set orders --approvals 1 --no-self-approval");
+assize("stack set orders --approvals 1");
 const reviewerToken = assize("member create reviewer");
 assize("grant give maintainer reviewer --everywhere");
 

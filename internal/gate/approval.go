@@ -18,6 +18,14 @@ type ApprovalRequirement struct {
 	NoSelfApproval bool     `json:"no_self_approval"`
 }
 
+// NewApprovalRequirement returns a rule whose required approvals exclude a run's authors, unless allowAuthors is set.
+func NewApprovalRequirement(required int, teams []string, allowAuthors bool) ApprovalRequirement {
+	return ApprovalRequirement{Required: required, Teams: teams, NoSelfApproval: required > 0 && !allowAuthors}
+}
+
+// AllowsAuthors reports whether the approval of a run's author counts among the required ones.
+func (r ApprovalRequirement) AllowsAuthors() bool { return r.Required > 0 && !r.NoSelfApproval }
+
 // Validate rejects a rule that is out of range or whose restrictions would have no effect.
 func (r ApprovalRequirement) Validate() error {
 	switch {

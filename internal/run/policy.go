@@ -21,7 +21,7 @@ type Policy struct {
 	Name        string          `json:"name"`  // the policy's path, as its verdict reports it; unique among the run's policies
 	Scope       string          `json:"scope"` // where the policy is attached: organisation, project or stack
 	Enforcement api.Enforcement `json:"enforcement"`
-	// ForbidAutoOverride refuses the override that -auto-approve makes without asking.
+	// ForbidAutoOverride is only reported by the API: -auto-approve overrides no policy.
 	ForbidAutoOverride bool `json:"forbid_auto_override,omitempty"`
 
 	Kind       PolicyKind `json:"kind"`

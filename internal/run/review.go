@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -148,7 +149,7 @@ func (r *Remote) Approve(by Actor, now Conditions, planDigest, comment string) e
 		return problem.New(api.Stale, "run %s has a different plan digest", r.ID).WithAction(problem.ShowRun.For(r.ID))
 	}
 	if why := r.Review(now).Ineligible(by.Principal); why != "" {
-		return problem.New(api.Refused, "cannot approve run %s: %s", r.ID, why).WithHint("ask an eligible reviewer to approve it")
+		return problem.New(api.Refused, "cannot approve run %s: %s", r.ID, why).WithHint("ask an eligible reviewer to approve it; see docs/reference/runs.md#approvals")
 	}
 	return r.Confirm(by, now, comment)
 }
@@ -175,32 +176,31 @@ func (r *Remote) Confirm(by Actor, now Conditions, comment string) error {
 
 // Override waives the soft failure with the given result digest.
 func (r *Remote) Override(by Actor, now Conditions, result, justification string, expires time.Time) error {
-	return r.overridePolicies("overridden", by, now, gate.Grant{Results: []string{result}, Justification: justification, Expires: expires})
+	return r.overridePolicies(by, now, gate.Grant{Results: []string{result}, Justification: justification, Expires: expires})
 }
 
-// OverrideFromCLI waives all soft policy failures at the request of tofu or terraform, which send no justification.
-// Only a client that uses a cloud block reports whether it prompts the user, so any other client is assumed to be
-// running with -auto-approve.
-func (r *Remote) OverrideFromCLI(by Actor, now Conditions) error {
-	action := "overridden"
-	if auto := r.Request.AutoApply; auto == nil || *auto {
-		action = "auto_overridden"
-		for _, soft := range r.SoftFailures() {
-			if slices.ContainsFunc(r.Policies, func(p Policy) bool { return p.Name == soft.Policy && p.ForbidAutoOverride }) {
-				return problem.New(api.Refused, "the policy %s forbids automatic overrides", soft.Policy).
-					WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT"))
-			}
-		}
+// OverrideAll waives all soft policy failures for a client of the Terraform Cloud API, which sends no justification.
+// With -auto-approve, tofu and terraform send this request without asking anyone. If one of them is the client
+// (fromTool), the run must therefore have been created to prompt, which only a cloud block reports.
+func (r *Remote) OverrideAll(by Actor, now Conditions, fromTool bool) error {
+	prompts := r.Request.AutoApply != nil && !*r.Request.AutoApply
+	if soft := r.SoftFailures(); len(soft) > 0 && fromTool && !prompts {
+		return problem.New(api.Refused, "the mandatory policy %s cannot be overridden by -auto-approve or the remote backend", soft[0].Policy).
+			WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT"))
 	}
-	return r.overridePolicies(action, by, now, gate.Grant{Justification: "OpenTofu CLI soft policy override", Expires: by.At.Add(15 * time.Minute)})
+	return r.overridePolicies(by, now, gate.Grant{Justification: "OpenTofu CLI soft policy override", Expires: by.At.Add(15 * time.Minute)})
 }
 
-func (r *Remote) overridePolicies(action string, by Actor, now Conditions, g gate.Grant) error {
+func (r *Remote) overridePolicies(by Actor, now Conditions, g gate.Grant) error {
 	if err := r.requireStage("override a policy of", StageNeedsOverride, StageNeedsApproval); err != nil {
 		return err
 	}
 	if len(r.SoftFailures()) == 0 {
 		return problem.New(api.Refused, "run %s needs no override", r.ID).WithAction(problem.ApproveRun.For(r.ID))
+	}
+	if by.Kind == identity.Bearer {
+		return problem.New(api.Refused, "an override must come from a user, not a team or organisation token").
+			WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT").Between("ask a maintainer to run: ", ""))
 	}
 	g.Actor = fmt.Sprintf("%.150s", cmp.Or(by.Name, by.ID))
 	if by.ID != "" { // append the user's ID, unless the actor is a policy owner on the forge, who has no user on the server
@@ -210,7 +210,7 @@ func (r *Remote) overridePolicies(action string, by Actor, now Conditions, g gat
 	if err != nil {
 		return err
 	}
-	if err := r.recordRepeatable(action, by, g.Justification); err != nil {
+	if err := r.recordRepeatable("overridden", by, g.Justification); err != nil {
 		return err
 	}
 	r.Overrides = append(r.Overrides, overridden.Overrides...)

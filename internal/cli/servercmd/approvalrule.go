@@ -28,7 +28,7 @@ func (r *connection) mergeApprovalRule(cmd *cobra.Command, rule, flags v1.Approv
 		}
 	}
 	if changed("no-self-approval") {
-		rule.NoSelfApproval = flags.NoSelfApproval
+		rule.NoSelfApproval, rule.AllowSelfApproval = flags.NoSelfApproval, !flags.NoSelfApproval
 	}
 	if changed("approver-teams") {
 		rule.Teams = nil
@@ -68,7 +68,7 @@ func (r *connection) nameTeams(ctx context.Context, ids []string) []string {
 func relaxesApprovals(old, next v1.ApprovalRule) bool {
 	isNewTeam := func(id string) bool { return !slices.Contains(old.Teams, id) }
 	moreTeams := len(old.Teams) > 0 && (len(next.Teams) == 0 || slices.ContainsFunc(next.Teams, isNewTeam))
-	return next.Required < old.Required || old.NoSelfApproval && !next.NoSelfApproval || moreTeams
+	return next.Required < old.Required || old.NoSelfApproval && next.AllowSelfApproval || moreTeams
 }
 
 // confirmRelaxedApprovals lists the waiting runs that a weaker approval rule may apply at once. On a terminal,

@@ -53,7 +53,7 @@ to remote runs that are created afterwards, and not to stacks in local mode.`,
 			switch set, err := r.findCloudSet(ctx, name); {
 			case err != nil:
 				return err
-			case set != nil && (pinned || slices.ContainsFunc([]string{"enforcement", "forbid-auto-override", "replace"}, cmd.Flags().Changed)):
+			case set != nil && (pinned || slices.ContainsFunc([]string{"enforcement", "replace"}, cmd.Flags().Changed)):
 				return problem.New(api.Invalid, "policy set %s has no numbered versions, and its policies set their own enforcement", set.Name()).WithHint("give only the set and a scope; change levels with assize policy edit")
 			case set != nil:
 				return r.attachCloudSet(ctx, set, at)
@@ -72,20 +72,13 @@ to remote runs that are created afterwards, and not to stacks in local mode.`,
 				return err
 			}
 			warnUnenforced(g, a)
-			return printResult(g, r, a, "Attached %s@%d to %s %s as %s.", a.SetName, a.Number, a.Scope, a.TargetName, enforcementCell(a.Enforcement, a.ForbidAutoOverride))
+			return printResult(g, r, a, "Attached %s@%d to %s %s as %s.", a.SetName, a.Number, a.Scope, a.TargetName, a.Enforcement)
 		},
 	})
 	cmd.Flags().StringVar(&enforcement, "enforcement", string(api.HardMandatory), "`MODE`: advisory, soft_mandatory or hard_mandatory")
-	cmd.Flags().BoolVar(&o.ForbidAutoOverride, "forbid-auto-override", false, "do not let -auto-approve override a soft failure")
+	cmd.Flags().Bool("forbid-auto-override", true, "always on: -auto-approve never overrides a soft failure")
 	cmd.Flags().BoolVar(&o.Replace, "replace", false, "replace the set's attachment in this scope, including its settings")
 	return cmd
-}
-
-func enforcementCell(e api.Enforcement, forbidAutoOverride bool) string {
-	if forbidAutoOverride {
-		return string(e) + " (no auto-override)"
-	}
-	return string(e)
 }
 
 func warnUnenforced(g *globals, attachments ...v1.PolicyAttachment) {
@@ -161,7 +154,7 @@ func newPolicyAttachmentsCmd(g *globals) *cobra.Command {
 			all = append(all, cloud...)
 			warnUnenforced(g, all...)
 			return printTable(g, r, all, "SET,VERSION,SCOPE,TARGET,ENFORCEMENT,ID", func(a v1.PolicyAttachment) []string {
-				return []string{a.SetName, versionCell(a.Number), a.Scope, a.TargetName, cmp.Or(enforcementCell(a.Enforcement, a.ForbidAutoOverride), "per policy"), a.ID}
+				return []string{a.SetName, versionCell(a.Number), a.Scope, a.TargetName, cmp.Or(string(a.Enforcement), "per policy"), a.ID}
 			})
 		},
 	})

@@ -218,7 +218,7 @@ func listStackPolicies(ctx context.Context, r *connection, name string) error {
 		report.Problem(r.g.Err, "warning", "these policies are "+found.Warning)
 	}
 	return printTable(r.g, r, found.Policies, "POLICY,VERSION,KIND,SCOPE,ENFORCEMENT", func(p v1.AppliedPolicy) []string {
-		return []string{p.Name, versionCell(p.Number), p.Kind, p.Scope, enforcementCell(p.Enforcement, p.ForbidAutoOverride)}
+		return []string{p.Name, versionCell(p.Number), p.Kind, p.Scope, string(p.Enforcement)}
 	})
 }
 

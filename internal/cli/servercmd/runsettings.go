@@ -33,7 +33,7 @@ func newStackSetCmd(g *globals) *cobra.Command {
 	var cmd *cobra.Command
 	cmd = g.newCommand(commandSpec{use: "set STACK", short: "Change a stack's name, project, tags or run settings", long: "Without flags, print the run settings. They are also the output of --json.",
 		args:    command.RequireOneArg("stack", "assize stack set network-prod --execution-mode remote"),
-		example: "  assize stack set network-prod --execution-mode remote\n  assize stack set network-prod --approvals 2 --approver-teams platform --no-self-approval\n  assize stack set network --name network-prod --project production --tag env=prod",
+		example: "  assize stack set network-prod --execution-mode remote\n  assize stack set network-prod --approvals 2 --approver-teams platform\n  assize stack set network --name network-prod --project production --tag env=prod",
 		do: func(ctx context.Context, r *connection, args []string) error {
 			s, err := r.enterStack(ctx, args[0])
 			if err != nil {
@@ -103,7 +103,7 @@ func newStackSetCmd(g *globals) *cobra.Command {
 	f.BoolVar(&queue, "queue-all-runs", false, "let a push start the first run of a linked stack")
 	f.IntVar(&rule.Required, "approvals", 0, "require `N` approvals; 0 removes the rule")
 	f.StringSliceVar(&rule.Teams, "approver-teams", nil, "count only approvals from these `TEAMS`")
-	f.BoolVar(&rule.NoSelfApproval, "no-self-approval", false, "do not count the approval of a run's author")
+	f.BoolVar(&rule.NoSelfApproval, "no-self-approval", true, "do not count a run's author among its required approvers")
 	f.BoolVar(&yes, "yes", false, "do not ask before weaker approvals release waiting runs")
 	return cmd
 }

@@ -62,7 +62,7 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 	if rule.Required != have.Approvals.Required {
 		different = append(different, "approvals")
 	}
-	if rule.NoSelfApproval != have.Approvals.NoSelfApproval {
+	if rule.AllowSelfApproval != have.Approvals.AllowSelfApproval {
 		different = append(different, "no-self-approval")
 	}
 	if unresolved != nil || !slices.Equal(teams, slices.Sorted(slices.Values(have.Approvals.Teams))) {
@@ -72,7 +72,7 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 }
 
 func isEmptyRule(r *v1.ApprovalRule) bool {
-	return r.Required == 0 && len(r.Teams) == 0 && !r.NoSelfApproval
+	return r.Required == 0 && len(r.Teams) == 0
 }
 
 // findTeamIDs returns the sorted IDs that the destination's own API has for the named teams.

@@ -213,9 +213,9 @@ func (c *Control) OverrideRun(ctx context.Context, who identity.Principal, id, r
 	})
 }
 
-// OverrideRunFromCLI waives every soft failure for 15 minutes.
-func (c *Control) OverrideRunFromCLI(ctx context.Context, who identity.Principal, id string) (*postgres.Run, error) {
-	return c.reviewRun(ctx, who, id, "run:override", identity.PolicyOverrideSoft, func(r *postgres.Run, by run.Actor) error { return r.OverrideFromCLI(by, r.Now) })
+// OverrideAllOfRun waives every soft failure for 15 minutes. fromTool says that the client is tofu or terraform.
+func (c *Control) OverrideAllOfRun(ctx context.Context, who identity.Principal, id string, fromTool bool) (*postgres.Run, error) {
+	return c.reviewRun(ctx, who, id, "run:override", identity.PolicyOverrideSoft, func(r *postgres.Run, by run.Actor) error { return r.OverrideAll(by, r.Now, fromTool) })
 }
 
 // reviewRun is changeRun with an error if the gate discarded the run as stale.

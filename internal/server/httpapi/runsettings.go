@@ -28,15 +28,20 @@ func (s *server) showRunSettings(ctx context.Context, who identity.Principal, in
 	if err != nil {
 		return v1.RunSettings{}, err
 	}
+	approvals := v1.ApprovalRule{Required: rule.Required, Teams: rule.Teams, NoSelfApproval: rule.NoSelfApproval, AllowSelfApproval: rule.AllowsAuthors()}
 	warning, err := s.control.DescribeUnusedSettings(ctx, who, in.Stack, x)
 	return v1.RunSettings{ExecutionMode: &x.ExecutionMode, AgentPool: &x.AgentPool, Tool: &x.Tool, ToolVersion: &x.TerraformVersion, WorkingDirectory: &x.WorkingDirectory,
 		AutoApply: &x.AutoApply, AllowDestroy: &x.AllowDestroyPlan, DriftChecks: &x.AssessmentsEnabled,
 		SpeculativePlans: &x.SpeculativeEnabled, QueueAllRuns: &x.QueueAllRuns,
-		SSHKey: &x.SSHKey, AutoApplyTriggered: &x.AutoApplyRunTrigger, Approvals: new(v1.ApprovalRule(rule)), Warning: warning}, err
+		SSHKey: &x.SSHKey, AutoApplyTriggered: &x.AutoApplyRunTrigger, Approvals: &approvals, Warning: warning}, err
 }
 
 func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, in v1.ChangeRunSettings) (v1.RunSettings, error) {
-	err := s.control.ChangeRunSettings(ctx, who, in.Stack, (*gate.ApprovalRequirement)(in.Approvals), func(x *run.Settings) {
+	var rule *gate.ApprovalRequirement
+	if a := in.Approvals; a != nil {
+		rule = new(gate.NewApprovalRequirement(a.Required, a.Teams, a.AllowSelfApproval && !a.NoSelfApproval))
+	}
+	err := s.control.ChangeRunSettings(ctx, who, in.Stack, rule, func(x *run.Settings) {
 		assignIfSet(&x.ExecutionMode, in.ExecutionMode)
 		assignIfSet(&x.AgentPool, in.AgentPool)
 		assignIfSet(&x.Tool, in.Tool)

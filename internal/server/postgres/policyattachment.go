@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -32,7 +31,7 @@ func (u *Update) AttachPolicy(ctx context.Context, who identity.Principal, key, 
 			return none, err
 		}
 		c := call{who: who, action: "policy_attachment:create", needs: identity.PolicyAdmin, at: at, object: newID("pla_"), detail: map[string]string{
-			"version": o.Version, "enforcement": string(o.Enforcement), "forbid_auto_override": strconv.FormatBool(o.ForbidAutoOverride)}}
+			"version": o.Version, "enforcement": string(o.Enforcement)}}
 		if err := u.guardChange(ctx, c, func() error { return u.attachPolicy(ctx, c, target, o) }); err != nil {
 			return none, err
 		}
@@ -46,7 +45,7 @@ func (u *Update) AttachPolicy(ctx context.Context, who identity.Principal, key, 
 
 const sqlInsertPolicyAttachment = `
 	INSERT INTO policy_attachments (id, organisation, project, stack, policy_set, version, enforcement, forbid_auto_override, created_at)
-	VALUES (@id, @organisation, CASE WHEN @stack = '' THEN nullif(@project, '') END, nullif(@stack, ''), @set, @version, @enforcement, @forbid, @at)`
+	VALUES (@id, @organisation, CASE WHEN @stack = '' THEN nullif(@project, '') END, nullif(@stack, ''), @set, @version, @enforcement, true, @at)`
 
 const sqlDeletePolicyAttachment = `
 	DELETE FROM policy_attachments WHERE id = @id`
@@ -86,7 +85,7 @@ func (u *Update) attachPolicy(ctx context.Context, c call, target string, o v1.A
 		}
 	}
 	_, err = u.tx.Exec(ctx, sqlInsertPolicyAttachment, pgx.NamedArgs{"id": c.object, "organisation": p.Organisation, "project": c.at.Project,
-		"stack": c.at.Stack, "set": p.Set, "version": p.ID, "enforcement": string(o.Enforcement), "forbid": o.ForbidAutoOverride, "at": u.at})
+		"stack": c.at.Stack, "set": p.Set, "version": p.ID, "enforcement": string(o.Enforcement), "at": u.at})
 	return err
 }
 

@@ -68,8 +68,10 @@ func scanRun(row pgx.CollectableRow) (*Run, error) {
 	r := &Run{}
 	s := &r.Stack
 	var record []byte
+	var rule storedRule
 	err := row.Scan(&record, &r.Position, &s.ID, &s.Project, &s.Name, &s.Settings, &s.Created, &s.Updated, &s.Above.Name, &r.Organisation.ID, &r.Organisation.Name,
-		&r.Now.Rule, &r.Now.State)
+		&rule, &r.Now.State)
+	r.Now.Rule = rule.requirement()
 	if err == nil {
 		err = fastjson.Unmarshal(record, &r.Remote) // fastjson, because every request from a runner decodes a run
 	}

@@ -58,6 +58,18 @@ func (v *View) gateConditions(ctx context.Context, who identity.Principal, r *Ru
 	return now, nil
 }
 
+// A storedRule records that authors may approve, and not the opposite. Earlier releases stored "no_self_approval": false
+// as the default, so that value is no choice.
+type storedRule struct {
+	Required     int      `json:"required"`
+	Teams        []string `json:"teams,omitempty"`
+	AllowAuthors bool     `json:"allow_self_approval,omitempty"`
+}
+
+func (r storedRule) requirement() gate.ApprovalRequirement {
+	return gate.NewApprovalRequirement(r.Required, r.Teams, r.AllowAuthors)
+}
+
 const sqlApprovalRule = `
 	SELECT coalesce((SELECT rule FROM approval_rules WHERE stack = @stack), '{}')`
 
@@ -66,8 +78,9 @@ func (v *View) ApprovalRule(ctx context.Context, who identity.Principal, stack s
 	if _, err := v.Stack(ctx, who, stack); err != nil {
 		return rule, err
 	}
-	err = v.tx.QueryRow(ctx, sqlApprovalRule, pgx.NamedArgs{"stack": stack}).Scan(&rule)
-	return rule, err
+	var stored storedRule
+	err = v.tx.QueryRow(ctx, sqlApprovalRule, pgx.NamedArgs{"stack": stack}).Scan(&stored)
+	return stored.requirement(), err
 }
 
 const sqlStacksApprovedBy = `
@@ -108,7 +121,8 @@ func (u *Update) SetApprovalRule(ctx context.Context, who identity.Principal, st
 		if err := rule.Validate(); err != nil {
 			return err
 		}
-		tag, err := u.tx.Exec(ctx, sqlSetApprovalRule, pgx.NamedArgs{"stack": stack, "rule": json.RawMessage(text), "teams": rule.Teams, "organisation": s.Organisation})
+		stored, _ := json.Marshal(storedRule{rule.Required, rule.Teams, rule.AllowsAuthors()}) // cannot fail for these types
+		tag, err := u.tx.Exec(ctx, sqlSetApprovalRule, pgx.NamedArgs{"stack": stack, "rule": json.RawMessage(stored), "teams": rule.Teams, "organisation": s.Organisation})
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Invalid, "invalid approval rule: a team is not in the stack's organisation").WithAction(problem.ListTeams.Action())
 		}

@@ -71,12 +71,7 @@ func (r *request) overridePolicies(prefix string) (*postgres.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.cliName() != "" {
-		if err := found.CheckToolOverride(); err != nil {
-			return nil, err
-		}
-	}
-	return r.control.OverrideRunFromCLI(r.Context(), r.who, found.ID)
+	return r.control.OverrideAllOfRun(r.Context(), r.who, found.ID, r.cliName() != "")
 }
 
 func overridePolicyCheck(r *request) (apiResponse, error) {

@@ -76,7 +76,7 @@ func (s *server) stackPolicies(r *request, k stackPage) (err error) {
 
 func (s *server) attachPolicy(r *request, target, back string) error {
 	_, err := s.control.AttachPolicy(r.ctx, r.who, target, v1.AttachmentOptions{Version: r.formField("version"),
-		Enforcement: api.Enforcement(r.formField("enforcement")), ForbidAutoOverride: r.isChecked("forbid_auto_override"), Replace: r.isChecked("replace")})
+		Enforcement: api.Enforcement(r.formField("enforcement")), Replace: r.isChecked("replace")})
 	if err != nil {
 		return err
 	}

@@ -149,7 +149,7 @@ func settingsEditor(r *request, k stackPage) editor {
 			values.Set("mode", run.ModeAgent+":"+x.AgentPool)
 		}
 		return withChecks(values, map[string]bool{"auto_apply": x.AutoApply, "auto_apply_triggered": x.AutoApplyRunTrigger,
-			"allow_destroy": x.AllowDestroyPlan, "drift": x.AssessmentsEnabled, "no_self_approval": rule.NoSelfApproval}), err
+			"allow_destroy": x.AllowDestroyPlan, "drift": x.AssessmentsEnabled, "no_self_approval": !rule.AllowsAuthors()}), err
 	}}
 }
 
@@ -158,7 +158,7 @@ func (s *server) saveStackSettings(r *request, k stackPage) error {
 	if err != nil {
 		return problem.New(api.Invalid, "invalid number of approvals: must be a whole number")
 	}
-	rule := &gate.ApprovalRequirement{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.isChecked("no_self_approval")}
+	rule := new(gate.NewApprovalRequirement(required, r.PostForm["teams"], !r.isChecked("no_self_approval")))
 	if !k.Can(identity.PolicyAdmin) {
 		rule = nil // the form disables the approval rule's fields for this user
 	}
