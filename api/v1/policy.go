@@ -103,6 +103,30 @@ type StackPolicies struct {
 	Warning  string          `json:"warning,omitempty" doc:"set if the stack is not in remote mode, so that they are not enforced"`
 }
 
+// A LocalStack is a stack in local execution mode, whose plans the server never sees.
+type LocalStack struct {
+	ID         string `json:"id"`
+	Project    string `json:"project" doc:"id of the project"`
+	Name       string `json:"name"`
+	Chosen     bool   `json:"chosen" doc:"a user has chosen local mode; otherwise the stack refuses applies"`
+	Protection string `json:"protection" doc:"describes a mandatory policy set or the approvals that the server cannot enforce"`
+}
+
+// UnenforcedStacks are the local stacks that a mandatory policy or required approvals cover.
+type UnenforcedStacks struct {
+	Items []LocalStack `json:"items"`
+}
+
+// ListUnenforcedStacks gets an organisation's [UnenforcedStacks].
+type ListUnenforcedStacks struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+}
+
+// Route returns the method and path.
+func (ListUnenforcedStacks) Route() string {
+	return "GET /v1/organisations/{organisation}/unenforced-stacks"
+}
+
 // RunPolicy is the policy snapshot of a run, with its stored results.
 type RunPolicy struct {
 	Status            string         `json:"status" doc:"none, pending, passed, soft_failed, overridden, hard_failed or errored"`

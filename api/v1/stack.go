@@ -30,6 +30,8 @@ type CreateStack struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name         string `json:"name" doc:"1 to 90 letters, digits, - and _"`
 	Project      string `json:"project,omitempty" doc:"id of the project; omit for the default project"`
+
+	ExecutionMode string `json:"execution_mode,omitempty" doc:"local or remote; omit for the default"`
 }
 
 // Route returns the request's method and path pattern.

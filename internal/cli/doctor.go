@@ -35,8 +35,9 @@ func newDoctorCmd(g *globals) *cobra.Command {
 		Short: "Check the installation and suggest fixes",
 		Long: `Check OpenTofu or Terraform, Git, sandbox support, disk space, certificate
 authorities, the proxy, Postgres and its role's rights, the data directory's
-owner, and the server's connection, pauses and webhooks. Connections time out
-after 20 seconds. Exit with 1 if a check fails.
+owner, and the server's connection, pauses, webhooks and local stacks that
+escape a policy. Connections time out after 20 seconds. Exit with 1 if a check
+fails.
 
 Problems that mainly affect servers and agents are warnings. On those machines,
 use --strict with the service's user and environment.
@@ -84,7 +85,7 @@ func runChecks(ctx context.Context, r *command.Connection) []doctor.Result {
 		run("disk", doctor.Disk), run("ca", doctor.Certificates), run("proxy", doctor.Proxy),
 		run("postgres", doctor.Postgres), run("server", func(ctx context.Context) doctor.Result { return checkConnection(ctx, r) }),
 		run("providers", doctor.ProviderHost), run("data", doctor.Data)}
-	return slices.Concat(results, listPauses(ctx, r), checkWebhooks(ctx, r))
+	return slices.Concat(results, listPauses(ctx, r), listUnenforced(ctx, r), checkWebhooks(ctx, r))
 }
 
 func checkPipeline(ctx context.Context, apiURL string) []doctor.Result {
@@ -146,6 +147,29 @@ func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Resu
 			Detail: "states that are newer than the restored database hold their stacks", Fix: "assize state surviving list"})
 	}
 	return notes
+}
+
+// listUnenforced returns the stacks whose local mode keeps the server from enforcing a policy or approvals.
+func listUnenforced(ctx context.Context, r *command.Connection) (results []doctor.Result) {
+	if r.Client == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	var stacks v1.UnenforcedStacks
+	if organisation, err := r.ResolveOrganisation(ctx); err != nil || r.Ask(ctx, v1.ListUnenforcedStacks{Organisation: organisation}, &stacks) != nil {
+		return nil // the user may lack policy:read
+	}
+	for _, s := range stacks.Items {
+		result := doctor.Result{Name: "local", Status: doctor.Note, Detail: "local mode was chosen for " + s.Name + ", which exempts it from " + s.Protection,
+			Fix: "assize stack set " + s.Name + " --execution-mode remote"}
+		if !s.Chosen {
+			result.Status, result.Detail = doctor.Warning, s.Name+" refuses applies, because its default local mode would exempt it from "+s.Protection
+			result.Fix += ", or local to exempt it"
+		}
+		results = append(results, result)
+	}
+	return results
 }
 
 func printChecks(g *globals, results []doctor.Result) {

@@ -19,9 +19,10 @@ const (
 )
 
 // Settings are the stored settings of a stack that remote runs use. The keys are those
-// of the Terraform Cloud API, except for "tool", "terraform-release" and those about migration.
+// of the Terraform Cloud API, except for "tool", "terraform-release", "local-chosen" and those about migration.
 type Settings struct {
 	ExecutionMode       string `json:"execution-mode,omitempty"` // "" means that the mode is inherited
+	LocalChosen         bool   `json:"local-chosen,omitempty"`   // a user has chosen local mode, which is otherwise only the default
 	AgentPool           string `json:"agent-pool-id,omitempty"`
 	Tool                string `json:"tool,omitempty"` // tofu, terraform, or "" for either
 	TerraformVersion    string `json:"terraform-version"`
@@ -45,6 +46,9 @@ type Settings struct {
 func DefaultSettings() Settings {
 	return Settings{TerraformVersion: "latest", AllowDestroyPlan: true, SpeculativeEnabled: true}
 }
+
+// ChooseMode sets the execution mode that a user has asked for.
+func (s *Settings) ChooseMode(mode string) { s.ExecutionMode, s.LocalChosen = mode, mode == ModeLocal }
 
 // Directory returns the working directory, relative to the configuration.
 func (s Settings) Directory() string { return path.Clean(strings.TrimLeft(s.WorkingDirectory, "/")) }

@@ -42,7 +42,8 @@ func newPolicyAttachCmd(g *globals) *cobra.Command {
 	cmd = scopedPolicyCmd(g, &at, commandSpec{
 		use: "attach SET[@VERSION]", short: "Enforce a policy set on an organisation, project or stack", args: command.RequireOneArg("policy set", example),
 		long: `The attachment pins one version, by default the newest published one. It applies
-to remote runs that are created afterwards, and not to stacks in local mode.`,
+to remote runs that are created afterwards. Under a mandatory set, new stacks are
+remote, and a local stack refuses applies until its execution mode is chosen.`,
 		example: "  " + example + "\n  assize policy attach costs@3 --stack network-prod --enforcement soft_mandatory --replace",
 		do: func(ctx context.Context, r *connection, args []string) error {
 			in, project, stack, err := at.resolve(ctx, r)
@@ -70,6 +71,9 @@ to remote runs that are created afterwards, and not to stacks in local mode.`,
 			var a v1.PolicyAttachment
 			if err := r.Ask(ctx, request, &a); err != nil {
 				return err
+			}
+			if a.Warning != "" && a.Enforcement != api.Advisory {
+				a.Warning += "; a stack that is local only by default now refuses applies, and assize doctor lists those"
 			}
 			warnUnenforced(g, a)
 			return printResult(g, r, a, "Attached %s@%d to %s %s as %s.", a.SetName, a.Number, a.Scope, a.TargetName, a.Enforcement)

@@ -198,7 +198,6 @@ func (r *connection) attachCloudSet(ctx context.Context, s *cloudSet, at grantSc
 	if err != nil {
 		return err
 	}
-	report.Problem(r.g.Err, "warning", s.Name()+" is not enforced on stacks in local execution mode, or on those that it excludes")
 	return printResult(r.g, r, s.newAttachment(t.scope, t.id(), t.name), "Attached %s to %s %s.", s.Name(), t.scope, t.name)
 }
 

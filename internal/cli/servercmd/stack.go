@@ -186,7 +186,7 @@ func (s stackDetails) printText(g *globals) error {
 
 func newStackCreateCmd(g *globals) *cobra.Command {
 	r := newConnection(g)
-	var project string
+	var project, mode string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a stack",
@@ -200,7 +200,7 @@ create missing stacks automatically.`,
 			if err != nil {
 				return err
 			}
-			wanted := v1.CreateStack{Organisation: in, Name: args[0]}
+			wanted := v1.CreateStack{Organisation: in, Name: args[0], ExecutionMode: mode}
 			if project != "" {
 				p, err := r.findProject(cmd.Context(), in, project)
 				if err != nil {
@@ -217,6 +217,7 @@ create missing stacks automatically.`,
 	}
 	r.AddFlags(cmd)
 	r.AddJSONFlag(cmd)
+	cmd.Flags().StringVar(&mode, "execution-mode", "", "`MODE`: remote runs on the server, local on the client")
 	cmd.Flags().StringVar(&project, "project", "", "create the stack in `PROJECT` instead of the default project")
 	return cmd
 }

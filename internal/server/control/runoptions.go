@@ -31,6 +31,9 @@ type RunOptions struct {
 	Observe              func(postgres.Attempt) // called when a sandbox has stopped
 	CheckStorage         func() error           // fails while the server's disk is too full to start an attempt
 
+	// CheckExecutor fails if this server cannot execute runs.
+	CheckExecutor func(context.Context) error
+
 	// ChangedRepositories compares the server's record of each repository with its forge after a restore. A name that
 	// is not "" limits the comparison to the repositories with that name.
 	ChangedRepositories func(ctx context.Context, name string) ([]v1.RestoredRepository, error)
@@ -41,6 +44,13 @@ type RunOptions struct {
 // StorageLow reports whether attempts must wait for disk space on the server.
 func (c *Control) StorageLow() bool {
 	return c.runs.CheckStorage != nil && c.runs.CheckStorage() != nil
+}
+
+func (c *Control) checkExecutor(ctx context.Context) error {
+	if c.runs.CheckExecutor == nil {
+		return nil
+	}
+	return c.runs.CheckExecutor(ctx)
 }
 
 // ConfigureRuns must be called before the first request or job.

@@ -79,33 +79,48 @@ func (c *Control) ChangeRunSettings(ctx context.Context, who identity.Principal,
 	})
 }
 
-// CreateStack creates a stack in a project, by ID, or in the organisation's default
-// project. If it inherits no execution mode, it gets the server's default.
-func (c *Control) CreateStack(ctx context.Context, who identity.Principal, organisation, project, name string) (created postgres.Stack, err error) {
+// CreateStack creates a stack in a project, by ID, or in the organisation's default project. mode is its execution
+// mode, or "" for the default.
+func (c *Control) CreateStack(ctx context.Context, who identity.Principal, organisation, project, name, mode string) (created postgres.Stack, err error) {
+	s := postgres.Stack{Name: name}
+	if mode != "" {
+		s.Settings, _ = run.EditSettings([]byte("{}"), func(x *run.Settings) { x.ChooseMode(mode) }) // cannot fail for these settings
+	}
 	err = c.Update(ctx, func(u *postgres.Update) error {
 		o, err := u.Home(ctx, who, organisation)
-		if err != nil {
-			return err
+		if err == nil {
+			s.Organisation, s.Project = o.ID, cmp.Or(project, o.Project)
+			created, err = c.AddStack(ctx, u, who, s)
 		}
-		created, err = c.AddStack(ctx, u, who, postgres.Stack{Organisation: o.ID, Project: cmp.Or(project, o.Project), Name: name})
-		if err != nil || c.DefaultExecutionMode() == run.ModeLocal {
-			return err
-		}
-		return u.DefaultExecutionMode(ctx, who, created, c.DefaultExecutionMode())
+		return err
 	})
 	return created, err
 }
 
-// AddStack validates and stores a new stack of s.Organisation, for every protocol.
+// AddStack validates and stores a new stack of s.Organisation, for every protocol. Unless it has or inherits an
+// execution mode, it is remote if that is the server's default or if a mandatory policy covers it.
 func (c *Control) AddStack(ctx context.Context, u *postgres.Update, who identity.Principal, s postgres.Stack) (postgres.Stack, error) {
 	if err := validateStack(ctx, u, who, s, run.DefaultSettings()); err != nil {
 		return s, err
 	}
 	created, err := u.CreateStack(ctx, who, s)
-	if err == nil && created.Organisation != s.Organisation {
+	if err != nil {
+		return s, err
+	}
+	if created.Organisation != s.Organisation {
 		return created, problem.New(api.NotFound, "the project belongs to another organisation").WithAction(problem.ListProjects.Action())
 	}
-	return created, err
+	if c.DefaultExecutionMode() == run.ModeLocal {
+		protection, err := u.EscapedProtection(ctx, who, created)
+		if err != nil || protection == "" {
+			return created, err
+		}
+		if err := c.checkExecutor(ctx); err != nil {
+			return created, problem.New(api.Invalid, "cannot create stack %s: %s needs remote runs, which this server cannot execute: %s", s.Name, protection, err.Error()).
+				WithHint("ask the operator to enable runs, or exempt the stack with: assize stack create %s --execution-mode local", s.Name)
+		}
+	}
+	return created, u.DefaultExecutionMode(ctx, who, created, run.ModeRemote)
 }
 
 // SaveStack validates and stores a stack's new name, project and settings, for every protocol.

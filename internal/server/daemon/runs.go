@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,6 +24,10 @@ func (s *Server) startRuns(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	e, err := o.newExecutor(ctx, s.executorProcess())
+	if err != nil {
+		return err
+	}
 	stopping := make(chan struct{})
 	s.http.RegisterOnShutdown(sync.OnceFunc(func() { close(stopping) }))
 	toForges := s.settings.Forge.allowForge(allow)
@@ -30,7 +35,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow,
 		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), CheckStorage: s.checkStorage, Forges: s.startForges(ctx, toForges),
 		ChangedRepositories: rollouts.ChangedRepositories, ReplayRules: rollouts.ReplayRules, Authority: s.settings.authorityFile(), ReviewLinks: o.ReviewLinks,
-		Guests: o.Guests, Poll: o.Poll})
+		Guests: o.Guests, Poll: o.Poll, CheckExecutor: func(ctx context.Context) error { return s.checkExecutor(ctx, e.Backend) }})
 	s.repeatTask(ctx, "record rejected certificates", rejectionsInterval, s.recordRejections)
 	changes, err := s.store.TakeModeChanges(ctx)
 	if err != nil {
@@ -38,10 +43,6 @@ func (s *Server) startRuns(ctx context.Context) error {
 	}
 	for _, c := range changes {
 		s.log.Warn("stack set to local execution, as it ran before the upgrade", "organisation", c.Organisation, "stack", c.Stack, "was", c.Mode)
-	}
-	e, err := o.newExecutor(ctx, s.executorProcess())
-	if err != nil {
-		return err
 	}
 	s.shareProviderCache(ctx, e.Backend)
 	s.startExecutor(ctx, e)
@@ -62,6 +63,19 @@ func (s *Server) startRuns(ctx context.Context) error {
 			_, errDelete := s.control.DeleteReleased(ctx)
 			return errors.Join(err, errDelete)
 		})
+	}
+	return nil
+}
+
+// checkExecutor returns the reason why this server cannot execute runs, or nil.
+func (s *Server) checkExecutor(ctx context.Context, backend executor.Backend) error {
+	switch local, isLocal := backend.(*executor.Local); {
+	case s.settings.Runs.Capacity == 0:
+		return errors.New("its --run-capacity is 0")
+	case strings.HasPrefix(s.URL(), "http://"):
+		return errors.New("it has no HTTPS")
+	case isLocal:
+		return local.Sandboxes.Check(ctx)
 	}
 	return nil
 }

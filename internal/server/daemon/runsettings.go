@@ -37,7 +37,7 @@ func defaultRunSettings() RunSettings {
 
 func (s *RunSettings) flagTable() []Setting {
 	all := []Setting{
-		{Flag: "default-execution-mode", Value: textValue{&s.DefaultMode, "MODE"}, Meaning: "execution mode of new stacks: local or remote"},
+		{Flag: "default-execution-mode", Value: textValue{&s.DefaultMode, "MODE"}, Meaning: "execution mode of new stacks that no mandatory policy covers: local or remote"},
 		{Flag: "run-retention", Value: durationValue{&s.Retention}, Meaning: "time to keep the plan and logs of a finished run; 0 keeps them"},
 		{Flag: "run-record-retention", Value: durationValue{&s.History.Runs}, Meaning: "time to keep the record and policy results of an earlier run; 0 keeps them"},
 		{Flag: "upload-retention", Value: durationValue{&s.History.Uploads}, Meaning: "time to keep an earlier configuration upload; 0 keeps them"},

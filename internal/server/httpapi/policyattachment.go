@@ -91,6 +91,17 @@ func (s *server) showStackPolicies(ctx context.Context, who identity.Principal, 
 	return out, err
 }
 
+func (s *server) listUnenforcedStacks(ctx context.Context, who identity.Principal, in v1.ListUnenforcedStacks) (out v1.UnenforcedStacks, err error) {
+	err = s.control.View(ctx, func(v *postgres.View) error {
+		o, err := v.Home(ctx, who, in.Organisation)
+		if err == nil {
+			out.Items, err = v.UnenforcedStacks(ctx, who, o.ID)
+		}
+		return err
+	})
+	return out, err
+}
+
 func appliedPolicy(p run.Policy) v1.AppliedPolicy {
 	return v1.AppliedPolicy{Name: p.Name, Kind: string(p.Kind), Scope: p.Scope, Set: p.Set, Version: p.Version, Number: p.Number,
 		Attachment: p.Attachment, BundleDigest: p.Digest, Enforcement: p.Enforcement, ForbidAutoOverride: p.ForbidAutoOverride}

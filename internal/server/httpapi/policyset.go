@@ -32,6 +32,7 @@ func (s *server) policySets() []endpoint {
 		newEndpoint("List a stack's policy attachments, including inherited ones", identity.PolicyRead, s.listStackPolicyAttachments),
 		newEndpoint("Remove a policy attachment", identity.PolicyAdmin, s.detachPolicy),
 		newEndpoint("Get the policies that cover a stack, including those from /api/v2", identity.PolicyRead, s.showStackPolicies),
+		newEndpoint("List the local stacks that a mandatory policy or required approvals cover", identity.PolicyRead, s.listUnenforcedStacks),
 		newEndpoint("Get a run's policy snapshot, results and overrides", identity.RunRead, s.showRunPolicy),
 		newEndpoint("Evaluate a policy version against stored plans; a page can be short or empty", identity.PolicyAdmin, s.replayPolicyVersion),
 	}

@@ -42,7 +42,9 @@ func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, 
 		rule = new(gate.NewApprovalRequirement(a.Required, a.Teams, a.AllowSelfApproval && !a.NoSelfApproval))
 	}
 	err := s.control.ChangeRunSettings(ctx, who, in.Stack, rule, func(x *run.Settings) {
-		assignIfSet(&x.ExecutionMode, in.ExecutionMode)
+		if in.ExecutionMode != nil {
+			x.ChooseMode(*in.ExecutionMode)
+		}
 		assignIfSet(&x.AgentPool, in.AgentPool)
 		assignIfSet(&x.Tool, in.Tool)
 		assignIfSet(&x.TerraformVersion, in.ToolVersion)

@@ -59,7 +59,7 @@ func (s *server) listStacks(ctx context.Context, who identity.Principal, in v1.L
 }
 
 func (s *server) createStack(ctx context.Context, who identity.Principal, in v1.CreateStack) (v1.Stack, error) {
-	created, err := s.control.CreateStack(ctx, who, in.Organisation, in.Project, in.Name)
+	created, err := s.control.CreateStack(ctx, who, in.Organisation, in.Project, in.Name, in.ExecutionMode)
 	return stackDocument(created), err
 }
 

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -167,6 +168,7 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 	var team string
 	var held bool
 	var pauses []v1.Pause
+	var local []v1.LocalStack
 	d, err := u.readWriteContextWith(ctx, who, stack, func(b *pgx.Batch, _ *writeContext) {
 		setting.queueQuery(b, stack)
 		if r.Purpose != LockToHold {
@@ -175,6 +177,7 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		// A runner's lock request ignores pauses, because they were checked when its run's apply was granted.
 		if r.Purpose != LockToHold && who.Kind != identity.Runner {
 			b.Queue(sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&pauses))
+			queueLocalStacks(b, identity.Scope{Stack: stack}, &local)
 		}
 		if who.Kind == identity.Bearer {
 			b.Queue(sqlHolderTeam, pgx.NamedArgs{"id": who.ID}).Query(intoOptional(&team))
@@ -204,6 +207,9 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		}
 		if len(pauses) > 0 {
 			return pausedLockError(pauses, r.Purpose)
+		}
+		if slices.ContainsFunc(local, escapesByDefault) {
+			return escapingLockError(local[0])
 		}
 		if d.lock.blocksPrincipal(who) {
 			return lockedBy(d.lock)
@@ -388,11 +394,15 @@ func (v *View) LockStatus(ctx context.Context, who identity.Principal, stack str
 	if err := v.tx.QueryRow(ctx, sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Scan(&pauses); err != nil {
 		return "", err
 	}
+	local, err := v.localStacks(ctx, identity.Scope{Stack: stack})
+	if err != nil {
+		return "", err
+	}
 
 	switch {
 	case len(pauses) > 0:
 		return state.LockPaused, nil
-	case l.heldBy(who, "") && l.Session == "":
+	case l.heldBy(who, "") && l.Session == "" && !slices.ContainsFunc(local, escapesByDefault):
 		return state.LockShared, nil
 	}
 	return state.LockRequired, nil

@@ -2,9 +2,7 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -12,6 +10,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -143,7 +142,7 @@ func (v *View) policyAttachments(ctx context.Context, at identity.Scope) ([]v1.P
 	}
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (a v1.PolicyAttachment, err error) {
 		err = row.Scan(&a.ID, &a.Set, &a.SetName, &a.Version, &a.Number, &a.Scope, &a.Target, &a.TargetName, &a.Enforcement, &a.ForbidAutoOverride, &a.Created)
-		a.Created, a.Warning = a.Created.UTC(), unenforcedWarning(local[a.Target])
+		a.Created, a.Warning = a.Created.UTC(), unenforcedWarning(local, a.Target)
 		return a, err
 	})
 }
@@ -162,40 +161,19 @@ func (v *View) StackPolicies(ctx context.Context, who identity.Principal, id str
 		return nil, "", err
 	}
 	local, err := v.localStacks(ctx, s.scope())
-	return all, unenforcedWarning(local[id]), err
+	return all, unenforcedWarning(local, id), err
 }
 
-const sqlLocalStacks = `
-	SELECT s.id, s.project, s.name FROM stacks s JOIN stack_modes m ON m.stack = s.id
-	WHERE s.organisation = @organisation AND @project IN ('', s.project) AND @stack IN ('', s.id) AND m.mode = 'local'
-	ORDER BY s.name`
-
-// localStacks returns the names of the stacks within a scope that are not in remote
-// mode, by stack, project and organisation ID.
-func (v *View) localStacks(ctx context.Context, at identity.Scope) (map[string][]string, error) {
-	rows, err := v.tx.Query(ctx, sqlLocalStacks, pgx.NamedArgs{"organisation": at.Organisation, "project": at.Project, "stack": at.Stack})
-	if err != nil {
-		return nil, err
-	}
-	names := map[string][]string{}
-	var id, project, name string
-	_, err = pgx.ForEachRow(rows, []any{&id, &project, &name}, func() error {
-		for _, target := range []string{id, project, at.Organisation} {
-			names[target] = append(names[target], name)
+// unenforcedWarning names the local stacks that an attachment to a target covers.
+func unenforcedWarning(local []v1.LocalStack, target string) string {
+	var names []string
+	for _, s := range local {
+		if target == s.ID || target == s.Project || identity.IsID(identity.OrganisationID, target) {
+			names = append(names, s.Name)
 		}
-		return nil
-	})
-	return names, err
-}
-
-func unenforcedWarning(stacks []string) string {
-	const shown = 10
-	if len(stacks) == 0 {
+	}
+	if len(names) == 0 {
 		return ""
 	}
-	list := strings.Join(stacks[:min(shown, len(stacks))], ", ")
-	if len(stacks) > shown {
-		list += fmt.Sprintf(" and %d more", len(stacks)-shown)
-	}
-	return "not enforced on " + list + ": policy sets need the remote execution mode"
+	return "not enforced on " + stack.Abbreviate(names, 10) + ": policy sets need the remote execution mode"
 }

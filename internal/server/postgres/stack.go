@@ -54,6 +54,9 @@ func (u *Update) CreateStack(ctx context.Context, who identity.Principal, s Stac
 	}
 	c := stackCall(who, "stack:create", identity.StackCreate, s)
 	c.at = p.scope()
+	if x, _ := s.RunSettings(); x.LocalChosen { // checkSettings reports invalid settings
+		addSettingValues(c.detail, []string{"execution-mode"}, s.Settings)
+	}
 	if err := u.considerDefaultProject(ctx, &c); err != nil {
 		return Stack{}, err
 	}

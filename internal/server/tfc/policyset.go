@@ -10,8 +10,6 @@ import (
 	"github.com/assize-iac/assize/internal/vcslink"
 )
 
-const localModeWarning = "policy sets are not enforced on workspaces in local execution mode"
-
 func policySets() []route {
 	n := policySetNoun()
 	routes := []route{
@@ -29,11 +27,7 @@ func policySets() []route {
 		{"project-exclusions", "project_exclusions", "projects"},
 	} {
 		path := "/api/v2/policy-sets/{id}/relationships/" + each.path
-		link := func(r *request) (apiResponse, error) {
-			r.addWarning(localModeWarning)
-			return n.linkHandler(each.relation, each.kind)(r)
-		}
-		routes = append(routes, route{pattern: "POST " + path, do: link},
+		routes = append(routes, route{pattern: "POST " + path, do: n.linkHandler(each.relation, each.kind)},
 			route{pattern: "DELETE " + path, do: n.unlinkHandler(each.relation, each.kind)})
 	}
 	return routes
@@ -89,7 +83,6 @@ func putPolicySet(r *request, d *postgres.Resource, s *policySetSettings, was po
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {
 		return err
 	}
-	r.addWarning(localModeWarning)
 	r.warnUnsupported("policy-sets", map[string]any{"kind": s.Kind}) // warn even if the client omitted the kind
 	setIfSent(&d.Name, sent.Name)
 	workspace, project := func(r *workspaceRef) string { return r.ID }, func(r *projectRef) string { return r.ID }

@@ -83,7 +83,8 @@ func (c workspaceChange) applyTo(s *postgres.Stack) error {
 	}
 	w.SSHKey = was.SSHKey // keep the SSH key, which has its own API endpoint
 	w.completeTriggers(was)
-	if w.ExecutionMode, err = c.executionMode(w.ExecutionMode); err != nil {
+	w.ExecutionMode, w.LocalChosen = was.ExecutionMode, was.LocalChosen
+	if err := c.chooseMode(&w.Settings); err != nil {
 		return err
 	}
 	w.AgentPool = execution{w.ExecutionMode, w.AgentPool}.keepPool(was.AgentPool).pool
@@ -116,9 +117,9 @@ func (w *workspaceSettings) completeTriggers(was workspaceSettings) {
 	}
 }
 
-// executionMode returns the requested mode, or "" to inherit the project's. Older clients send
+// chooseMode sets the execution mode, if the request has one or asks to inherit the project's. Older clients send
 // "operations" instead.
-func (c workspaceChange) executionMode(mode string) (string, error) {
+func (c workspaceChange) chooseMode(s *run.Settings) error {
 	var wanted struct {
 		Operations        *bool   `json:"operations"`
 		ExecutionMode     *string `json:"execution-mode"`
@@ -127,17 +128,19 @@ func (c workspaceChange) executionMode(mode string) (string, error) {
 		} `json:"setting-overwrites"`
 	}
 	if err := c.settings.applyTo(&wanted); err != nil {
-		return "", err
+		return err
 	}
 	switch {
 	case wanted.Operations != nil && wanted.ExecutionMode != nil:
-		return "", problem.New(api.Invalid, "operations and execution-mode cannot both be set").WithHint("send only execution-mode")
+		return problem.New(api.Invalid, "operations and execution-mode cannot both be set").WithHint("send only execution-mode")
 	case wanted.SettingOverwrites.ExecutionMode != nil && !*wanted.SettingOverwrites.ExecutionMode:
-		return "", nil
+		s.ChooseMode("")
 	case wanted.Operations != nil && *wanted.Operations:
-		return run.ModeRemote, nil
+		s.ChooseMode(run.ModeRemote)
 	case wanted.Operations != nil:
-		return run.ModeLocal, nil
+		s.ChooseMode(run.ModeLocal)
+	case wanted.ExecutionMode != nil:
+		s.ChooseMode(*wanted.ExecutionMode)
 	}
-	return mode, nil
+	return nil
 }

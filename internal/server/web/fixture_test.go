@@ -97,7 +97,7 @@ func (f *fixture) update(fn func(*postgres.Update) error) {
 // addStack creates a remote stack with a configuration.
 func (f *fixture) addStack(name string) postgres.Stack {
 	ctx := f.t.Context()
-	stack, err := f.CreateStack(ctx, f.owner.who, f.org.Name, "", name)
+	stack, err := f.CreateStack(ctx, f.owner.who, f.org.Name, "", name, "")
 	f.must(err)
 	var c postgres.Configuration
 	var secret string

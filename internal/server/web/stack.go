@@ -132,7 +132,7 @@ func (s *server) readProjects(r *request) ([]postgres.Project, error) {
 }
 
 func (s *server) createStack(r *request) error {
-	created, err := s.control.CreateStack(r.ctx, r.who, r.org.Name, r.formField("project"), r.formField("name"))
+	created, err := s.control.CreateStack(r.ctx, r.who, r.org.Name, r.formField("project"), r.formField("name"), "")
 	return r.finishForm(err, "/stacks/"+created.Name, "Stack created.")
 }
 

@@ -149,7 +149,7 @@ func (s *server) saveStackLink(r *request, k stackPage) error {
 	// In local mode no push would start a run, so the stack switches to remote mode.
 	if err == nil && edit != nil && k.Mode == run.ModeLocal {
 		notice = "The stack follows the repository, and now has remote execution."
-		err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, nil, func(x *run.Settings) { x.ExecutionMode = run.ModeRemote })
+		err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, nil, func(x *run.Settings) { x.ChooseMode(run.ModeRemote) })
 		saved.Mode = run.ModeRemote
 	}
 	if edit != nil {

@@ -165,7 +165,9 @@ func (s *server) saveStackSettings(r *request, k stackPage) error {
 	err = s.control.ChangeRunSettings(r.ifUnchanged(settingsEditor(r, k)), r.who, k.ID, rule, func(x *run.Settings) {
 		// Set the execution mode only if the user has changed it, so that an inherited mode stays inherited.
 		if r.formField("mode") != r.loadedValues().Get("mode") {
-			x.ExecutionMode, x.AgentPool, _ = strings.Cut(r.formField("mode"), ":")
+			mode, pool, _ := strings.Cut(r.formField("mode"), ":")
+			x.ChooseMode(mode)
+			x.AgentPool = pool
 		}
 		x.Tool, x.TerraformVersion = r.formField("tool"), cmp.Or(r.formField("version"), run.DefaultSettings().TerraformVersion)
 		x.SSHKey, x.AllowDestroyPlan = r.formField("ssh_key"), r.isChecked("allow_destroy")
