@@ -66,7 +66,13 @@ func (r *review) doStep(step string) error {
 	case "confirm":
 		return r.Confirm(by, r.now, "")
 	case "override":
-		return r.OverrideFromCLI(by, r.now)
+		return r.Override(by, r.now, r.Composition.Results[0].Digest, "ticket 7", r.at.Add(15*time.Minute))
+	case "override-all":
+		return r.OverrideAll(by, r.now, false)
+	case "tool-override":
+		return r.OverrideAll(by, r.now, true)
+	case "approve":
+		return r.Approve(by, r.now, "", "")
 	case "grant":
 		return r.GrantApply(by, r.now)
 	case "cancel":
@@ -92,7 +98,6 @@ func (r *review) doStep(step string) error {
 
 func TestRemoteStages(t *testing.T) {
 	soft, auto := run.Policy{Enforcement: api.SoftMandatory}, run.Request{AutoApply: new(true)}
-	strict := run.Policy{Enforcement: api.SoftMandatory, ForbidAutoOverride: true}
 	for name, c := range map[string]struct {
 		q      run.Request
 		rule   gate.ApprovalRequirement
@@ -106,9 +111,6 @@ func TestRemoteStages(t *testing.T) {
 		"auto-apply does not override":  {q: auto, policy: soft, want: run.StageNeedsOverride},
 		"override":                      {q: auto, policy: soft, steps: "override:ann grant", want: run.StageApplying},
 		"override expires in the queue": {q: auto, policy: soft, steps: "override:ann wait grant", want: run.StageNeedsOverride},
-		"automatic override forbidden":  {q: auto, policy: strict, steps: "!override:ann", want: run.StageNeedsOverride},
-		"client may not have prompted":  {policy: strict, steps: "!override:ann", want: run.StageNeedsOverride},
-		"prompted override":             {q: run.Request{AutoApply: new(false)}, policy: strict, steps: "override:ann", want: run.StageNeedsApproval},
 		"auto-apply is no approval":     {q: auto, rule: gate.ApprovalRequirement{Required: 1}, want: run.StageNeedsApproval},
 		"one user counts once":          {rule: gate.ApprovalRequirement{Required: 2}, steps: "confirm:bob confirm:bob confirm:ci", want: run.StageNeedsApproval},
 		"two users":                     {rule: gate.ApprovalRequirement{Required: 2}, steps: "confirm:bob confirm:ann", want: run.StageApplyQueued},
@@ -135,6 +137,53 @@ func TestRemoteStages(t *testing.T) {
 		}
 		if r.Stage != c.want {
 			t.Errorf("%s: %s (%s), want %s", name, r.Stage, r.Error, c.want)
+		}
+	}
+}
+
+// Each way to move ann's run on is tried without a protection, and against each one.
+func TestEntryPointsMeetProtections(t *testing.T) {
+	protections := []struct {
+		name   string
+		rule   gate.ApprovalRequirement
+		policy api.Enforcement
+	}{
+		{"none", gate.NewApprovalRequirement(0, nil, false), api.Advisory},
+		{"an approval", gate.NewApprovalRequirement(1, nil, false), api.Advisory},
+		{"an approval that the author may give", gate.NewApprovalRequirement(1, nil, true), api.Advisory},
+		{"a soft-mandatory denial", gate.ApprovalRequirement{}, api.SoftMandatory},
+		{"a hard-mandatory denial", gate.ApprovalRequirement{}, api.HardMandatory},
+	}
+	auto, prompts := run.Request{AutoApply: new(true)}, run.Request{AutoApply: new(false)}
+	for name, c := range map[string]struct {
+		q       run.Request
+		steps   string
+		applies string // for each protection, y or n
+	}{
+		"auto-apply":                         {auto, "", "ynnnn"},
+		"the author confirms":                {prompts, "confirm:ann", "ynynn"},
+		"the author approves":                {prompts, "approve:ann", "ynynn"},
+		"another user confirms":              {prompts, "confirm:bob", "yyynn"},
+		"another user approves":              {prompts, "approve:bob", "yyynn"},
+		"a token approves":                   {prompts, "approve:ci", "ynnnn"},
+		"-auto-approve":                      {auto, "tool-override:ann", "ynnnn"},
+		"the remote backend":                 {run.Request{}, "tool-override:ann confirm:ann", "ynynn"},
+		"the prompts of a cloud block":       {prompts, "tool-override:ann confirm:ann", "ynyyn"},
+		"a token at those prompts":           {prompts, "tool-override:ci confirm:ci", "ynnnn"},
+		"an override after -auto-approve":    {auto, "tool-override:ann override:ann", "ynnyn"},
+		"an override through /api/v2":        {auto, "override-all:ann", "ynnyn"},
+		"a token's override":                 {auto, "override:ci override-all:ci", "ynnnn"},
+		"an override without a confirmation": {prompts, "override:ann", "nnnnn"},
+	} {
+		for i, p := range protections {
+			r := checkedRun(t, c.q, p.rule, run.Policy{Enforcement: p.policy})
+			var refusals error
+			for _, step := range strings.Fields(c.steps + " grant") {
+				refusals = errors.Join(refusals, r.doStep(step))
+			}
+			if want := c.applies[i] == 'y'; (r.Stage == run.StageApplying) != want {
+				t.Errorf("%s, against %s: stage %s, want an apply: %t; refusals: %v", name, p.name, r.Stage, want, refusals)
+			}
 		}
 	}
 }

@@ -96,7 +96,7 @@ func addMigrationOmissions(p *page.Page, r *migrate.Report) {
 	}
 	if len(r.Held) > 0 {
 		p.Line(0, "")
-		p.Line(0, "Because of the failures, these stacks refuse to run until the migration is complete, or assize migrate release accepts them:")
+		p.Line(0, "Because of what was not copied, these stacks refuse to run until the migration is complete, or assize migrate release accepts them:")
 		addMigrationNames(p, 2, r.Held)
 	}
 	for _, warning := range r.Warnings {

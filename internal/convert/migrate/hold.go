@@ -3,6 +3,8 @@ package migrate
 import (
 	"context"
 	"slices"
+
+	"github.com/assize-iac/assize/internal/convert/origin"
 )
 
 // A stack is on hold while its copy lacks something that a run depends on. Every pass
@@ -66,6 +68,24 @@ func (d Destination) Release(ctx context.Context, stack string) error {
 
 func (d Destination) setPending(ctx context.Context, stack string, pending bool) error {
 	return d.patchResource(ctx, joinPath("workspaces", stack), "workspaces", map[string]any{attributePending: pending})
+}
+
+// holdUnenforced holds the stacks that a mandatory policy set checks at the source and cannot check here, because of its
+// language or its tag selectors, which may select any workspace. No copy can mend that, so a release lasts.
+func (p *pass) holdUnenforced(set origin.Resource) {
+	for _, w := range p.copiedWorkspaces() {
+		_, attached := reachOf(set, w.Resource)
+		unenforced := attached && !isOPA(set) || !attached && len(set.List("tag-selectors")) > 0
+		key := p.journalKey(kindHold, set.ID, p.idOf(w.ID))
+		released := p.journal.stored[key] != "" && !p.isOnHold(w)
+		if !unenforced || released || w.Text("execution-mode") == "local" {
+			continue
+		}
+		p.held[w.ID] = true
+		if p.isOnHold(w) { // a hold that is only planned must not count as released later
+			p.remember(key, p.idOf(w.ID))
+		}
+	}
 }
 
 // holdForProviderSets holds the new stacks that would plan with other provider settings than at the source.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -39,6 +40,42 @@ func testRemovals(m *move, _ *migratetest.Source) {
 	if want := []string{"ada@example.com", "owners: ada@example.com"}; !slices.Equal(created, want) {
 		m.Errorf("restored %q, want %q", created, want)
 	}
+}
+
+func testUnenforcedSets(t *testing.T, start starter) {
+	const sets = `{"data":[
+		{"id":"a","attributes":{"name":"costs","kind":"sentinel","global":true},"relationships":{"policies":{"data":[{"type":"policies","id":"pol-sentinel"}]},
+			"workspace-exclusions":{"data":[{"type":"workspaces","id":"ws-unused"}]}}},
+		{"id":"b","attributes":{"name":"tips","kind":"sentinel","global":true},"relationships":{"policies":{"data":[{"type":"policies","id":"pol-tip"}]}}}%s]}`
+	const tagged = `,{"id":"c","attributes":{"name":"tagged","kind":"sentinel","tag-selectors":[{"tag-key":"env"}]},
+		"relationships":{"current-version":{"data":{"type":"policy-set-versions","id":"v"}}}}`
+	var more atomic.Value
+	more.Store("")
+	m, _ := start(t, "sentinel", migratetest.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+		switch path.Base(r.URL.Path) {
+		case "policy-sets":
+			fmt.Fprintf(w, sets, more.Load())
+		case "policies":
+			fmt.Fprint(w, `{"data":[{"id":"pol-sentinel","attributes":{"name":"limit","kind":"sentinel","enforce":[{"mode":"soft-mandatory"}]}},
+				{"id":"pol-tip","attributes":{"name":"tip","kind":"sentinel","enforcement-level":"advisory"}}]}`)
+		default:
+			return false
+		}
+		return true
+	}})
+	m.options.PolicySets = nil
+	expectHeld := func(when string, want ...string) {
+		t.Helper()
+		if got := m.copyAndCheck().Held; !slices.Equal(got, want) {
+			t.Errorf("%s: held %q, want %q", when, got, want)
+		}
+	}
+	expectHeld("at first", "app", "network")
+	m.expectRefusal("app", "incomplete")
+	m.must(m.Release(t.Context(), m.findStack("app").ID))
+	expectHeld("after a release", "network")
+	more.Store(tagged)
+	expectHeld("with another set", "app", "network", "unused")
 }
 
 func testFreePlan(t *testing.T, start starter) {

@@ -31,6 +31,25 @@ func explainLanguage(r origin.Resource) string {
 
 func isOPA(r origin.Resource) bool { return r.Text("kind") == "opa" }
 
+// enforcementOf returns a policy's enforcement level, which the older form of the API gives in the list "enforce".
+func enforcementOf(policy origin.Resource) string {
+	level := policy.Text("enforcement-level")
+	if enforce := policy.List("enforce"); level == "" && len(enforce) > 0 {
+		first, _ := enforce[0].(map[string]any)
+		level, _ = first["mode"].(string)
+	}
+	return level
+}
+
+// mayBlock reports whether a set can stop a run. The API does not give the levels in a set's files, so they may.
+func (p *pass) mayBlock(set origin.Resource) bool {
+	mandatory := func(id string) bool {
+		return !slices.ContainsFunc(p.policies, func(policy origin.Resource) bool { return policy.ID == id && enforcementOf(policy) == "advisory" })
+	}
+	hasFiles := set.One("current-version").ID != "" || repositoryOf(set) != ""
+	return hasFiles || slices.ContainsFunc(set.Many("policies"), mandatory)
+}
+
 func (p *pass) copyPolicies(ctx context.Context) error {
 	existing, err := p.listExisting(ctx, "policies")
 	if err != nil {
@@ -41,11 +60,9 @@ func (p *pass) copyPolicies(ctx context.Context) error {
 			p.recordOmission(kindPolicy, policy.Name(), explainLanguage(policy))
 			continue
 		}
-		attributes := pickAttributes(policy.Attributes, "name", "description", "kind", "query", "enforcement-level")
-		// The older form of the API gives the enforcement level in the list "enforce".
-		if enforce := policy.List("enforce"); len(enforce) > 0 && attributes["enforcement-level"] == nil {
-			first, _ := enforce[0].(map[string]any)
-			attributes["enforcement-level"] = first["mode"]
+		attributes := pickAttributes(policy.Attributes, "name", "description", "kind", "query")
+		if level := enforcementOf(policy); level != "" {
+			attributes["enforcement-level"] = level
 		}
 		o := object{kind: kindPolicy, name: policy.Name(), sourceID: policy.ID, collection: p.destination.organisationPath("policies"), members: "policies", optional: []string{"description"},
 			Resource: origin.Resource{Type: "policies", Attributes: attributes}}
@@ -106,6 +123,9 @@ func (p *pass) copyPolicySets(ctx context.Context) error {
 			p.recordOmission(kindPolicySet, set.Name(), explainLanguage(set))
 		} else if !p.copyPolicySet(ctx, set, takeMatch(&existing, matchName(set.Name()))) && !p.isRemoved(set.ID) {
 			p.holdScope(set)
+		}
+		if p.mayBlock(set) && !p.isRemoved(set.ID) {
+			p.holdUnenforced(set)
 		}
 	}
 	p.noteUnmatched(kindPolicySet, existing)

@@ -88,6 +88,8 @@ func reachOf(set, workspace origin.Resource) (int, bool) {
 	switch parent := parentProject(set); {
 	case parent != "" && parent != project:
 		return 0, false
+	case slices.Contains(set.Many("workspace-exclusions"), workspace.ID) || slices.Contains(set.Many("project-exclusions"), project):
+		return 0, false
 	case slices.Contains(set.Many("workspaces"), workspace.ID):
 		return reachWorkspace, true
 	case slices.Contains(set.Many("projects"), project):

@@ -59,6 +59,8 @@ func (w world) policyCalls(ctx context.Context, who identity.Principal, p policy
 		"AttachPolicy":      func(u *postgres.Update) error { return errOf(u.AttachPolicy(ctx, who, "", w.stack.ID, options)) },
 		"DetachPolicy":      func(u *postgres.Update) error { return u.DetachPolicy(ctx, who, "", p.attachment) },
 		"PolicyAttachments": func(u *postgres.Update) error { return errOf(u.PolicyAttachments(ctx, who, w.stack.ID)) },
+		"UnenforcedStacks":  func(u *postgres.Update) error { return errOf(u.UnenforcedStacks(ctx, who, org)) },
+		"EscapedProtection": func(u *postgres.Update) error { return errOf(u.EscapedProtection(ctx, who, w.stack)) },
 		"StackPolicies":     func(u *postgres.Update) error { _, _, err := u.StackPolicies(ctx, who, w.stack.ID); return err },
 	}
 }
