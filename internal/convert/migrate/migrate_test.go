@@ -180,6 +180,7 @@ func TestMigrate(t *testing.T) {
 	t.Run("interrupted", func(t *testing.T) { testInterrupted(t, start) })
 	t.Run("repeated", func(t *testing.T) { testRepeated(start(t, "repeated", migratetest.Options{})) })
 	t.Run("removals", func(t *testing.T) { testRemovals(start(t, "removals", migratetest.Options{})) })
+	t.Run("unenforced sets", func(t *testing.T) { testUnenforcedSets(t, start) })
 	t.Run("free plan", func(t *testing.T) { testFreePlan(t, start) })
 	t.Run("hidden lists", func(t *testing.T) { testHiddenLists(t, start) })
 	t.Run("incomplete", func(t *testing.T) { testIncomplete(t, start) })

@@ -3,6 +3,7 @@
 package control_test
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"strconv"
@@ -188,6 +189,46 @@ func TestRunnerAuthority(t *testing.T) {
 	w.succeedAttempt(apply)
 	w.expectStage(id, run.StageApplied)
 	over(w.writeState(apply, 2))
+}
+
+// Earlier releases stored false as the default, which is no choice.
+func TestStoredRuleExcludesAuthors(t *testing.T) {
+	w, ctx := newRunWorld(t), t.Context()
+	w.executeSQL(t, `INSERT INTO approval_rules VALUES ($1, '{"required": 1, "no_self_approval": false}')`, w.stack)
+	id := w.startRun(run.Request{})
+	w.runPlanPhases()
+	w.expectCode(api.Refused)(w.ApproveRun(ctx, w.owner, id, "", ""))
+	w.must(w.ChangeRunSettings(ctx, w.owner, w.stack, new(gate.NewApprovalRequirement(1, nil, true)), func(*run.Settings) {}))
+	w.must(w.ApproveRun(ctx, w.owner, id, "", ""))
+	w.expectStage(id, run.StageApplyQueued)
+}
+
+func TestModeOfNewStack(t *testing.T) {
+	w, ctx := newRunWorld(t), t.Context()
+	var noExecutor error
+	w.ConfigureRuns(control.RunOptions{CheckExecutor: func(context.Context) error { return noExecutor }})
+	expectMode := func(name, asked, want string) {
+		t.Helper()
+		s, err := w.CreateStack(ctx, w.owner, "acme", "", name, asked)
+		w.must(err)
+		if x, _, err := w.RunSettings(ctx, w.owner, s.ID); err != nil || x.ExecutionMode != want {
+			t.Errorf("%s: mode %q, %v; want %s", name, x.ExecutionMode, err, want)
+		}
+	}
+	expectMode("uncovered", "", run.ModeLocal)
+	w.update(t, func(u *postgres.Update) error {
+		set := postgres.NewResource(postgres.PolicySet, w.org)
+		set.Name, set.Settings = "base", []byte(`{"global":true,"vcs-repo":{"identifier":"acme/policies"}}`)
+		_, err := u.CreateResource(ctx, w.owner, set)
+		return err
+	})
+	expectMode("covered", "", run.ModeRemote)
+
+	noExecutor = errors.New("no sandbox")
+	if _, err := w.CreateStack(ctx, w.owner, "acme", "", "exempt", ""); err == nil || !strings.Contains(problem.Hint(err), "create exempt --execution-mode local") {
+		t.Errorf("without an executor: %v", err)
+	}
+	expectMode("exempt", run.ModeLocal, run.ModeLocal)
 }
 
 func TestRunPermissions(t *testing.T) {
