@@ -2140,7 +2140,7 @@ paths:
                   maxLength: 255
                   type: string
                 forbid_auto_override:
-                  description: refuse the override that -auto-approve makes
+                  description: 'has no effect: -auto-approve never overrides'
                   type: boolean
                 policy_set_id:
                   description: if given, must be the version's set
@@ -2806,6 +2806,10 @@ paths:
             schema:
               additionalProperties: false
               properties:
+                execution_mode:
+                  description: local or remote; omit for the default
+                  maxLength: 255
+                  type: string
                 name:
                   description: 1 to 90 letters, digits, - and _
                   maxLength: 255
@@ -2966,6 +2970,28 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Create a team
+  /v1/organisations/{organisation}/unenforced-stacks:
+    get:
+      description: Needs the permission policy:read.
+      operationId: listUnenforcedStacks
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/UnenforcedStacks'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the local stacks that a mandatory policy or required approvals cover
   /v1/organisations/{organisation}/users:
     post:
       description: Needs the permission organisation:admin.
@@ -5162,7 +5188,7 @@ paths:
                   maxLength: 255
                   type: string
                 forbid_auto_override:
-                  description: refuse the override that -auto-approve makes
+                  description: 'has no effect: -auto-approve never overrides'
                   type: boolean
                 policy_set_id:
                   description: if given, must be the version's set
@@ -6800,6 +6826,7 @@ components:
         enforcement_mode:
           type: string
         forbid_auto_override:
+          description: 'has no effect: -auto-approve never overrides'
           type: boolean
         kind:
           description: published, or opa or sentinel for a policy from /api/v2
@@ -6852,7 +6879,11 @@ components:
     ApprovalRule:
       additionalProperties: false
       properties:
+        allow_self_approval:
+          description: count the approval of a run's author, unless no_self_approval is true
+          type: boolean
         no_self_approval:
+          description: the default; only allow_self_approval turns it off
           type: boolean
         required:
           description: 0 to 10; with 0, one confirmation is enough
@@ -8046,6 +8077,29 @@ components:
       required:
         - items
       type: object
+    LocalStack:
+      additionalProperties: false
+      properties:
+        chosen:
+          description: a user has chosen local mode; otherwise the stack refuses applies
+          type: boolean
+        id:
+          type: string
+        name:
+          type: string
+        project:
+          description: id of the project
+          type: string
+        protection:
+          description: describes a mandatory policy set or the approvals that the server cannot enforce
+          type: string
+      required:
+        - chosen
+        - id
+        - name
+        - project
+        - protection
+      type: object
     Lock:
       additionalProperties: false
       properties:
@@ -8546,6 +8600,7 @@ components:
         enforcement_mode:
           type: string
         forbid_auto_override:
+          description: 'has no effect: -auto-approve never overrides'
           type: boolean
         id:
           type: string
@@ -8663,6 +8718,7 @@ components:
             $ref: '#/components/schemas/Finding'
           type: array
         forbid_auto_override:
+          description: 'has no effect: -auto-approve never overrides'
           type: boolean
         kind:
           description: published, or opa or sentinel for a policy from /api/v2
@@ -10552,6 +10608,16 @@ components:
         - document
         - identity
         - phase
+      type: object
+    UnenforcedStacks:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/LocalStack'
+          type: array
+      required:
+        - items
       type: object
     User:
       additionalProperties: false
