@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // startRuns starts the executor and the periodic work of runs, until ctx ends.
@@ -74,7 +76,7 @@ func (s *Server) checkExecutor(ctx context.Context, backend executor.Backend) er
 		return errors.New("its --run-capacity is 0")
 	case strings.HasPrefix(s.URL(), "http://"):
 		return errors.New("it has no HTTPS")
-	case isLocal:
+	case isLocal && (runtime.GOOS != "linux" || sandbox.Diagnose() != ""): // a trial sandbox is too slow for every stack
 		return local.Sandboxes.Check(ctx)
 	}
 	return nil
