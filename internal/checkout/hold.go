@@ -62,18 +62,13 @@ func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []ap
 
 // blockSuccessors blocks the stacks that must wait for an unsuccessful stack. It returns the stacks that can still be applied.
 func (r *Rollout) blockSuccessors(keys []stack.Key, results map[string]*api.StackResult) (ready []stack.Key) {
-	ordered := r.Repository.Graph.Ordered()
-	for _, k := range slices.Concat(stack.Waves(ordered, keys)...) {
-		result, g := results[k.String()], ordered
-		// A stack without changes is blocked only by a real dependency, not by a stack that is merely ordered before
-		// it.
-		if !rollout.Unfinished(*result) {
-			g = r.Repository.Graph
-		}
-		for _, first := range g.Dependencies(k) {
-			if other := results[first.String()]; other != nil && !other.Status.Good() && result.Status.Good() {
-				result.Status, result.Via = api.StackBlocked, other.Stack
-			}
+	order := rollout.NewOrder(r.Repository.Graph, api.RolloutApply)
+	order.HasChanges = func(k stack.Key) bool { return results[k.String()] != nil && rollout.Unfinished(*results[k.String()]) }
+	isHeld := func(k stack.Key) bool { return results[k.String()] != nil && !results[k.String()].Status.Good() }
+	for _, k := range slices.Concat(stack.Waves(r.Repository.Graph.Ordered(), keys)...) {
+		result := results[k.String()]
+		if first, waits := order.FindAwaited(k, isHeld); waits && result.Status.Good() {
+			result.Status, result.Via = api.StackBlocked, first.String()
 		}
 		if result.Status.Good() && rollout.Unfinished(*result) {
 			ready = append(ready, k)

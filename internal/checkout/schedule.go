@@ -28,7 +28,7 @@ type stackFunc func(ctx context.Context, k stack.Key, phase func(string)) api.St
 
 // unordered makes s start every stack, whatever the results of the others.
 func (s *scheduler) unordered() *scheduler {
-	s.Blocks = func(stack.Key) []stack.Key { return nil }
+	s.Awaited = func(stack.Key) []stack.Key { return nil }
 	return s
 }
 

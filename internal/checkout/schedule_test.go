@@ -28,15 +28,15 @@ func stackKeys(names string) []stack.Key {
 	return out
 }
 
-// parseDependents parses transitive dependents, written as "a: b c".
+// parseDependents parses transitive dependents, written as "a: b c", and returns the stacks that each waits for.
 func parseDependents(edges ...string) func(stack.Key) []stack.Key {
-	return func(k stack.Key) []stack.Key {
+	return func(k stack.Key) (awaited []stack.Key) {
 		for _, e := range edges {
-			if from, to, _ := strings.Cut(e, ":"); from == k.String() {
-				return stackKeys(to)
+			if from, to, _ := strings.Cut(e, ":"); slices.Contains(stackKeys(to), k) {
+				awaited = append(awaited, stackKeys(from)...)
 			}
 		}
-		return nil
+		return awaited
 	}
 }
 
@@ -82,7 +82,7 @@ func TestRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := scheduler{Schedule: rollout.Schedule{Blocks: parseDependents(tt.blocks...)}, now: time.Now}
+			o := scheduler{Schedule: rollout.Schedule{Awaited: parseDependents(tt.blocks...)}, now: time.Now}
 			for _, wave := range tt.waves {
 				o.Waves = append(o.Waves, stackKeys(wave))
 			}
@@ -105,7 +105,7 @@ func TestEventOrderAndDurations(t *testing.T) {
 		var got []string
 		began := time.Now()
 		o := scheduler{
-			Schedule: rollout.Schedule{Waves: [][]stack.Key{stackKeys("a b c"), stackKeys("d")}, Blocks: parseDependents("a:d")}, parallel: 2, now: time.Now,
+			Schedule: rollout.Schedule{Waves: [][]stack.Key{stackKeys("a b c"), stackKeys("d")}, Awaited: parseDependents("a:d")}, parallel: 2, now: time.Now,
 			watch: func(e api.RolloutEvent) {
 				at, err := time.Parse(time.RFC3339Nano, e.Time)
 				if err != nil {
@@ -151,7 +151,7 @@ func TestInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, interrupt)
-		o := scheduler{Schedule: rollout.Schedule{Waves: [][]stack.Key{stackKeys("a b c"), stackKeys("d e f")}, Blocks: parseDependents("a:d", "b:e", "c:f")}, parallel: 2, now: time.Now}
+		o := scheduler{Schedule: rollout.Schedule{Waves: [][]stack.Key{stackKeys("a b c"), stackKeys("d e f")}, Awaited: parseDependents("a:d", "b:e", "c:f")}, parallel: 2, now: time.Now}
 		results := o.run(ctx, func(ctx context.Context, k stack.Key, _ func(string)) api.StackResult {
 			<-ctx.Done()
 			time.Sleep(time.Minute)
@@ -215,6 +215,11 @@ func (w world) dependentsOf(k stack.Key) []stack.Key {
 	return out
 }
 
+// dependenciesOf returns the transitive dependencies of k.
+func (w world) dependenciesOf(k stack.Key) []stack.Key {
+	return slices.DeleteFunc(slices.Concat(w.waves...), func(other stack.Key) bool { return !slices.Contains(w.dependentsOf(other), k) })
+}
+
 // runAndCheck runs a world and checks the scheduler's invariants.
 func (w world) runAndCheck(t *testing.T) string {
 	var (
@@ -223,7 +228,7 @@ func (w world) runAndCheck(t *testing.T) string {
 		ended   = map[stack.Key]bool{}
 		events  = map[string]int{}
 	)
-	o := scheduler{Schedule: rollout.Schedule{Waves: w.waves, Blocks: w.dependentsOf}, parallel: w.parallel, now: time.Now, watch: func(e api.RolloutEvent) {
+	o := scheduler{Schedule: rollout.Schedule{Waves: w.waves, Awaited: w.dependenciesOf}, parallel: w.parallel, now: time.Now, watch: func(e api.RolloutEvent) {
 		events[e.Event]++
 	}}
 	results := o.run(t.Context(), func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {

@@ -83,10 +83,9 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 		return err
 	}
 
-	if changing {
-		g = g.Ordered()
-	}
-	for _, first := range g.Dependencies(k) {
+	order := rollout.NewOrder(g, api.RolloutApply)
+	order.HasChanges = func(other stack.Key) bool { return other == k && changing }
+	for _, first := range order.ListAwaited(k) {
 		switch {
 		case !slices.Contains(h.Awaited, first):
 		case slices.Contains(h.Named, k) && !slices.Contains(h.Named, first):

@@ -24,7 +24,7 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 	if last.Status == api.StackUnchanged && neverPlanned { // an excluded Terragrunt unit has no plan
 		return Skip, nil
 	}
-	if err := CheckPredecessors(g, r, k); err != nil {
+	if err := checkDependencies(g, r, k); err != nil {
 		return Skip, err
 	}
 	upstream := upstreamVersion(g, r, k)
@@ -104,23 +104,25 @@ func allFinished(r *api.Rollout, keys []string) bool {
 	return !slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return slices.Contains(keys, s.Stack) && Unfinished(s) })
 }
 
-// CheckPredecessors refuses a stack if a stack that must go before it has not succeeded, whether in this command or in
-// an earlier command (docs/reference/rollouts.md#applying).
-func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
-	predecessors := g.Dependencies(k)
+// checkDependencies refuses a stack if a dependency has not succeeded, whether in this command or in an earlier
+// command (docs/reference/rollouts.md#applying). [CheckOrder] covers the stacks that are only ordered before it.
+func checkDependencies(g stack.Graph, r *api.Rollout, k stack.Key) error {
+	order := NewOrder(g, r.Kind)
+	order.HasChanges = func(stack.Key) bool { return false }
+	first, waits := order.FindAwaited(k, func(other stack.Key) bool {
+		status := Find(r, other).Status
+		return status != "" && !status.Good()
+	})
+	if !waits {
+		return nil
+	}
 	format := "it depends on %s, which is %s"
 	if r.Kind == api.RolloutDestroy {
-		predecessors = g.Dependents(k)
 		format = "%s depends on it, which is %s"
 	}
-	for _, p := range predecessors {
-		if status := Find(r, p).Status; status != "" && !status.Good() {
-			return problem.New(api.Conflict, format, p, status).
-				WithRefusal("order").
-				WithHint("%s must succeed first", p)
-		}
-	}
-	return nil
+	return problem.New(api.Conflict, format, first, Find(r, first).Status).
+		WithRefusal("order").
+		WithHint("%s must succeed first", first)
 }
 
 // CheckOrder refuses an apply of some of a rollout's stacks if an unfinished stack must go before them only because of

@@ -148,18 +148,19 @@ func (f ContinuationFacts) holdMoves(c *Continuation) {
 	}
 }
 
-// holdSuccessors holds the stacks that wait for a held one. Only a real dependency holds a stack without changes.
+// holdSuccessors holds the stacks that wait for a held one.
 func (f ContinuationFacts) holdSuccessors(c *Continuation) {
-	for before := 0; before < len(c.Held); {
+	order := Order[string]{
+		Dependencies: func(key string) []string { return f.Dependencies[key] },
+		Predecessors: func(key string) []string { return f.Predecessors[key] },
+		HasChanges:   func(key string) bool { return slices.Contains(f.Work.Changing, key) && !slices.Contains(c.Applied, key) },
+	}
+	for before := 0; before < len(c.Held); { // a held move holds further stacks
 		before = len(c.Held)
 		for _, key := range f.Work.Ready {
-			earlier := f.Dependencies[key]
-			if slices.Contains(f.Work.Changing, key) {
-				earlier = f.Predecessors[key]
-			}
-			i := slices.IndexFunc(earlier, func(first string) bool { return c.Held[first] != nil })
-			if i >= 0 && c.Held[key] == nil && !slices.Contains(c.Applied, key) {
-				c.Held[key] = problem.New(api.Refused, "it waits for %s, which is not applied yet", earlier[i]).WithRefusal("order").WithHint(replanHint)
+			first, waits := order.FindAwaited(key, func(other string) bool { return c.Held[other] != nil })
+			if waits && c.Held[key] == nil && !slices.Contains(c.Applied, key) {
+				c.Held[key] = problem.New(api.Refused, "it waits for %s, which is not applied yet", first).WithRefusal("order").WithHint(replanHint)
 			}
 		}
 		f.holdMoves(c)

@@ -12,43 +12,23 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A FailureMode says which stacks still start after one has failed.
-type FailureMode int
-
-// The failure modes.
-const (
-	// Stacks that do not depend on the failed stack still start. This mode is used in a local checkout, where an
-	// operator watches.
-	ContinueIndependent FailureMode = iota
-	StopAll                         // no further stack starts after a failure; used for a pull request
-)
-
 // A Schedule is the order of a rollout's stacks.
 type Schedule struct {
-	Waves [][]stack.Key
-	// Blocks returns the stacks that must not start if the given stack does not succeed. Unless a failure stops all
-	// stacks, the result must include the stacks that are blocked indirectly.
-	Blocks func(stack.Key) []stack.Key
+	Waves   [][]stack.Key
+	Awaited func(stack.Key) []stack.Key // see [Order.ListAwaited]
 	// Cyclic holds the errors of the stacks that a dependency cycle leaves without an order.
 	Cyclic map[stack.Key]error
-
-	OnFailure FailureMode
 }
 
 // NewSchedule orders keys by their dependencies, in reverse for a destroy.
 func NewSchedule(g stack.Graph, kind api.RolloutKind, keys []stack.Key) Schedule {
-	if kind == api.RolloutDrift {
-		g = g.IgnoringCycles()
-	} else if kind != api.RolloutPlan { // "after" settings order an apply, but a plan waits only for its dependencies
-		g = g.Ordered()
-	}
-	s := Schedule{Waves: stack.Waves(g, keys), Blocks: func(k stack.Key) []stack.Key { return g.Dependents(k) }, Cyclic: g.Blocked(keys...)}
+	ordered := orderedFor(g, kind)
+	s := Schedule{Waves: stack.Waves(ordered, keys), Awaited: NewOrder(g, kind).ListAwaited, Cyclic: ordered.Blocked(keys...)}
 	if len(s.Cyclic) > 0 { // the stacks that a cycle blocks fail in a wave of their own
 		s.Waves = append(s.Waves, slices.Collect(maps.Keys(s.Cyclic)))
 	}
 	if kind == api.RolloutDestroy {
 		slices.Reverse(s.Waves)
-		s.Blocks = func(k stack.Key) []stack.Key { return g.Dependencies(k) }
 	}
 	return s
 }

@@ -117,7 +117,7 @@ func TestNotificationsSayWhatHappenedAndWhatToDo(t *testing.T) {
 			headline: "Apply succeeded", details: []string{"`db` [applied](run): 2 created", "Requested by `bob`"}, next: "Merge this pull request."},
 		{name: "an apply of one of two stacks", given: setup{started, withDNS, succeeded},
 			headline: "Apply succeeded", details: []string{"`db` [applied]"}, next: "Review the plans, then comment `assize apply`."},
-		{name: "an apply that fails halfway", given: setup{withDNS, started, withError("quota exceeded"), halfDone},
+		{name: "an apply that fails halfway", given: setup{withDNS, dnsReadsDB, started, withError("quota exceeded"), halfDone},
 			headline: "Apply failed", details: []string{"1 done: `a.first`", "1 failed: `a.second`", "Error: quota exceeded", "Not applied: `dns`"}, next: retry},
 		{name: "an apply that fails at once", given: setup{started, withError("no credentials")},
 			headline: "Apply failed", details: []string{"before it changed anything", "Error: no credentials"}, next: retry},

@@ -85,6 +85,8 @@ func stale(st *State)     { st.Rollout.Stale = true }
 func planning(st *State)  { st.Rollout.Status = v1.RolloutPlanning }
 func withDNS(st *State)   { st.Rollout.Members = append(st.Rollout.Members, newMember("dns")) }
 
+func dnsReadsDB(st *State) { st.Rollout.Member("dns").After = []string{"db"} }
+
 func applying(st *State) {
 	st.Rollout.Status = v1.RolloutApplying
 	st.Rollout.Selected, st.Rollout.AppliedBy = []string{"db"}, "bob"

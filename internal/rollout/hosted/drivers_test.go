@@ -17,8 +17,7 @@ type scenario struct {
 	fails   string // the stack whose apply fails
 	replan  bool   // apply.from_plan is false
 
-	// The steps that are taken, in order.
-	checkout, pullRequest string
+	steps string // the steps that are taken, in order
 }
 
 func scenarioStacks() []v1.RolloutStack {
@@ -108,25 +107,22 @@ func TestBothDriversTakeTheSameSteps(t *testing.T) {
 	type statuses = []api.StackStatus
 	for name, s := range map[string]scenario{
 		"nothing to do":       {planned: statuses{unchanged, unchanged, unchanged, unchanged}},
-		"saved plans":         {planned: statuses{unchanged, planned, unchanged, planned}, checkout: "b:apply d:apply"},
-		"outdated plans":      {planned: statuses{planned, planned, planned, planned}, checkout: "a:apply b:apply c:replan d:replan"},
-		"outdated empty plan": {planned: statuses{planned, unchanged, unchanged, planned}, checkout: "a:apply c:replan d:replan"},
-		"previews":            {planned: statuses{planned, unchanged, previewed, previewed}, checkout: "a:apply c:replan d:replan"},
-		"deferred":            {planned: statuses{planned, unchanged, deferred, deferred}, checkout: "a:apply c:plan d:plan"},
-		"from_plan is false":  {planned: statuses{unchanged, planned, unchanged, unchanged}, replan: true, checkout: "b:replan"},
+		"saved plans":         {planned: statuses{unchanged, planned, unchanged, planned}, steps: "b:apply d:apply"},
+		"outdated plans":      {planned: statuses{planned, planned, planned, planned}, steps: "a:apply b:apply c:replan d:replan"},
+		"outdated empty plan": {planned: statuses{planned, unchanged, unchanged, planned}, steps: "a:apply c:replan d:replan"},
+		"previews":            {planned: statuses{planned, unchanged, previewed, previewed}, steps: "a:apply c:replan d:replan"},
+		"deferred":            {planned: statuses{planned, unchanged, deferred, deferred}, steps: "a:apply c:plan d:plan"},
+		"from_plan is false":  {planned: statuses{unchanged, planned, unchanged, unchanged}, replan: true, steps: "b:replan"},
 		"a dependency fails": {planned: statuses{planned, planned, planned, planned}, fails: "a",
-			checkout: "a:apply b:apply", pullRequest: "a:apply"},
+			steps: "a:apply b:apply"},
 		"an independent stack fails": {planned: statuses{planned, planned, planned, planned}, fails: "b",
-			checkout: "a:apply b:apply c:replan d:replan", pullRequest: "a:apply b:apply"},
+			steps: "a:apply b:apply c:replan d:replan"},
 	} {
-		if s.fails == "" { // only the failure mode differs
-			s.pullRequest = s.checkout
+		if got := strings.Join(s.runInCheckout(t), " "); got != s.steps {
+			t.Errorf("%s, in a checkout: got %q, want %q", name, got, s.steps)
 		}
-		if got := strings.Join(s.runInCheckout(t), " "); got != s.checkout {
-			t.Errorf("%s, in a checkout: got %q, want %q", name, got, s.checkout)
-		}
-		if got := strings.Join(s.runInPullRequest(), " "); got != s.pullRequest {
-			t.Errorf("%s, in a pull request: got %q, want %q", name, got, s.pullRequest)
+		if got := strings.Join(s.runInPullRequest(), " "); got != s.steps {
+			t.Errorf("%s, in a pull request: got %q, want %q", name, got, s.steps)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout"
@@ -9,12 +10,10 @@ import (
 // HoldAfterFailures takes the failed stacks, and the stacks that cannot be applied without them, out of the apply in
 // progress, so that the others go on (docs/reference/pull-requests.md#waves-and-previews).
 //
-// It does nothing unless the repository lists its environments. Without that list, production may have no declared
-// tie to a failed dev, so the failure must stop every stack. So must a cancelled run, because a person wants a stop.
-// The failure then stays in the selection, where the gate refuses it.
+// A cancelled run stops every stack instead, because a person wants a stop. It stays in the selection, where the gate
+// refuses it.
 func (r *Rollout) HoldAfterFailures() {
-	listsEnvironments := slices.ContainsFunc(r.Members, func(m *Member) bool { return m.EnvironmentOrder > 0 })
-	if r.Selected == nil || !listsEnvironments || !slices.ContainsFunc(r.Members, (*Member).hasFailed) {
+	if r.Selected == nil || !slices.ContainsFunc(r.Members, (*Member).hasFailed) {
 		return
 	}
 	needed := r.Members.Needed(r.Selected)
@@ -41,11 +40,12 @@ func (r *Rollout) HoldAfterFailures() {
 	}
 }
 
-// withoutFollowers returns a copy of selected without the held stacks, and without the stacks that come after those.
+// withoutFollowers returns a copy of selected without the held stacks, and without the stacks that wait for those.
 func (members Members) withoutFollowers(selected, held []string) []string {
-	waits := map[string]bool{}
-	for _, m := range members {
-		waits[m.Key] = slices.Contains(held, m.Key) || slices.ContainsFunc(m.predecessors(), func(key string) bool { return waits[key] })
-	}
-	return slices.DeleteFunc(slices.Clone(selected), func(key string) bool { return waits[key] })
+	order := rollout.Order[string]{Predecessors: func(key string) []string { return slices.Collect(maps.Keys(members.dependenciesOf([]string{key}))) }}
+	isHeld := func(key string) bool { return slices.Contains(held, key) }
+	return slices.DeleteFunc(slices.Clone(selected), func(key string) bool {
+		_, waits := order.FindAwaited(key, isHeld)
+		return waits || isHeld(key)
+	})
 }

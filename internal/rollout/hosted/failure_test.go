@@ -41,7 +41,7 @@ func TestFailureHoldsOnlyCounterpartsAndDependents(t *testing.T) {
 		{name: "an interrupted apply", fails: "dev/net", status: v1.StackUncertain, applied: "dev/dns prod/dns"},
 		{name: "a denied replan", fails: "dev/app", status: api.StackRefused, applied: "dev/net dev/dns prod/net prod/dns"},
 		{name: "a cancelled run", fails: "dev/net", given: func(r *Rollout) { r.Member("dev/net").Canceled = true }},
-		{name: "no list of environments", fails: "dev/net", given: func(r *Rollout) {
+		{name: "no list of environments", fails: "dev/net", applied: "dev/dns prod/dns", given: func(r *Rollout) {
 			for _, m := range r.Members {
 				m.EnvironmentOrder = 0
 			}

@@ -6,7 +6,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // NextPlans returns the stacks whose first plan can start, and marks the stacks that are
@@ -131,56 +130,33 @@ func (members Members) withPredecessors(selected []string) []*Member {
 	return slices.DeleteFunc(members.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
 }
 
-// applySchedule returns the order in which to apply members, which must be sorted by wave. [rollout.Queue] uses keys
-// only as names, so each member's key is put unparsed into the Path of a [stack.Key].
-func applySchedule(members []*Member) rollout.Schedule {
-	dependents := map[stack.Key][]stack.Key{}
-	s := rollout.Schedule{OnFailure: rollout.StopAll, Blocks: func(k stack.Key) []stack.Key { return dependents[k] }}
-	for _, m := range members {
-		k := stack.Key{Path: m.Key}
-		s.Waves = append(s.Waves, []stack.Key{k})
-		for _, key := range m.predecessors() {
-			dependents[stack.Key{Path: key}] = append(dependents[stack.Key{Path: key}], k)
-		}
-	}
-	return s
-}
-
-// dueStacks replays the stored statuses on a [rollout.Queue]. It returns the stacks of the apply
-// in progress that can take their next step, and counts those that are running.
+// dueStacks returns the stacks of the apply in progress that can take their next step, and counts those that are running.
 func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 	if r.Selected == nil {
 		return nil, 0
 	}
-	// Include skipped stacks, because they still order the stacks before and after them.
-	needed := r.Members.withPredecessors(r.Selected)
-	queue := rollout.NewQueue(applySchedule(needed))
-	awaited := r.awaitedReaders()
-	byKey := map[string]*Member{}
-	for _, m := range needed {
-		byKey[m.Key] = m
-		if m.IsSkipped() {
-			continue
-		}
-		if m.isRunning() {
-			running++
-		} else if m.hasFailed() {
-			queue.Finish(stack.Key{Path: m.Key}, api.StackFailed)
-		}
+	needed := r.Members.Needed(r.Selected)
+	running = len(keysOf(needed, (*Member).isRunning))
+	if r.Stale || slices.ContainsFunc(needed, (*Member).hasFailed) {
+		return nil, running
 	}
-	for action, ok := queue.Next(); ok && !action.Skip && !r.Stale; action, ok = queue.Next() {
-		switch m := byKey[action.Stack.Path]; {
+
+	awaited := r.awaitedReaders()
+	unfinished := map[string]bool{}
+	// Include skipped stacks, because they still order the stacks before and after them.
+	for _, m := range r.Members.withPredecessors(r.Selected) {
+		switch {
+		case slices.ContainsFunc(m.predecessors(), func(key string) bool { return unfinished[key] }):
+			unfinished[m.Key] = true
 		case m.IsSkipped():
-			queue.Finish(action.Stack, api.StackUnchanged)
 		// The stack cannot drop its moved objects until their destination stacks are applied. Count it as finished for
 		// now, because a destination may depend on it.
 		case m.awaitsRelease() && !r.Members.mayRelease(m):
-			queue.Finish(action.Stack, m.Status)
-		case !m.Status.Good(), len(awaited[m.Key]) > 0: // the stack stays unfinished in the queue, so its dependents wait
+		case !m.Status.Good(), len(awaited[m.Key]) > 0:
+			unfinished[m.Key] = true
 		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):
+			unfinished[m.Key] = true
 			due = append(due, m)
-		default:
-			queue.Finish(action.Stack, m.Status)
 		}
 	}
 	return due, running

@@ -186,15 +186,11 @@ func (r *Rollout) namedApplyAdvice() string {
 	if r.Rules.OnMerge && !r.PullRequest.Merged {
 		return ""
 	}
-	steps := r.applySteps()
-	blocked := map[string]bool{}
-	for _, m := range r.Members {
-		blocked[m.Key] = (m.hasFailed() && !m.IsSkipped()) || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
-		if !blocked[m.Key] && steps.of(m) != rollout.Skip {
-			return " Stacks that do not depend on a failed one can be applied by name: `assize apply STACK`."
-		}
+	failed := r.Members.matchingKeys(func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() })
+	if len(r.Members.withoutFollowers(r.Unapplied(), failed)) == 0 {
+		return ""
 	}
-	return ""
+	return " Stacks that do not depend on a failed one can be applied by name: `assize apply STACK`."
 }
 
 // ApplyWarnings returns warnings about deferred stacks, and about other pull requests' changes that an apply would
