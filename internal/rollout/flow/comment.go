@@ -168,11 +168,6 @@ func (st *State) plannedAfter(written hosted.CommentTime) (keys []string) {
 	return keys
 }
 
-// predatesPlans reports whether the command's comment was written before the plan of any of the given stacks was ready.
-func (c Command) predatesPlans(keys []string) bool {
-	return slices.ContainsFunc(c.unseen, func(key string) bool { return slices.Contains(keys, key) })
-}
-
 // replyToEdit replies, once for each comment, that an edited comment is not run as a
 // command. The reason is that users other than the author can edit a comment.
 func (in *Inbox) replyToEdit(out outbox, id int64) {

@@ -60,18 +60,6 @@ func (g *Gate) observeStart(r *hosted.Rollout, a *Apply) {
 	}
 }
 
-// An Apply is a request to apply stacks that the gate has allowed. The caller tries to lock the stacks, and then calls
-// [State.StartApply].
-type Apply struct {
-	Selected []string
-
-	requester string
-	rule      string // the ID of the approval rule that starts the apply in place of a requester
-	keepOpen  bool
-	ofMerge   bool
-	request   *hosted.PushRequest // set only for the apply of a branch's rollout
-}
-
 // CheckGate updates the rollout's refusals about reviews, and stops an apply in progress that the gate
 // no longer allows. If a merged pull request's apply is due and allowed, CheckGate returns that apply.
 func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
@@ -80,10 +68,7 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	st.checkRules(facts.TipRules, users)
 	st.allowPlans()
 	r.ObserveReviewLayer(st.reviewRefusals(users, nil))
-	var refusals []problem.Notice
-	if r.Selected != nil {
-		refusals = slices.Concat(st.requesterRefusals(users), st.reviewRefusals(users, r.Selected), r.StackRefusals())
-	}
+	refusals := st.recheckApply(users)
 	if users.Err() != nil {
 		return nil, users.Err()
 	}
@@ -154,35 +139,18 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		return nil, nil
 	}
 	st.stopYielding()
-	refusals := r.ReaderRefusals(selected, c.Stacks)
-	if pr.Open && pr.Mergeable == nil {
-		refusals = append(refusals, problem.Notice{What: hosted.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
-	}
-	if st.UnreadRename != 0 {
-		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "the server is still renaming the stacks of " + hosted.HolderName(st.UnreadRename), Hint: "comment again"})
-	}
-	if slices.ContainsFunc(r.Held(), func(key string) bool { return slices.Contains(selected, key) }) {
-		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
-	}
-	if st.Diverged {
-		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
-	} else if c.predatesPlans(selected) {
-		refusals = append(refusals, earlyComment())
+	a := &Apply{Selected: selected, requester: c.login, named: c.Stacks, unseen: c.unseen, keepOpen: c.KeepOpen}
+	if overlaps(a.Selected, a.unseen) {
 		st.Published.showAtOnce()
 	}
-
-	refusals = st.applyRefusals(users, c.login, selected, refusals)
+	refusals := st.admit(a, users)
 	if users.Err() != nil || st.Gate.waitForPlans(r, st.Now, st, c, refusals) || st.Gate.waitForChecks(r, st.Now, st, c, selected, refusals) {
 		return nil, users.Err()
 	}
 	if c.KeepOpen {
 		st.Gate.keepOpen()
 	}
-	return st.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
-}
-
-func earlyComment() problem.Notice {
-	return problem.Notice{Code: hosted.PlansPending, What: hosted.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
+	return st.answerApply(a, refusals), nil
 }
 
 func (st *State) decideMergeApply(users People) (*Apply, error) {
@@ -190,36 +158,21 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	if len(r.StackRefusals())+len(r.Unapplied()) == 0 {
 		return nil, nil
 	}
-
-	var refusals []problem.Notice
-	if slices.ContainsFunc(r.Members.Needed(nil), func(m *hosted.Member) bool { return !st.Ledger.Merge.Shows(st.Reviews.planOf(st.PullRequest.Head, m)) }) {
-		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
-	}
-	if len(st.Ledger.Merge.Runs) == 0 && len(refusals) > 0 {
-		refusals[0].Message += ", when no plans were ready"
-	}
-	if st.predatesResume(st.PullRequest.MergedAt) {
-		refusals = append(refusals, restoredRefusal())
-	}
-
 	a := &Apply{Selected: r.Members.ApplicableKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
-	refusals = append(refusals, r.ReaderRefusals(a.Selected, nil)...)
-	if refusals = st.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
+	for _, m := range r.Members {
+		if !st.Ledger.Merge.Shows(st.Reviews.planOf(st.PullRequest.Head, m)) {
+			a.unseen = append(a.unseen, m.Key)
+		}
+	}
+	refusals := st.admit(a, users)
+	if users.Err() != nil {
 		return nil, users.Err()
 	}
-	return st.admitApply(a, refusals), nil
+	return st.answerApply(a, refusals), nil
 }
 
-// applyRefusals returns the refusals of all five layers of the gate (requester, review, plan, check
-// and lock) for an apply of the selected stacks by a user. more are the caller's own refusals.
-func (st *State) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
-	r := st.Rollout
-	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Reviews.mergeConsent(), login, st.counted.approvers, selected),
-		st.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
-}
-
-// admitApply returns the apply if there are no refusals. Otherwise it replies with the refusals and returns nil.
-func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
+// answerApply returns the apply if there are no refusals. Otherwise it replies with the refusals and returns nil.
+func (st *State) answerApply(a *Apply, refusals []problem.Notice) *Apply {
 	if a.request != nil {
 		defer st.RedirectReplies(a.request)
 	}
@@ -245,7 +198,7 @@ func (st *State) StartApply(a *Apply, locked bool) {
 			r.RecheckRequest(refusals)
 		}
 		if !a.ofMerge && a.rule == "" {
-			st.admitApply(a, refusals)
+			st.answerApply(a, refusals)
 		}
 		return
 	}

@@ -69,7 +69,7 @@ func TestDecideApply(t *testing.T) {
 		{name: "an unfinished rename", given: setup{renaming}, reply: "still renaming"},
 		{name: "a held plan", given: setup{held}, reply: "waits for an approval"},
 		{name: "another stack's held plan", given: setup{held, withDNS}, stacks: "dns", applies: "dns"},
-		{name: "a divergence", given: setup{diverged}, reply: "changed since the comment"},
+		{name: "a divergence", given: setup{diverged}, reply: "changed since the request"},
 		{name: "a plan after the comment", unseen: "db", reply: "before the plans were ready"},
 		{name: "another stack's later plan", given: setup{withDNS}, stacks: "dns", unseen: "db", applies: "dns"},
 		{name: "a failed lookup decides nothing", users: staff{errForge}},

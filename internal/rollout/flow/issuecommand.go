@@ -13,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // This file carries out the commands on a branch's issues.
@@ -294,16 +293,4 @@ func (is *Issues) listApprovers(request *hosted.PushRequest, key string) []strin
 	}
 	approvers := slices.Clone(is.find(request.Issue).review.Approvers[key])
 	return slices.DeleteFunc(approvers, func(login string) bool { return login == request.Login })
-}
-
-// pushRefusals returns the refusals of the gate's requester and review layers for a request to apply the branch.
-func (st *State) pushRefusals(users People, request *hosted.PushRequest, selected []string) []problem.Notice {
-	if request == nil || request.Issue == 0 {
-		return st.Rollout.PushRefusals(users, request, selected, st.Push.reviews)
-	}
-	x := st.Issues.find(request.Issue)
-	if x == nil {
-		return []problem.Notice{{What: hosted.LayerRequester, Message: "the issue on which the apply was requested no longer exists"}}
-	}
-	return st.Rollout.IssueRefusals(users, request.Login, selected, st.Push.reviews, x.review.IssueReview)
 }

@@ -33,7 +33,7 @@ func (st *State) overrideCommand(c Command) []*hosted.Member {
 	if !ok {
 		return nil
 	}
-	if c.predatesPlans(keys) {
+	if overlaps(c.unseen, keys) {
 		st.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
 		return nil
 	}

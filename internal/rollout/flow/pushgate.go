@@ -70,7 +70,7 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 		s.checkSourceRules(r, facts, users)
 	}
 	if r.Selected != nil {
-		r.RecheckRequest(slices.Concat(st.pushRefusals(users, s.Requester, r.Selected), r.StackRefusals()))
+		r.RecheckRequest(st.recheckApply(users))
 		st.haltApply(r.Refusals)
 	}
 }
@@ -123,30 +123,24 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 		keys = x.listMembers(r).Keys()
 	}
 	selected, unknown := chooseKeys(keys, c.Stacks)
-	ofStacks := r.StackRefusalsFor(selected)
-	if c.Push.Issue != 0 {
-		ofStacks = r.IssueStackRefusals(selected)
+	a := &Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push, named: c.Stacks}
+	if c.Push.PullRequest != 0 {
+		a.unseen = st.plannedAfter(c.Push.Written)
+		if s.predatesDestroys(r, c.Push, selected) {
+			a.unseen = selected
+		}
 	}
-	refusals := slices.Concat(st.pushRefusals(users, c.Push, selected), r.StartRefusals(selected), ofStacks, r.ReaderRefusals(selected, c.Stacks))
-	if users.Err() != nil {
-		return nil
-	}
+	refusals := st.admit(a, users)
 	switch {
+	case users.Err() != nil:
+		return nil
 	case len(unknown) > 0:
 		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
-	case c.Push.Login != "" && hasOperation(r, selected):
-		refusals = []problem.Notice{{What: hosted.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
-	case st.Diverged:
-		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
-	case c.Push.PullRequest != 0 && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
-		refusals = append(refusals, earlyComment())
-	case c.Push.PullRequest != 0 && s.predatesDestroys(r, c.Push, selected):
-		refusals = append(refusals, earlyComment())
-	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
+	case len(refusals) == 0 && !overlaps(a.Selected, r.Unapplied()):
 		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "there is nothing to apply"}}
 	}
 	r.AnswerRequest(refusals)
-	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
+	return st.answerApply(a, refusals)
 }
 
 // listMergedReviews returns the approvals and checks that count for the branch's stacks, in two entries for each merged pull request. The

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
@@ -46,13 +47,22 @@ func (st *State) ObserveObjections(listed []forge.Review, users People) error {
 // the caller must read [ReviewFacts].Status.
 func (st *State) NeedsMergeStatus(applies []Command) bool {
 	r := st.Rollout
-	if !r.NeedsMergeStatus() && !r.ChecksBypass(nil) {
+	if !st.dependsOnMergeStatus() {
 		return false
 	}
 	applying := r.Selected != nil
 	hasWork := len(r.Unapplied())+len(r.Members.SkippedKeys()) > 0
 	needsVerdict := len(applies) > 0 || !r.Busy()
 	return applying || (hasWork && needsVerdict) || st.mayMergeWithoutApply()
+}
+
+func (st *State) dependsOnMergeStatus() bool {
+	return st.Kind == v1.RolloutPullRequest && (st.Rollout.NeedsMergeStatus() || st.Rollout.ChecksBypass(nil))
+}
+
+// lacksMergeStatus reports whether plans wait for an apply, and this pass has not asked the forge for a status that they need.
+func (st *State) lacksMergeStatus() bool {
+	return st.dependsOnMergeStatus() && len(st.Rollout.Unapplied()) > 0 && st.counted.Status == nil && st.counted.StatusError == nil
 }
 
 func (st *State) observeReviewFacts(facts ReviewFacts, users People) {

@@ -69,22 +69,6 @@ func (st *State) describeRuleApply(shown *v1.RuleDecision, d approvalrule.Decisi
 	return unmet
 }
 
-// requesterRefusals returns the reasons why the user or approval rule that started the apply in progress may no longer
-// continue it.
-func (st *State) requesterRefusals(users People) []problem.Notice {
-	r := st.Rollout
-	if r.AppliedByRule == "" {
-		return r.RequesterRefusals(users, r.AppliedBy, r.Selected)
-	}
-	if r.ApprovalRule == nil || !r.ApprovalRule.AutoApply {
-		return []problem.Notice{{What: hosted.LayerRequester, Message: "the rule " + r.AppliedByRule + " no longer applies these plans", Hint: "review them, then comment `assize apply`"}}
-	}
-	if facts := st.counted.Merge; facts != nil && facts.CheckHold().Kind == v1.HoldChecksFailed {
-		return []problem.Notice{{What: hosted.LayerRequester, Message: facts.CheckHold().Reason, Hint: "fix them, or run them again"}}
-	}
-	return nil
-}
-
 // DecideRuleApply returns the apply that a rule starts, or nil. It never replies, because the sticky comment lists the blockers.
 // Call it after the pass has answered its commands.
 func (st *State) DecideRuleApply(users People) (*Apply, error) {
@@ -103,17 +87,19 @@ func (st *State) DecideRuleApply(users People) (*Apply, error) {
 		return nil, nil
 	}
 
-	selected := r.Members.ApplicableKeys()
-	lacksStatus := st.counted.Merge == nil || (r.NeedsMergeStatus() && st.counted.Status == nil)
-	lacksOutlook := !lacksStatus && r.Rules.AutoMerge != "" && st.counted.Merge.Outlook == nil
-	isUnread := lacksStatus || lacksOutlook || st.PullRequest.Mergeable == nil || st.UnreadRename != 0
-	waits = isUnread || st.Diverged || len(st.reviewRefusals(users, selected)) > 0
-	blocked := len(slices.Concat(r.ReaderRefusals(selected, nil), r.StartRefusals(selected), r.StackRefusalsFor(selected))) > 0
-	if waits || blocked || users.Err() != nil {
+	if facts := st.counted.Merge; facts == nil || (r.Rules.AutoMerge != "" && facts.Outlook == nil) { // the hold is unknown
+		waits = true
+		return nil, nil
+	}
+
+	a := &Apply{Selected: r.Members.ApplicableKeys(), rule: r.ApprovalRule.Rule, keepOpen: st.KeptOpen}
+	refusals := st.admit(a, users)
+	// The end of a lock wakes the pull request. An admitted apply may still lose the race for its locks.
+	waits = !slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.What == hosted.LayerLock })
+	if len(refusals) > 0 || users.Err() != nil {
 		return nil, users.Err()
 	}
-	waits = true // schedule another pass, in case another pull request or branch locks the stacks first
-	return &Apply{Selected: selected, rule: r.ApprovalRule.Rule, keepOpen: st.KeptOpen}, nil
+	return a, nil
 }
 
 // resumeRuleMerge requests the automatic merge of the pull request's new head commit, if an approval rule has applied

@@ -128,7 +128,7 @@ func TestRuleContinuesItsApply(t *testing.T) {
 		{name: "the rule is gone", given: setup{func(st *State) { st.Rollout.ApprovalRule = nil }}, want: "no longer applies"},
 	} {
 		st := c.given.build(approvedByRule, withMergeFacts, applyingByRule)
-		expectText(t, c.name, describeNotices(st.requesterRefusals(staff{})), c.want)
+		expectText(t, c.name, describeNotices(st.ruleRefusals("r")), c.want)
 	}
 }
 
