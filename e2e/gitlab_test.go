@@ -69,7 +69,7 @@ func (j *gitLabJourney) connectProject() {
 
 	j.project = j.fake.Project(nestedName)
 	j.files = map[string]string{
-		"assize.yaml":        "tool: tofu\napply: {require_codeowner_review: true, require_mergeable: true, allowed_teams: [shop]}\n",
+		"assize.yaml":        "tool: tofu\napply: {require_codeowner_review: true, allowed_teams: [shop]}\n",
 		".gitlab/CODEOWNERS": "[Platform][2] @teahouse/shop @second\n*\n",
 		"app/backend.tf": fmt.Sprintf(`terraform {
   backend "http" {

@@ -21,7 +21,7 @@ const teamSettings = `tool: tofu
 branches: {env/live: [app]}
 trusted_bots: [reader]
 plan: {require_approval: true}
-apply: {auto_merge: squash, require_mergeable: true, require_checks: [lint]}
+apply: {auto_merge: squash, require_checks: [lint]}
 `
 
 func appStack(value string) map[string]string {
@@ -52,7 +52,7 @@ func TestPullRequestSettingsOnGitea(t *testing.T) {
 	report("lint", "failure")
 	g.callApi("reviewer", "POST "+giteaRepository+"/pulls/1/reviews", object{"event": "REQUEST_CHANGES", "body": "Not yet"}, nil)
 	g.Review(1, "reader", "APPROVED")
-	j.expectText(j.conversation, "need 2 approvals and have 1", "checks failed: lint", "not finished: ci/*", "no review that requests changes")
+	j.expectText(j.conversation, "need 2 approvals and have 1", "checks failed: lint", "not finished: ci/*", "changes are requested by reviewer")
 
 	report("lint", "success")
 	report("ci/build/linux", "success")

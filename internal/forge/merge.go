@@ -22,6 +22,7 @@ type MergeStatus struct {
 const (
 	ApprovalsRule       = "more approving reviews"
 	GitLabApprovalsRule = "the approvals of GitLab's own rules"
+	NoObjectionRule     = "no review that requests changes"
 	OwnersRule          = "a review by the code owners"
 )
 

@@ -67,7 +67,7 @@ func Guidance(r v1.Rollout) string {
 		list.writeRefusalLinks(r.Blockers)
 		c.writeParagraph(list.String())
 	}
-	if len(r.ChangesRequestedBy) > 0 {
+	if len(r.ChangesRequestedBy) > 0 && len(r.Blockers) == 0 { // else a blocker names them
 		c.writeParagraph("**Changes requested** by " + StackList(r.ChangesRequestedBy) + ".")
 	}
 	c.writeParagraph(DescribeRule(r.ApprovalRule))

@@ -153,7 +153,9 @@ func (f ContinuationFacts) holdSuccessors(c *Continuation) {
 	order := Order[string]{
 		Dependencies: func(key string) []string { return f.Dependencies[key] },
 		Predecessors: func(key string) []string { return f.Predecessors[key] },
-		HasChanges:   func(key string) bool { return slices.Contains(f.Work.Changing, key) && !slices.Contains(c.Applied, key) },
+		HasChanges: func(key string) bool {
+			return slices.Contains(f.Work.Changing, key) && !slices.Contains(c.Applied, key)
+		},
 	}
 	for before := 0; before < len(c.Held); { // a held move holds further stacks
 		before = len(c.Held)

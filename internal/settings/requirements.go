@@ -19,6 +19,11 @@ type Requirements struct {
 	KeepFor      Positioned[time.Duration] // plan.keep_for
 }
 
+// HonoursProtection reports whether apply.require_mergeable is on, which it is unless a file turns it off.
+func (q Requirements) HonoursProtection() bool {
+	return q.Mergeable.Value || q.Mergeable.At == Position{}
+}
+
 // A Requirement describes one field of [Requirements], for the schema, assize config and warnings.
 type Requirement struct {
 	Key     string
@@ -50,8 +55,8 @@ func (q Requirements) List() []Requirement {
 			Key:     "apply.require_mergeable",
 			Meaning: "Require the base branch's protection rules to be met, apart from Assize's own checks. Server only.",
 			At:      q.Mergeable.At,
-			Values:  []any{q.Mergeable.Value},
-			Refuses: q.Mergeable.Value,
+			Values:  []any{q.HonoursProtection()},
+			Refuses: q.Mergeable.Value && q.Mergeable.At != Position{}, // a default is no declaration
 		},
 		{
 			Key:     "apply.require_all_checks",
@@ -104,7 +109,7 @@ func (r *reader) readRequirements(apply *reader) Requirements {
 	plan := r.childReader("plan", "keep_for", "require_approval", "require_comment")
 	q := Requirements{
 		Approvals:    apply.readCount("require_approvals", 0, 0),
-		Mergeable:    apply.readFlag("require_mergeable", false),
+		Mergeable:    apply.readFlag("require_mergeable", true),
 		AllChecks:    apply.readFlag("require_all_checks", false),
 		PlanApproval: plan.readFlag("require_approval", false),
 		PlanComment:  plan.readFlag("require_comment", false),

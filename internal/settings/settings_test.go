@@ -63,8 +63,9 @@ func TestTerragrunt(t *testing.T) {
 
 func TestDefaults(t *testing.T) {
 	t.Parallel()
+	requirements := settings.Requirements{Mergeable: settings.Positioned[bool]{Value: true}}
 	want := &settings.Root{
-		Layer: settings.Layer{PlanOutput: settings.Text{Value: "full"}, Env: map[string]settings.Variable{}},
+		Layer: settings.Layer{PlanOutput: settings.Text{Value: "full"}, Env: map[string]settings.Variable{}, Requirements: requirements},
 		Stacks: settings.Stacks{
 			Ignore: []string{"**/*.md", "**/README", "**/README.{adoc,rst,txt}"},
 		},
@@ -80,7 +81,9 @@ func TestDefaults(t *testing.T) {
 		if diff := cmp.Diff(want, mustParseRoot(t, nothing), texts); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", nothing, diff)
 		}
-		if diff := cmp.Diff(&settings.Directory{Layer: settings.Layer{Env: map[string]settings.Variable{}}}, mustParseDirectory(t, nothing), texts); diff != "" {
+		own := mustParseDirectory(t, nothing)
+		own.Requirements.Mergeable.Value = own.Requirements.HonoursProtection()
+		if diff := cmp.Diff(&settings.Directory{Layer: settings.Layer{Env: map[string]settings.Variable{}, Requirements: requirements}}, own, texts); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", nothing, diff)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // warningCodes are the notice codes that refuse nothing. Every other one needs an entry.
 var warningCodes = []string{
-	"claimed", "cutover", "leaves_state", "left_out", "may_move", "no_match", "passes_expired", "stack_deleted", "stack_moved", "undoes_apply",
+	"claimed", "cutover", "leaves_state", "left_out", "may_move", "no_match", "passes_expired", "stack_abandoned", "stack_deleted", "stack_moved", "undoes_apply",
 }
 
 // codeDeclarations are the ways in which the files below internal/ name a code.

@@ -192,7 +192,6 @@ func (d *draft) loadStacks(rootText []byte, directories map[string][]byte) (map[
 		loaded := loadedStack{address: s.State, state: s.State.Type + " " + s.State.ID, rule: rule{
 			approvals:    e.Requirements.Approvals.Value,
 			allChecks:    e.Requirements.AllChecks.Value,
-			mergeable:    e.Requirements.Mergeable.Value,
 			planApproval: e.Requirements.PlanApproval.Value,
 			upToDate:     root.Apply.RequireUpToDate.Value,
 			afterMerge:   root.Apply.Mode.Value == "on_merge",

@@ -16,7 +16,7 @@ func TestAccounts(t *testing.T) {
 		stages   = "\nworkflows: {a: {plan: {steps: [{env: {name: STAGE, value: a}}, {run: terragrunt run-all plan}]}}}"
 	)
 	for name, c := range map[string]struct{ files, want string }{
-		"inherited":                  {head + "projects: [{dir: app}, {dir: net, apply_requirements: [mergeable]}]", "unknown} {local app/terraform.tfstate 1 approval, mergeable} []"},
+		"inherited":                  {head + "projects: [{dir: app}, {dir: net, apply_requirements: [undiverged]}]", "unknown} {local app/terraform.tfstate 1 approval, up to date} []"},
 		"explicitly none":            {head + "projects: [{dir: app}, {dir: net, apply_requirements: []}]", "none} {local net/terraform.tfstate none} []"},
 		"kept rule":                  {"-- atlantis.yml --\n" + approved + "-- net/.assize.yaml --\napply: {require_approvals: 0}", "none} [check the rule]"},
 		"kept state":                 {"-- atlantis.yml --\n" + approved + "-- net/.assize.yaml --\nworkspace: b", "[state differs]"},
@@ -28,14 +28,14 @@ func TestAccounts(t *testing.T) {
 		"nested Terrateam":           {"-- net/.terrateam/config.yml --\ndirs: {.: {workspaces: {b: }}}", "[{net:b net:b {"},
 		"discovered with a provider": {"-- .terrateam/config.yml --\nworkflows: [{tag_query: 'dir:new', plan: [{type: run, cmd: [tflint]}]}]\n-- new/main.tf --\nprovider \"aws\" {}", "tflint"},
 		"discovered without one":     {"-- .terrateam/config.yml --\nworkflows: [{tag_query: 'dir:new', plan: [{type: run, cmd: [tflint]}]}]\n-- new/main.tf --\nlocals {}", "workflows[0]"},
-		"server in a chart":          {head + "-- atlantis/app.yaml --\nhelm:\n  values: |\n    repoConfig: |\n      repos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
+		"server in a chart":          {head + "-- atlantis/app.yaml --\nhelm:\n  values: |\n    repoConfig: |\n      repos: [{id: /.*/, apply_requirements: [undiverged]}]", "require_up_to_date: true"},
 		"parent unit": {"-- digger.yml --\ngenerate_projects: {terragrunt: true}\n-- live/terragrunt.hcl --\nlocals {}\n-- live/state.tf --\nterraform {\n backend \"s3\" {}\n}\n" +
 			"-- live/a/main.tf --\nterraform {\n backend \"s3\" {}\n}\n-- live/a/terragrunt.hcl --\ninclude {\n path = find_in_parent_folders()\n}", "app, live, net: excluded"},
-		"nested server":      {head + "-- ops/repos.yaml --\nrepos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
+		"nested server":      {head + "-- ops/repos.yaml --\nrepos: [{id: /.*/, apply_requirements: [undiverged]}]", "require_up_to_date: true"},
 		"example":            {"-- examples/atlantis.yaml --\n" + approved, "examples/atlantis.yaml: is not read"},
 		"manifest":           {"-- k8s/atlantis.yaml --\nkind: Pod", "k8s/atlantis.yaml: is not read"},
 		"unreadable":         {"-- ops/digger.yml --\nprojects: [", "require_approvals: 1"},
-		"two tools":          {"-- atlantis.yml --\n" + approved + "-- digger.yml --\nprojects: [{dir: net}]", "(digger.yml) net {local net/terraform.tfstate mergeable} {local net/terraform.tfstate 1 approval, mergeable} []"},
+		"two tools":          {"-- atlantis.yml --\n" + approved + "-- digger.yml --\nprojects: [{dir: net}]", "(digger.yml) net {local net/terraform.tfstate none} {local net/terraform.tfstate 1 approval} []"},
 		"tree of units":      {head + "projects: [{dir: live, workflow: a, apply_requirements: [approved]}, {dir: live/db, apply_requirements: []}]" + stages + unit, "1 approval} []}]"},
 		"unit instances":     {head + "projects: [{name: a, dir: live/db, workflow: a}, {name: b, dir: live/db}]" + stages + unit, "{a live/db:a {s3 b/db"},
 		"generated projects": {"-- digger.yml --\ngenerate_projects: {blocks: [{terragrunt: true, root_dir: live}]}" + unit, "[{live_db live/db {"},

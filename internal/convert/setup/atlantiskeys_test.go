@@ -36,7 +36,6 @@ func withRequirements(all cases) cases {
 	all["plan_requirements: [mergeable]"] = "plan requirement mergeable"
 	all["plan_requirements: [undiverged]"] = "plan requirement undiverged"
 	all["apply_requirements: [approved]"] = "require_approvals: 1"
-	all["apply_requirements: [mergeable]"] = "require_mergeable: true"
 	all["apply_requirements: [undiverged]"] = "require_up_to_date: true"
 	all["apply_requirements: [surprise]"] = "apply requirement surprise"
 	all["import_requirements: [approved]"] = "import requirement approved"

@@ -13,12 +13,12 @@ import (
 func TestAtlantisServerFile(t *testing.T) {
 	const entries = `repos:
   - {id: /.*/, apply_requirements: [approved], branch: /^main$/}
-  - {id: /github.com/acme/.*/, apply_requirements: [mergeable], branch: /^live$/}
+  - {id: /github.com/acme/.*/, apply_requirements: [undiverged], branch: /^live$/}
   - {id: github.com/acme/sandbox, apply_requirements: []}
 `
 	for _, c := range []struct{ text, id, want string }{
 		{entries, "example.com/other/infra", "version: 1\napply:\n  keep_approvals: true\n  require_approvals: 1\nbranches:\n  main:\n    - '**'\nreview:"},
-		{entries, "github.com/acme/infra", "version: 1\napply:\n  keep_approvals: true\n  require_mergeable: true\nbranches:\n  live:\n    - '**'\nreview:"},
+		{entries, "github.com/acme/infra", "version: 1\napply:\n  keep_approvals: true\n  require_up_to_date: true\nbranches:\n  live:\n    - '**'\nreview:"},
 		{entries, "github.com/acme/sandbox", "version: 1\napply:\n  keep_approvals: true\nreview: net: no file names its tool"},
 		{entries, "", "cannot convert entry 2 of server.yaml: it is for some repositories only"},
 		{"repos: [{id: a/b/c}]", "x/y/z", "server.yaml: no entry matches x/y/z"},

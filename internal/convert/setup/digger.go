@@ -107,7 +107,6 @@ func (d *draft) readDigger(s *source) error {
 		}
 	}
 
-	s.defaults.mergeable = !c.Workflows["default"].Events.SkipMergeCheck
 	for name := range c.Workflows {
 		if !slices.ContainsFunc(s.projects, func(p *project) bool { return p.workflow.name == name && d.canBeStack(p.Dir) }) {
 			d.unconverted.add(unusedWorkflow, s.file+" workflows."+name)
@@ -191,6 +190,8 @@ func (c diggerConfig) describeProject(p *project, entry diggerProject) {
 
 	p.rule = p.source.defaults
 	p.requireNamed(entry.Requirements)
-	p.rule.mergeable = !w.Events.SkipMergeCheck // Digger checks mergeability even if the list of requirements omits it
+	if w.Events.SkipMergeCheck {
+		p.warn(nowMergeable)
+	}
 	p.rule.afterMerge = c.ApplyAfterMerge || c.NoApplyComment
 }

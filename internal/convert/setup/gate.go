@@ -10,7 +10,10 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-const strictestRule = "the strictest requirements of any project, and at least one approval"
+const (
+	strictestRule = "the strictest requirements of any project, and at least one approval"
+	nowMergeable  = "skipped the merge check; to ignore branch protection, set apply.require_mergeable: false"
+)
 
 // pullRequestKeys are the keys of assize.yaml that another tool's settings become.
 type pullRequestKeys struct {
@@ -48,9 +51,9 @@ func (d *draft) convertPullRequestSettings(projects []*project) error {
 		return nil
 	}
 
-	for _, key := range []string{"allowed_teams", "require_all_checks", "require_approvals", "require_mergeable"} {
+	for _, key := range []string{"allowed_teams", "require_all_checks", "require_approvals"} {
 		if root.Apply[key] != nil {
-			d.review.add("enforced in pull requests on a server, not by a local `assize apply`", "apply."+key)
+			d.review.add("only a pull request or a pipeline can meet this, so a local `assize apply` is refused", "apply."+key)
 		}
 	}
 	d.rootKeys = new(yaml.Node)
@@ -116,8 +119,8 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 	if strictest.approvals > 0 {
 		setKey(&root.Apply, "require_approvals", strictest.approvals)
 	}
-	for _, key := range strictest.listFlags() {
-		setKey(&root.Apply, key, true)
+	if strictest.allChecks {
+		setKey(&root.Apply, "require_all_checks", true)
 	}
 	if strictest.upToDate {
 		setKey(&root.Apply, "require_up_to_date", true)
@@ -144,10 +147,8 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 		if r.approvals < strictest.approvals {
 			setKey(&p.settings.Apply, "require_approvals", r.approvals)
 		}
-		for _, key := range strictest.listFlags() {
-			if !slices.Contains(r.listFlags(), key) {
-				setKey(&p.settings.Apply, key, false)
-			}
+		if strictest.allChecks && !r.allChecks {
+			setKey(&p.settings.Apply, "require_all_checks", false)
 		}
 		if strictest.upToDate && !r.upToDate {
 			p.warn("did not require undiverged, but apply.require_up_to_date applies to the whole repository")
@@ -171,10 +172,8 @@ func (d *draft) overrideExemptions(p *project, r rule) {
 	if n, ok := firstSet("require_approvals", own.Apply, shared.Apply).(int); ok && n < r.approvals {
 		setKey(&p.settings.Apply, "require_approvals", r.approvals)
 	}
-	for _, key := range r.listFlags() {
-		if firstSet(key, own.Apply, shared.Apply) == false {
-			setKey(&p.settings.Apply, key, true)
-		}
+	if r.allChecks && firstSet("require_all_checks", own.Apply, shared.Apply) == false {
+		setKey(&p.settings.Apply, "require_all_checks", true)
 	}
 	if r.holdsPlan() && firstSet("require_approval", own.Plan, shared.Plan) == false {
 		setKey(&p.settings.Plan, "require_approval", true)

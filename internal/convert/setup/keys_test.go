@@ -67,7 +67,7 @@ func TestEveryDiggerKeyIsConvertedOrNamed(t *testing.T) {
 			"layer: 1":                           "after: - app",
 			"depends_on: [a]":                    "depends_on: - app",
 			"workflow: gone":                     "check the state",
-			"apply_requirements: [approved]":     "{net net {local net/terraform.tfstate 1 approval, mergeable} {local net/terraform.tfstate 1 approval, mergeable} []}",
+			"apply_requirements: [approved]":     "{net net {local net/terraform.tfstate 1 approval} {local net/terraform.tfstate 1 approval} []}",
 			"apply_requirements: [aproved]":      "require_approvals: 1",
 			"apply_requirement: [approved]":      "require_approvals: 1",
 			"include_patterns: [lib/**, ../x/*]": "watch: - /lib/** - /x/*",
@@ -87,7 +87,7 @@ func TestEveryDiggerKeyIsConvertedOrNamed(t *testing.T) {
 			"plan: {filter_regex: x}":                                                   "filter_regex",
 		}, ""),
 		net + "workflows: {default: {workflow_configuration: {@}}}": withNamed(cases{
-			"skip_merge_check: true":                 "tfstate none}",
+			"skip_merge_check: true":                 "skipped the merge check",
 			"on_pull_request_pushed: []":             "require_comment: true",
 			"on_pull_request_closed: [digger apply]": "on_pull_request_closed",
 			"on_commit_to_default: [digger apply]":   "is not a project and a merge would apply it",
@@ -155,15 +155,15 @@ func TestEveryTerrateamRequirementIsConvertedOrNamed(t *testing.T) {
 		"apply_requirements: {checks: {@}}": withNamed(cases{
 			"approved: {enabled: true}":                                          "require_approvals: 1",
 			"approved: {enabled: true, count: 2}":                                "require_approvals: 2",
-			"approved: {enabled: true, all_of: ['team:a', 'team:b']}":            "2 approvals, mergeable, all checks, named approvers",
+			"approved: {enabled: true, all_of: ['team:a', 'team:b']}":            "2 approvals, all checks, named approvers",
 			"approved: {enabled: true, require_completed_reviews: true}":         "completed reviews",
 			"approved: {enable: true}":                                           "require_approvals: 1",
 			"apply_after_merge: {enabled: true}":                                 "mode: on_merge",
-			"merge_conflicts: {enabled: false}, status_checks: {enabled: false}": "none} []}",
+			"merge_conflicts: {enabled: false}, status_checks: {enabled: false}": "skipped the merge check",
 		}, "require_ready_for_review_pr"),
 		"dirs: {net: {tags: [prod]}}\napply_requirements: {checks: [{tag_query: 'x@', approved: {enabled: true, any_of_count: 3}}, {}]}": {
 			" or prod":             "== app/.assize.yaml apply: require_approvals: 0",
-			" or dest_branch:main": "app/terraform.tfstate 3 approvals, mergeable, all checks}",
+			" or dest_branch:main": "app/terraform.tfstate 3 approvals, all checks}",
 		},
 		"access_control: {policies: [{@}]}": withNamed(cases{
 			"apply: ['team:ops']":             "version: 1 apply: allowed_teams: - ops",

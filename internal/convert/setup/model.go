@@ -126,11 +126,9 @@ func (p *project) requireNamed(names []string) {
 		switch name {
 		case "approved":
 			p.rule.approvals = 1
-		case "mergeable":
-			p.rule.mergeable = true
 		case "undiverged":
 			p.rule.upToDate = true
-		case "policies_passed": // needs no setting, because Assize always requires policies to pass
+		case "mergeable", "policies_passed": // Assize requires these without a setting
 		default:
 			p.rule.unknown = true
 			p.skipRequirement(name, "the apply requirement "+name+" has no equivalent")

@@ -14,12 +14,12 @@ const closedTeam = "assize-appliers"
 
 // A rule is what a pull request needs before a project is planned or applied.
 type rule struct {
-	approvals                         int
-	mergeable, upToDate, planApproval bool
-	allChecks, afterMerge             bool
-	namedPlanners                     bool     // only some writers may plan
-	teams                             []string // the teams that may apply; nil for every user with write access
-	other                             []string // requirements that have no setting
+	approvals              int
+	upToDate, planApproval bool
+	allChecks, afterMerge  bool
+	namedPlanners          bool     // only some writers may plan
+	teams                  []string // the teams that may apply; nil for every user with write access
+	other                  []string // requirements that have no setting
 
 	unknown, unknownPlan bool // the old tool may have had further requirements to apply, or to plan
 }
@@ -36,7 +36,6 @@ func (r rule) combine(o rule) rule {
 
 	return rule{
 		approvals:     max(r.approvals, o.approvals),
-		mergeable:     r.mergeable || o.mergeable,
 		allChecks:     r.allChecks || o.allChecks,
 		upToDate:      r.upToDate || o.upToDate,
 		planApproval:  r.planApproval || o.planApproval,
@@ -47,17 +46,6 @@ func (r rule) combine(o rule) rule {
 		unknown:       r.unknown || o.unknown,
 		unknownPlan:   r.unknownPlan || o.unknownPlan,
 	}
-}
-
-// listFlags returns the keys of a stack's apply section that r sets to true.
-func (r rule) listFlags() (keys []string) {
-	if r.mergeable {
-		keys = append(keys, "require_mergeable")
-	}
-	if r.allChecks {
-		keys = append(keys, "require_all_checks")
-	}
-	return keys
 }
 
 // holdsPlan reports whether a plan must wait for an approval. A rule that lets only named users plan is also converted
@@ -78,7 +66,6 @@ func (r rule) String() string {
 	}{
 		{r.approvals == 1, "1 approval"},
 		{r.approvals > 1, fmt.Sprintf("%d approvals", r.approvals)},
-		{r.mergeable, "mergeable"},
 		{r.allChecks, "all checks"},
 		{r.upToDate, "up to date"},
 		{r.planApproval, "approval to plan"},

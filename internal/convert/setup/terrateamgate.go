@@ -67,7 +67,10 @@ func (c terrateamConfig) describeRule(ds *dirspace) {
 }
 
 func (c terrateamCheck) restrictProject(p *project) {
-	r := rule{mergeable: isOn(c.Conflicts.Enabled) || isOn(c.Statuses.Enabled), allChecks: isOn(c.Statuses.Enabled), afterMerge: c.AfterMerge.Enabled}
+	r := rule{allChecks: isOn(c.Statuses.Enabled), afterMerge: c.AfterMerge.Enabled}
+	if !isOn(c.Conflicts.Enabled) && !r.allChecks {
+		p.warn(nowMergeable)
+	}
 
 	if a := c.Approved; a.Enabled {
 		r.approvals = max(*cmp.Or(a.AnyOfCount, a.Count, new(1)), len(a.AllOf))
@@ -76,7 +79,7 @@ func (c terrateamCheck) restrictProject(p *project) {
 			p.skipRequirement("named approvers", "any writer's approval now counts; to require "+who+", list them in CODEOWNERS and set apply.require_codeowner_review")
 		}
 		if a.Completed {
-			r.mergeable, r.approvals = true, max(r.approvals, 1)
+			r.approvals = max(r.approvals, 1)
 			p.skipRequirement("completed reviews", "require_completed_reviews now covers only the reviews that branch protection requires")
 		}
 	}

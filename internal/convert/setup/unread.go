@@ -46,7 +46,6 @@ func (d *draft) keepDiggerRequirements(s *source, all *project) {
 	var c diggerConfig
 	d.decodeReadable(s, &c)
 
-	all.rule.mergeable = true // Digger's default
 	for _, entry := range c.Projects {
 		all.requireNamed(entry.Requirements)
 	}

@@ -33,22 +33,22 @@ func TestUnreadFileKeepsServerRequirements(t *testing.T) {
 		"unrecognised":  file + "{{ template }}",
 	} {
 		expectParts(t, name, describeCheckout(t, files+strictServer+twoStacks),
-			"require_approval: true", "require_approvals: 1", "require_mergeable: true", "require_up_to_date: true", "live: - '**'", "signed has no equivalent")
+			"require_approval: true", "require_approvals: 1", "require_up_to_date: true", "live: - '**'", "signed has no equivalent")
 	}
 }
 
 func TestUnreadFileKeepsOwnRequirements(t *testing.T) {
 	for files, want := range map[string][]string{
-		"-- ops/atlantis.yaml --\nprojects: [{dir: [], apply_requirements: [mergeable]}, 1, {plan_requirements: [approved]}]": {
-			"require_mergeable: true", "require_approval: true", "repos.yaml was not read"},
+		"-- ops/atlantis.yaml --\nprojects: [{dir: [], apply_requirements: [undiverged]}, 1, {plan_requirements: [approved]}]": {
+			"require_up_to_date: true", "require_approval: true", "repos.yaml was not read"},
 		"-- ops/digger.yml --\nprojects: [{layer: x, apply_requirements: [undiverged]}]": {
 			"require_up_to_date: true"},
 		"-- ops/digger.yml --\nprojects: x\ngenerate_projects: {terragrunt_parsing: {defaultApplyRequirements: [undiverged]}}": {
 			"require_up_to_date: true"},
 		"-- ops/digger.yml --\nprojects: [": {
-			"require_mergeable: true"},
+			"require_approvals: 1"},
 		"-- net/.terrateam/config.yml --\ndirs: [": {
-			"require_mergeable: true", "require_all_checks: true"},
+			"require_all_checks: true"},
 		"-- net/.terrateam/config.yml --\ndirs: x\napply_requirements: {checks: [{approved: {enabled: true, count: 3}}]}": {
 			"require_approvals: 3"},
 		"-- net/.terrateam/config.yml --\ndirs: x\naccess_control: {policies: [{plan: ['team:dev'], apply: ['team:ops']}]}": {
@@ -67,5 +67,5 @@ func TestUnreadFileKeepsOwnRequirements(t *testing.T) {
 func TestUnreadFileAllowsNoExemption(t *testing.T) {
 	const files = "-- ops/atlantis.yaml --\nprojects: [\n-- digger.yml --\nprojects: [{dir: net}]"
 	got := describeCheckout(t, files+strictServer+twoStacks)
-	expectParts(t, "a project of another tool", got, "{local net/terraform.tfstate 1 approval, mergeable, up to date, approval to plan}")
+	expectParts(t, "a project of another tool", got, "{local net/terraform.tfstate 1 approval, up to date, approval to plan}")
 }

@@ -158,7 +158,7 @@ func (c client) unmetReviewRules(ctx context.Context, pr forge.PullRequest, rule
 		unmet = append(unmet, describeMissingApprovals(count["APPROVED"], rule.Approvals))
 	}
 	if rule.BlockOnRejected && count["REQUEST_CHANGES"] > 0 {
-		unmet = append(unmet, "no review that requests changes")
+		unmet = append(unmet, forge.NoObjectionRule)
 	}
 	if rule.BlockOnRequests && count["REQUEST_REVIEW"] > 0 {
 		unmet = append(unmet, "a review from each requested reviewer")

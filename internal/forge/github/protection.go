@@ -251,7 +251,7 @@ func (c *Client) unmetReviewRules(ctx context.Context, client *gh.Client, pr *gh
 	approvals := state.selectReviews("APPROVED")
 	objected := len(rules.reviews) > 0 && len(state.selectReviews("CHANGES_REQUESTED")) > 0
 	if state.ReviewDecision == "CHANGES_REQUESTED" || state.ReviewDecision == "" && objected {
-		unmet = append(unmet, "no review that requests changes")
+		unmet = append(unmet, forge.NoObjectionRule)
 	} else if state.ReviewDecision != "" && state.ReviewDecision != "APPROVED" || len(approvals) < rules.approvals {
 		unmet = append(unmet, moreApprovals)
 	}

@@ -22,7 +22,7 @@ var unmetRules = map[string]string{
 	"discussions_not_resolved": "resolved threads",
 	"need_rebase":              "a branch that is up to date",
 	"not_approved":             forge.GitLabApprovalsRule,
-	"requested_changes":        "no review that requests changes",
+	"requested_changes":        forge.NoObjectionRule,
 
 	"jira_association_missing":   "a reference to a Jira issue",
 	"merge_request_blocked":      "the merge of the merge requests that block this one",

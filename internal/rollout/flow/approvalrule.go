@@ -190,13 +190,12 @@ func (b *Branch) decideSource(r *hosted.Rollout, keys []string, c approvalrule.C
 }
 
 // checkSourceRules lets the rules that approved merged pull requests count for the branch's plans.
-func (b *Branch) checkSourceRules(r *hosted.Rollout, facts PushFacts, users People) {
+func (b *Branch) checkSourceRules(r *hosted.Rollout) {
 	for i := 0; i < len(b.reviews); i += 2 {
 		within := &b.reviews[i]
 		keys := slices.Concat(within.Keys, b.reviews[i+1].Keys)
 		if b.sourceOf(r, r.Member(keys[0])).Rule != nil {
-			objectors := hosted.Objectors(users, facts.Reviews[within.PullRequest.Number].Reviews)
-			within.Approvers.Rule = b.decideSource(r, keys, approvalrule.Change{Author: within.PullRequest.Author, Objectors: objectors})
+			within.Approvers.Rule = b.decideSource(r, keys, approvalrule.Change{Author: within.PullRequest.Author, Objectors: within.Objectors})
 		}
 	}
 }

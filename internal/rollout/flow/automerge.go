@@ -7,7 +7,6 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -36,7 +35,7 @@ func (st *State) isReadyWithoutApply() bool {
 	r := st.Rollout
 	byRule := r.HasRuleForUnchanged() && r.ApprovalRule.Hold == "" && st.RuleHeld != r.Head
 	isApproved := byRule || (r.Rules.MergeWhenReady && r.Members.HasApproval(st.counted.approvers, nil))
-	return st.mayMergeWithoutApply() && len(r.Reviews)+len(r.ChangesRequestedBy) == 0 && isApproved
+	return st.mayMergeWithoutApply() && len(r.Reviews) == 0 && isApproved
 }
 
 // observeReadiness asks for the merge of a head that is ready without an apply, and withdraws the request once the head is not.
@@ -80,15 +79,9 @@ func (st *State) mergeRefusals() []problem.Notice {
 	if len(r.Reviews) > 0 {
 		return r.Reviews
 	}
-	if len(r.ChangesRequestedBy) > 0 {
-		return []problem.Notice{{What: hosted.LayerReview, Message: "changes are requested by " + stack.Abbreviate(r.ChangesRequestedBy, 5), Hint: "get their approval, or dismiss the review"}}
-	}
 	for _, s := range r.Removed {
 		if s.StateUsedBy != "" {
 			return []problem.Notice{{What: hosted.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}
-		}
-		if s.RenamedTo == "" {
-			return []problem.Notice{{What: hosted.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}
 		}
 	}
 	for _, m := range r.Members {

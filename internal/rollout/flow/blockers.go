@@ -17,6 +17,7 @@ func withoutRepeats(blockers []problem.Notice) (distinct []problem.Notice) {
 		switch {
 		case isProtection && n.Subject == hosted.ForgeApprovals && (lacksApproval || lacksOwner):
 		case isProtection && n.Subject == hosted.ForgeOwners && lacksOwner:
+		case isProtection && n.Subject == hosted.ForgeObjections && problem.HasNotice(blockers, hosted.ChangesRequested):
 		case slices.Contains(problem.Refusals(distinct), n.Refusal()):
 		default:
 			distinct = append(distinct, n)

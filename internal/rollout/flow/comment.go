@@ -142,7 +142,7 @@ func (st *State) listUnseen(written hosted.CommentTime) []string {
 	}
 	for _, m := range st.Rollout.Members {
 		grace := showingGrace
-		if m.Summary != nil && m.Summary.Destroy > 0 {
+		if m.PlansDestroy() {
 			grace = 0
 		}
 		shown := st.Ledger.SeenBy(func(since time.Time) bool { return written.Predates(since.Add(-grace)) })

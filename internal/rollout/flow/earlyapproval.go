@@ -11,7 +11,8 @@ import (
 )
 
 // This file handles early approvals, which reviewers give before the plans are ready. An early
-// approval covers the first plan of each stack that Assize had announced it would plan.
+// approval covers the first plan of each stack that Assize had announced it would plan, unless that plan destroys or
+// replaces something.
 
 func plannedCode(r *hosted.Rollout) approval.Code {
 	return approval.Code{Commit: r.Commit, MergedWith: r.MergedWith}
@@ -61,6 +62,11 @@ func (st *State) addFirstPlans() {
 func (rv *Reviews) coverFirstPlans(r *hosted.Rollout, affected []string) {
 	v, progress := describeView(r)
 	v.Unfinished = len(progress.Planning) > 0
+	for _, m := range r.Members {
+		if v.Runs[m.Key] != "" && m.PlansDestroy() {
+			v.Runs[m.Key] = "" // it still counts as the first plan, so that no later one takes its place
+		}
+	}
 	if rv.Ledger.AddFirstPlans(v, approval.Announcement{Code: progress.Code, Stacks: affected}) {
 		rv.markApproved(r)
 	}

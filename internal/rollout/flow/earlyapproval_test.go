@@ -56,3 +56,24 @@ func TestEarlyApprovalCoversWhatWasAnnounced(t *testing.T) {
 		expectEqual(t, tc.name, slices.Sorted(maps.Keys(st.Ledger.Entries[0].Runs)), strings.Fields(tc.want))
 	}
 }
+
+func TestEarlyApprovalCoversNoDestroy(t *testing.T) {
+	planned := func(destroys int) func(*State) {
+		return func(st *State) {
+			st.Rollout.Members[0] = newMember("db")
+			dbOf(st).Summary = &api.Summary{Create: 1, Destroy: destroys}
+			st.addFirstPlans()
+		}
+	}
+	for _, tc := range []struct {
+		name  string
+		given setup
+		want  string
+	}{
+		{name: "a create", given: setup{held, bobApproved, planned(0)}, want: "bob"},
+		{name: "a replacement", given: setup{held, bobApproved, planned(1)}},
+		{name: "a replacement that was shown", given: setup{planned(1), bobApproved}, want: "bob"},
+	} {
+		expectEqual(t, tc.name, listApprovers(tc.given.build(), approvalsOf("head")), strings.Fields(tc.want))
+	}
+}

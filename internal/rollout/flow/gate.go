@@ -131,11 +131,11 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		if c.KeepOpen {
 			st.Gate.keepOpen()
 		}
-		reply := "There is nothing to apply. "
-		if removal := r.DescribeRemoval(); removal != "" {
-			reply += "This pull request " + removal + ". "
+		reply := "There is nothing to apply. " + r.Members.ResumeAdvice()
+		if problem.HasNotice(r.Blockers, hosted.DeletionUndecided) {
+			reply += "\n\n" + report.GateRefusals(problem.Refusals(r.Blockers))
 		}
-		st.queueReply(strings.TrimSpace(reply + r.Members.ResumeAdvice()))
+		st.queueReply(strings.TrimSpace(reply))
 		return nil, nil
 	}
 	st.stopYielding()

@@ -28,6 +28,7 @@ func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 		st.Renames = slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Renames })
 		st.Requests.followSkips(st.Stacks, r)
 		r.Members.SetSkips(st.Skips)
+		r.ObserveAbandons(st.Abandons)
 		st.keepCancelled(r)
 		st.describePullRequest()
 	}

@@ -241,23 +241,33 @@ func TestDeletedStackIsNamed(t *testing.T) {
 			st.Rollout.DestroyPreview.Members = hosted.Members{m}
 		}
 	}
-	const counted = "emoves `late`, but leaves 2 resources behind unless you comment `assize destroy late`"
-	const merge = "**Merged without destroying** `late`"
+	skippedBy := func(login string) func(*State) {
+		return func(st *State) {
+			st.Rollout.DestroyPreview.Members[0].Requires.Teams = []string{"ops"}
+			c := Command{Command: hosted.Command{Verb: hosted.VerbSkip, Stacks: []string{"late"}}, login: login}
+			expectEqual(t, "skip", st.DecideSkip(c, staff{}), nil)
+			st.Published.takeReplies()
+		}
+	}
+	const counted = "emoves `late`, but leaves 2 resources behind"
+	const decide, merge = "`assize destroy late`, or to keep them, `assize skip late --reason TEXT`", "**Merged without destroying** `late`"
 	for name, tc := range map[string]struct {
 		given               setup
 		title, apply, merge string
 	}{
-		"with a preview":       {setup{withoutDB, previewed(api.StackPlanned, 2)}, counted, counted, merge},
-		"beside another stack": {setup{unchanged, previewed(api.StackPlanned, 2)}, counted, counted, merge},
-		"without a preview":    {setup{withoutDB}, "Removes `late`, but leaves the resources behind", "`assize destroy late`", merge},
+		"with a preview":       {setup{withoutDB, previewed(api.StackPlanned, 2)}, counted, decide, merge},
+		"beside another stack": {setup{unchanged, previewed(api.StackPlanned, 2)}, counted, decide, merge},
+		"without a preview":    {setup{withoutDB}, "emoves `late`, but leaves the resources behind", decide, merge},
 		"without resources":    {setup{withoutDB, previewed(api.StackUnchanged, 0)}, "Removes 1 stack without resources", "nothing to apply", ""},
+		"skipped":              {setup{withoutDB, previewed(api.StackPlanned, 2), skippedBy("olga")}, counted, "nothing to apply", ""},
+		"skipped by another":   {setup{withoutDB, previewed(api.StackPlanned, 2), skippedBy("bob")}, counted, decide, merge},
 	} {
 		st := tc.given.build(deletes)
 		st.Settle()
 		expectText(t, name+": headline", []string{st.Rollout.Verdict}, tc.title)
 		for _, c := range st.ListChecks() {
 			expectText(t, name+": "+c.Name, []string{c.Title}, tc.title)
-			expectEqual(t, name+": "+c.Name, c.State, forge.Success)
+			expectEqual(t, name+": "+c.Name+" passes", c.State == forge.Success, c.Name == "assize/plan" || tc.apply != decide)
 		}
 		_, _ = st.DecideApply(Command{login: "bob"}, staff{})
 		expectText(t, name+": apply", st.Published.takeReplies(), tc.apply)

@@ -222,7 +222,7 @@ func (st *State) reportLeftBehind() {
 		return
 	}
 	keys, _ := r.ListLeftBehind()
-	st.reportUndestroyed(slices.DeleteFunc(keys, func(key string) bool { return st.Operations[key].DestroysAll() }))
+	st.reportUndestroyed(slices.DeleteFunc(keys, func(key string) bool { return st.Operations[key].DestroysAll() || r.Warns(hosted.StackAbandoned, key) }))
 }
 
 func (st *State) reportUndestroyed(keys []string) {

@@ -67,7 +67,7 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 		x.countApprovals(r, facts, users)
 	}
 	if !st.Repository.WithholdsSecrets {
-		s.checkSourceRules(r, facts, users)
+		s.checkSourceRules(r)
 	}
 	if r.Selected != nil {
 		r.RecheckRequest(st.recheckApply(users))
@@ -157,6 +157,7 @@ func (b *Branch) listMergedReviews(r *hosted.Rollout, facts PushFacts, users Peo
 			review := hosted.MergedReview{
 				PullRequest: v1.PullRequest{Number: source.PullRequest, Title: source.Title, URL: source.URL, Author: source.Author},
 				Pushers:     listPushers(r, source.Author, source.Pushers, read.Pushers),
+				Objectors:   hosted.Objectors(users, read.Reviews),
 				Checks:      facts.Checks[source.PullRequest],
 				Status:      read.Status,
 			}

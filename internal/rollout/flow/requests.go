@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"maps"
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -21,6 +22,7 @@ type Requests struct {
 	// The options, imports and state removals that users have requested, by stack key.
 	Operations    map[string]pendingOperation `json:"operations,omitempty"`
 	Skips         map[string]v1.StackSkip     `json:"skips,omitempty"`          // by stack key
+	Abandons      map[string]v1.StackSkip     `json:"abandons,omitempty"`       // the skips of deleted stacks, by key
 	Overridden    map[string]string           `json:"overridden,omitempty"`     // by stack key, the ID of the last run in which a policy failure was overridden
 	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // by stack key, the ID of the backend's lock that the next plan must release
 	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // by stack key, the digest of the [unappliedEdits] that a user has asked to plan without
@@ -72,18 +74,23 @@ func (rq *Requests) destroyFrom(key, commit string) {
 	rq.Operations[key] = o
 }
 
-func (rq *Requests) addSkips(keys []string, skip v1.StackSkip) {
-	if rq.Skips == nil {
-		rq.Skips = map[string]v1.StackSkip{}
+// addSkips records one command's skips of planned stacks and of deleted ones.
+func (rq *Requests) addSkips(planned, deleted []string, skip v1.StackSkip) {
+	add := func(skips map[string]v1.StackSkip, keys []string) map[string]v1.StackSkip {
+		skips = maps.Collect(maps.All(skips))
+		for _, key := range keys {
+			skips[key] = skip
+		}
+		return skips
 	}
-	for _, key := range keys {
-		rq.Skips[key] = skip
-	}
+	rq.Skips = add(rq.Skips, planned)
+	rq.Abandons = add(rq.Abandons, deleted)
 }
 
 func (rq *Requests) dropSkips(keys []string) {
 	for _, key := range keys {
 		delete(rq.Skips, key)
+		delete(rq.Abandons, key)
 	}
 }
 

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -95,6 +96,7 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	facts := st.counted
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
 	refusals = append(refusals, st.approvalRefusals(users, selected)...)
+	refusals = append(refusals, r.ObjectionRefusals(st.Reviews.mergeConsent(), facts.approvers, selected)...)
 	if facts.Status != nil {
 		status := *facts.Status
 		if rule, found := st.findReviewingRule(); found && facts.Merge != nil {
@@ -109,7 +111,8 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	}
 	if facts.StatusError != nil {
 		refusals = append(refusals, problem.Notice{What: hosted.LayerReview,
-			Message: "cannot read the checks and branch protection: " + facts.StatusError.Error(), Hint: problem.Hint(facts.StatusError)})
+			Message: "cannot read the checks and branch protection: " + facts.StatusError.Error(),
+			Hint:    cmp.Or(problem.Hint(facts.StatusError), "let Assize's account read them") + "; " + hosted.IgnoreProtectionHint})
 	}
 	return refusals
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
@@ -21,19 +22,25 @@ import (
 // refuse a skip, because a merge could apply the stack while the user waits for new plans.
 func (st *State) DecideSkip(c Command, users People) error {
 	r := cmp.Or(st.Rollout, &hosted.Rollout{})
-	keys, unknown := chooseKeys(r.Members.OwnKeys(), c.Stacks)
-	if len(unknown) > 0 {
-		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], r.Members.OwnKeys())+".")
+	gone, _ := r.ListLeftBehind()
+	candidates := slices.Concat(r.Members.OwnKeys(), gone)
+	if _, unknown := chooseKeys(slices.Clone(candidates), c.Stacks); len(unknown) > 0 {
+		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], candidates)+".")
 		return nil
 	}
-	keys = slices.DeleteFunc(keys, func(key string) bool { return r.Member(key).Is(api.StackApplied) })
-	if len(keys) == 0 {
+	deleted, _ := chooseKeys(slices.Clone(gone), c.Stacks)
+	keys := slices.DeleteFunc(r.Members.OwnKeys(), func(key string) bool {
+		// The key of a deleted stack does not name the instances that replace it.
+		names := func(pattern string) bool { return !slices.Contains(gone, pattern) && stack.Selects(pattern, key) }
+		return !slices.ContainsFunc(c.Stacks, names) || r.Member(key).Is(api.StackApplied)
+	})
+	if len(keys)+len(deleted) == 0 {
 		st.refuseCommand(c, "those stacks are already applied.")
 		return nil
 	}
 
 	held := r.Members.WithDependents(keys)
-	refusals := append(r.RequesterRefusals(users, c.login, held), r.Members.SkipRefusals(held, "finish that first, or move it to another pull request")...)
+	refusals := append(r.SkipperRefusals(users, c.login, held, deleted), r.Members.SkipRefusals(held, "finish that first, or move it to another pull request")...)
 	if users.Err() != nil {
 		return users.Err()
 	}
@@ -42,12 +49,19 @@ func (st *State) DecideSkip(c Command, users People) error {
 		return nil
 	}
 
-	st.Requests.addSkips(keys, v1.StackSkip{By: c.login, Reason: c.Override.Reason})
+	st.Requests.addSkips(keys, deleted, v1.StackSkip{By: c.login, Reason: c.Override.Reason})
 	r.Members.SetSkips(st.Skips)
+	r.ObserveAbandons(st.Abandons)
 	r.Settle()
-	st.auditOf(c).Stacks = held
-	st.queueReply("**Skipped** " + report.StackList(held) + ". After the merge, the changes stay pending on the base branch. To withdraw this, comment " +
-		report.Code("assize reset "+strings.Join(c.Stacks, " ")) + ".")
+	st.auditOf(c).Stacks = slices.Concat(held, deleted)
+	reply := "**Skipped** " + report.StackList(slices.Concat(held, deleted)) + ". "
+	if len(held) > 0 {
+		reply += "After the merge, the changes stay pending on the base branch. "
+	}
+	if len(deleted) > 0 {
+		reply += "The resources of " + report.StackList(deleted) + " stay, and no stack will manage them. "
+	}
+	st.queueReply(reply + "To withdraw this, comment " + report.Code("assize reset "+strings.Join(c.Stacks, " ")) + ".")
 	return nil
 }
 
@@ -79,7 +93,7 @@ func (st *State) noteEarlierSkips(r *hosted.Rollout) {
 
 // withdrawSkips withdraws the skips that match the patterns and plans again. It reports whether any skip matched.
 func (st *State) withdrawSkips(patterns []string) bool {
-	keys := st.chooseAliased(slices.Sorted(maps.Keys(st.Skips)), patterns)
+	keys := st.chooseAliased(rollout.Union(slices.Collect(maps.Keys(st.Skips)), slices.Collect(maps.Keys(st.Abandons))), patterns)
 	st.Requests.dropSkips(keys)
 	if len(keys) == 0 {
 		return false

@@ -18,12 +18,12 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// staff gives write access to every login but guest, unless its lookups fail.
+// staff gives write access to every login but guest, unless its lookups fail. Only olga is in the team ops.
 type staff struct{ err error }
 
-func (s staff) CanPush(login string) bool { return s.err == nil && login != "guest" }
-func (staff) InTeam(string, string) bool  { return false }
-func (s staff) Err() error                { return s.err }
+func (s staff) CanPush(login string) bool    { return s.err == nil && login != "guest" }
+func (staff) InTeam(team, login string) bool { return team == "ops" && login == "olga" }
+func (s staff) Err() error                   { return s.err }
 
 var errForge = errors.New("the forge is down")
 

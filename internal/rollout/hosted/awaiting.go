@@ -37,7 +37,7 @@ func (r *Rollout) HasFailure() bool {
 // pull request lacks at first: approvals, finished checks, and the other conditions of branch protection.
 func (r *Rollout) AwaitsReview() bool {
 	isOpen := r.Kind == v1.RolloutPullRequest && !r.isMerged()
-	if !isOpen || r.Status != v1.RolloutPlanned || len(r.Blockers) == 0 || len(r.ChangesRequestedBy) > 0 {
+	if !isOpen || r.Status != v1.RolloutPlanned || len(r.Blockers) == 0 {
 		return false
 	}
 	if len(r.Unapplied()) == 0 || r.onlyOutdated() {

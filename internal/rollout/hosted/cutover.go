@@ -31,7 +31,7 @@ func (members Members) hasLosses(key string) bool {
 	if m == nil || !m.HasPlan() {
 		return false
 	}
-	return m.Ties.RemovesOutputs || (m.Summary != nil && m.Summary.Destroy > 0)
+	return m.Ties.RemovesOutputs || m.PlansDestroy()
 }
 
 func (members Members) predecessorsOf(key string) []string {

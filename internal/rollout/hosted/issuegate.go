@@ -49,11 +49,16 @@ func (r *Rollout) IssueRefusals(people require.People, login string, selected []
 func (part reviewedPart) issueApprovalRefusals(people require.People, login string, issue IssueReview) []problem.Notice {
 	refuse := func(requester string) refusals {
 		approvers := Approvers{ByStack: map[string][]string{}, Rule: part.review.Approvers.Rule}
+		approvedHere := true
 		for _, m := range part.Members {
 			others := slices.DeleteFunc(slices.Clone(issue.Approvers[m.Key]), func(approver string) bool { return approver == requester })
 			approvers.ByStack[m.Key] = rollout.Union(part.review.Approvers.Of(m.Key), others)
+			approvedHere = approvedHere && len(others) > 0
 		}
 		out := refusals(part.ReviewRefusals(people, approvers, nil))
+		if len(part.review.Objectors) > 0 && !approvedHere {
+			out = append(out, describeObjections(part.review.Objectors).WithHint(approveMergeHint))
+		}
 		if len(out) == 0 && part.NeedsFourEyes() && part.PullRequest.Author == "" {
 			unseen := part.Members.matchingKeys(func(m *Member) bool { return len(approvers.Of(m.Key)) == 0 })
 			if len(unseen) > 0 {
@@ -71,10 +76,9 @@ func (part reviewedPart) issueApprovalRefusals(people require.People, login stri
 	return out
 }
 
-// branchCheckRefusals applies require_checks and require_all_checks to the branch's commit. Code that is on the
-// branch meets require_mergeable.
+// branchCheckRefusals applies require_checks and require_all_checks to the branch's commit.
 func (part reviewedPart) branchCheckRefusals(issue IssueReview) []problem.Notice {
-	if issue.ChecksError != nil && part.NeedsBranchChecks() {
+	if issue.ChecksError != nil && part.NeedsMergeStatus() {
 		return []problem.Notice{{What: LayerReview, Message: "cannot read the checks of the commit: " + issue.ChecksError.Error(), Hint: problem.Hint(issue.ChecksError)}}
 	}
 	out := part.MergeStatusRefusals(forge.MergeStatus{Checks: issue.Checks}, nil)
@@ -82,12 +86,6 @@ func (part reviewedPart) branchCheckRefusals(issue IssueReview) []problem.Notice
 		out[i].Hint += "; if they run only for pull requests, " + catchUpHint
 	}
 	return out
-}
-
-// NeedsBranchChecks reports whether an apply that is requested on an issue depends on the checks of the rollout's commit.
-func (r *Rollout) NeedsBranchChecks() bool {
-	need := r.statusRequirements(nil)
-	return need.AllChecks || len(need.Checks) > 0
 }
 
 // WithoutDrift returns a copy of a drift check in which the stacks with the given keys match their branch.

@@ -205,6 +205,9 @@ func (m *Member) Is(statuses ...api.StackStatus) bool { return slices.Contains(s
 // HasPlan reports whether the stack's run has a plan or a preview that awaits its apply.
 func (m *Member) HasPlan() bool { return m.Is(api.StackPlanned, api.StackConditional) }
 
+// PlansDestroy reports whether the stack's plan destroys or replaces an object.
+func (m *Member) PlansDestroy() bool { return m.Summary != nil && m.Summary.Destroy > 0 }
+
 // FollowsApply reports whether the stack's run is a replan that an apply started, or a deferred plan that waited for an apply.
 func (m *Member) FollowsApply() bool { return m.Replanned || m.WasDeferred }
 

@@ -103,6 +103,11 @@ func (r *Rollout) SelfApprovalRefusals(people require.People, c MergeConsent, lo
 	return out
 }
 
+// hasApprovalByComment reports whether each selected stack has been approved after the merge.
+func (members Members) hasApprovalByComment(c MergeConsent, approvers Approvers, selected []string) bool {
+	return members.HasApproval(approvers.filter(func(login string) bool { return slices.Contains(c.Approvers, login) }), selected)
+}
+
 // ChecksBypass reports whether apply.require_mergeable applies to the merge of the selected stacks.
 func (r *Rollout) ChecksBypass(selected []string) bool {
 	return r.isMerged() && r.Members.combineRequirements(selected).Mergeable
@@ -111,8 +116,7 @@ func (r *Rollout) ChecksBypass(selected []string) bool {
 // BypassRefusals enforces apply.require_mergeable after a merge that bypassed branch protection. The forge's
 // rules can no longer be met after the merge, so an approval by comment takes their place.
 func (r *Rollout) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
-	byComment := approvers.filter(func(login string) bool { return slices.Contains(c.Approvers, login) })
-	if !r.ChecksBypass(selected) || r.Members.HasApproval(byComment, selected) {
+	if !r.ChecksBypass(selected) || r.Members.hasApprovalByComment(c, approvers, selected) {
 		return nil
 	}
 

@@ -10,6 +10,9 @@ import (
 const (
 	ApprovalsMissing     problem.NoticeCode = "approvals_missing"
 	OwnerApprovalMissing problem.NoticeCode = "owner_approval_missing"
+	ChangesRequested     problem.NoticeCode = "changes_requested"
+	DeletionUndecided    problem.NoticeCode = "deletion_undecided"
+	StackAbandoned       problem.NoticeCode = "stack_abandoned"
 	ProtectionUnmet      problem.NoticeCode = "protection_unmet"
 	ChecksPending        problem.NoticeCode = "checks_pending"
 	PlansPending         problem.NoticeCode = "plans_pending"
@@ -29,8 +32,9 @@ const (
 
 // The subjects of the [ProtectionUnmet] notices whose rule Assize's own settings can have too.
 const (
-	ForgeApprovals = "approvals"
-	ForgeOwners    = "code_owners"
+	ForgeApprovals  = "approvals"
+	ForgeOwners     = "code_owners"
+	ForgeObjections = "objections"
 )
 
 // Warn adds a warning, unless r has one with the same code and subject.

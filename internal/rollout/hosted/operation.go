@@ -45,7 +45,7 @@ func (r *Rollout) operationBlockers() []problem.Notice {
 	if r.Kind == v1.RolloutPush || (len(r.Unapplied()) > 0 && !r.Rules.OnMerge) {
 		return nil
 	}
-	var out refusals
+	out := r.deletionBlockers()
 	out.addForStacks(r.Members.matchingKeys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
 	if r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged {
 		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() }), LayerPlan,

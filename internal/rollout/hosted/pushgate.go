@@ -20,8 +20,9 @@ type MergedReview struct {
 	Pushers   []string
 	Approvers Approvers
 	Voided    []string // the users whose approval does not cover a plan
+	Objectors []string // the users whose request for changes stood at the merge
 	Checks    []v1.NamedCheck
-	Status    *forge.MergeStatus // the pull request's checks and branch protection; nil if unknown
+	Status    *forge.MergeStatus // the pull request's checks; nil if unknown
 	Keys      []string
 }
 
@@ -68,6 +69,9 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 	for _, part := range r.splitByReview(selected, merged) {
 		status := part.review.Status
 		found := slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, part.review), part.pushStatusRefusals(status))
+		if objectors := part.review.Objectors; len(objectors) > 0 && len(r.serverApprovers(requester)) == 0 {
+			found = append(found, describeObjections(objectors).WithAction(r.approveAction()))
+		}
 		needsForge := status == nil && len(part.Members.listNeedingStatus()) == len(part.Members)
 		for i, refusal := range found {
 			if needsForge && refusal.Action.Verb == problem.ApproveRollout {
@@ -146,11 +150,11 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 	return out
 }
 
-// pushStatusRefusals applies require_checks and require_mergeable, which only a pull request can meet.
+// pushStatusRefusals applies require_checks and require_all_checks, which only a pull request can meet.
 func (r *Rollout) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 	if status == nil {
 		out.addForStacks(r.Members.listNeedingStatus(), LayerReview,
-			"no pull request shows the required checks and branch protection of", issueHint)
+			"no pull request shows the required checks of", issueHint)
 		return out
 	}
 	out = r.MergeStatusRefusals(*status, nil)
@@ -162,7 +166,7 @@ func (r *Rollout) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 
 // listNeedingStatus returns the keys of the stacks whose requirements only a pull request can meet.
 func (members Members) listNeedingStatus() []string {
-	return members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
+	return members.matchingKeys(func(m *Member) bool { return m.Requires.NeedsChecks() })
 }
 
 // AnswerRequest counts a user's request to approve or apply a branch's rollout, and records why it was refused, if it was.

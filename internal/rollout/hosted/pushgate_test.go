@@ -64,8 +64,9 @@ func TestPushRefusals(t *testing.T) {
 		{name: "four eyes need a second user", requires: fourEyes, requester: user, want: "approval of another user"},
 		{name: "four eyes have a second user", requires: fourEyes, requester: user, approver: "val"},
 
-		{name: "protection needs a pull request", requires: require.Set{Mergeable: true}, want: "no pull request shows"},
-		{name: "with one, only an approval is missing", requires: require.Set{Mergeable: true, Approvals: 2}, merged: reviewed, want: onServer},
+		{name: "code on the branch is mergeable", requires: require.Set{Mergeable: true}},
+		{name: "a check needs a pull request", requires: require.Set{AllChecks: true}, want: "no pull request shows"},
+		{name: "with one, only an approval is missing", requires: require.Set{AllChecks: true, Approvals: 2}, merged: reviewed, want: onServer},
 		{name: "its checks must pass", requires: require.Set{Checks: []string{"ci"}}, merged: reviewed, want: "not finished: ci"},
 		{name: "a failed named check", merged: withCheck("dns", "fail"), want: "check cost failed for dns"},
 		{name: "a passed named check", merged: withCheck("dns", "pass")},
@@ -84,7 +85,7 @@ func TestPushRefusals(t *testing.T) {
 }
 
 func TestPushSuggestsNoUselessApproval(t *testing.T) {
-	r := &Rollout{Members: []*Member{memberRequiring("db", require.Set{Approvals: 1, Mergeable: true})}}
+	r := &Rollout{Members: []*Member{memberRequiring("db", require.Set{Approvals: 1, AllChecks: true})}}
 	var got []string
 	for _, refusal := range r.PushRefusals(staff{}, &PushRequest{Login: "guest"}, r.Keys(), nil) {
 		got = append(got, refusal.Hint)

@@ -49,7 +49,33 @@ func (r *Rollout) ListLeftBehind() (keys []string, resources int) {
 	return keys, resources
 }
 
-// DescribeRemoval says which stacks a pull request deletes without destroying their resources, and how to destroy them.
+// ObserveAbandons records the skips of deleted stacks, with which users have chosen to leave their resources behind.
+func (r *Rollout) ObserveAbandons(skips map[string]v1.StackSkip) {
+	for _, gone := range r.ListAbandoned() {
+		if skip, found := skips[gone.Key]; found {
+			r.Warn(problem.Notice{Code: StackAbandoned, Subject: gone.Key, Message: skip.By + " leaves the resources of " + gone.Key + " behind: " + skip.Reason})
+		}
+	}
+}
+
+// deletionBlockers holds the merge of a pull request until someone has decided what becomes of the resources of each
+// stack that it deletes. After the merge, no stack would have them.
+func (r *Rollout) deletionBlockers() (out refusals) {
+	if r.Kind != v1.RolloutPullRequest || r.isMerged() {
+		return nil
+	}
+	keys, _ := r.ListLeftBehind()
+	keys = slices.DeleteFunc(keys, func(key string) bool { return r.Warns(StackAbandoned, key) })
+	argument := "STACK"
+	if len(keys) == 1 {
+		argument = hintKey(keys[0])
+	}
+	out.addCoded(keys, DeletionUndecided, "the merge would abandon the resources of",
+		"comment `assize destroy "+argument+"`, or to keep them, `assize skip "+argument+" --reason TEXT`")
+	return out
+}
+
+// DescribeRemoval says which stacks a pull request deletes without destroying their resources.
 // The result is a predicate that begins in lower case, or "" if the pull request leaves nothing behind.
 func (r *Rollout) DescribeRemoval() string {
 	keys, resources := r.ListLeftBehind()
@@ -58,22 +84,14 @@ func (r *Rollout) DescribeRemoval() string {
 	}
 
 	names := "`" + strings.Join(keys, "`, `") + "`"
-	argument := "STACK"
 	if len(names) > removedNamesBytes || slices.ContainsFunc(keys, func(key string) bool { return hintKey(key) != key }) {
 		names = countStacks(keys)
-	} else if len(keys) == 1 {
-		argument = keys[0]
 	}
 	left := "the resources"
 	if resources > 0 {
 		left = problem.Count(resources, "resource", "resources")
 	}
-
-	text := "removes " + names + ", but leaves " + left + " behind"
-	if r.isMerged() {
-		return text
-	}
-	return text + " unless you comment `assize destroy " + argument + "`"
+	return "removes " + names + ", but leaves " + left + " behind"
 }
 
 // removalVerdict returns the verdict of a pull request that has no stacks to plan, but deletes some.

@@ -114,7 +114,10 @@ func (r *Rollout) NeedsFourEyes() bool {
 }
 
 // NeedsMergeStatus reports whether the gate depends on the forge's checks or branch protection.
-func (r *Rollout) NeedsMergeStatus() bool { return r.statusRequirements(nil).NeedsStatus() }
+func (r *Rollout) NeedsMergeStatus() bool {
+	need := r.statusRequirements(nil)
+	return need.Mergeable || need.NeedsChecks()
+}
 
 // combineRequirements returns the strictest requirements of the selected stacks, or of all for nil.
 // It leaves out the code owners, whose lists grow with the rollout.
@@ -128,12 +131,12 @@ func (members Members) combineRequirements(selected []string) (all require.Set) 
 	return all
 }
 
-// statusRequirements returns the combined requirements of the selected stacks. It drops require_mergeable for
-// a pull request that is applied on merge: the forge enforces branch protection at the merge, and
+// statusRequirements returns the combined requirements of the selected stacks. Code that is on the branch counts as
+// mergeable. So does a pull request that is applied on merge: the forge enforces branch protection at the merge, and
 // [Rollout.BypassRefusals] checks that the merge did not bypass it.
 func (r *Rollout) statusRequirements(selected []string) require.Set {
 	all := r.Members.combineRequirements(selected)
-	if r.Rules.OnMerge && r.Kind != v1.RolloutPush {
+	if r.Rules.OnMerge || r.Kind == v1.RolloutPush {
 		all.Mergeable = false
 	}
 	return all
@@ -157,11 +160,18 @@ func (r *Rollout) MergeStatusRefusals(status forge.MergeStatus, selected []strin
 	out.addForChecks(unmet.Checks.Failed, failed, problem.Notice{Code: ChecksFailed, Summary: "required checks failed", Hint: "fix them, or run them again"})
 	out.addForChecks(unfinished, missing, problem.Notice{Code: ChecksPending, Summary: "required checks have not finished", Hint: hint})
 	for _, rule := range unmet.Protection {
-		out = append(out, problem.Notice{Code: ProtectionUnmet, What: LayerReview, Subject: classifyProtection(rule),
-			Message: "branch protection requires " + rule, Hint: "meet that rule on the forge"})
+		n := problem.Notice{Code: ProtectionUnmet, What: LayerReview, Subject: classifyProtection(rule),
+			Message: "branch protection requires " + rule, Hint: "meet that rule on the forge"}
+		if n.Subject == "" { // it may be a rule that nobody can meet before the apply, or that Assize cannot evaluate
+			n.Hint += "; " + IgnoreProtectionHint
+		}
+		out = append(out, n)
 	}
 	return out
 }
+
+// IgnoreProtectionHint names the setting that turns the check of branch protection off.
+const IgnoreProtectionHint = "to ignore branch protection, set `apply.require_mergeable: false` on the default branch"
 
 // classifyProtection returns the subject of the notice about an unmet rule of branch protection, or "".
 func classifyProtection(rule string) string {
@@ -170,6 +180,8 @@ func classifyProtection(rule string) string {
 		return ForgeApprovals
 	case rule == forge.OwnersRule:
 		return ForgeOwners
+	case rule == forge.NoObjectionRule:
+		return ForgeObjections
 	}
 	return ""
 }

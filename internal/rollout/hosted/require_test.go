@@ -132,11 +132,11 @@ func TestHeldPlans(t *testing.T) {
 }
 
 func TestOnMergeLeavesProtectionToTheForge(t *testing.T) {
-	for kind, want := range map[string]bool{v1.RolloutPullRequest: false, v1.RolloutPush: true} {
-		r := &Rollout{Baseline: Baseline{Rules: Rules{OnMerge: true}}, Members: []*Member{memberRequiring("db", require.Set{Mergeable: true})}}
-		r.Kind = kind
+	for onMerge, want := range map[bool]bool{false: true, true: false} {
+		r := &Rollout{Baseline: Baseline{Rules: Rules{OnMerge: onMerge}}, Members: []*Member{memberRequiring("db", require.Set{Mergeable: true})}}
+		r.Kind = v1.RolloutPullRequest
 		if got := r.NeedsMergeStatus(); got != want {
-			t.Errorf("%s: needs the status is %t", kind, got)
+			t.Errorf("on merge %t: needs the status is %t", onMerge, got)
 		}
 	}
 }

@@ -106,6 +106,22 @@ func (r *Rollout) ObserveObjections(people require.People, reviews []forge.Revie
 	r.ChangesRequestedBy = Objectors(people, reviews)
 }
 
+// ObjectionRefusals refuses an apply while a reviewer requests changes, whether or not the branch is protected. A merged
+// pull request takes no more reviews, so an approval by comment ends the refusal.
+func (r *Rollout) ObjectionRefusals(c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
+	switch {
+	case len(r.ChangesRequestedBy) == 0, r.Members.hasApprovalByComment(c, approvers, selected):
+		return nil
+	case r.isMerged():
+		return []problem.Notice{describeObjections(r.ChangesRequestedBy).WithHint(approveMergeHint)}
+	}
+	return []problem.Notice{describeObjections(r.ChangesRequestedBy).WithHint("get their approval, or dismiss the review")}
+}
+
+func describeObjections(logins []string) problem.Notice {
+	return problem.Notice{Code: ChangesRequested, What: LayerReview, Message: "changes are requested by " + stack.Abbreviate(logins, 5)}
+}
+
 // ObserveCount records whose approvals do not count: those of the users who pushed, and those that do not cover every plan.
 func (r *Rollout) ObserveCount(pushers, voided []string) {
 	r.Pushers = pushers
@@ -232,7 +248,11 @@ func (r *Rollout) approvalRefusals(approvers Approvers, unmet shortfalls, select
 	if len(r.Voided) > 0 {
 		message += "; the plans or operations have changed since the approval by " + stack.Abbreviate(r.Voided, 5)
 	}
-	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: r.ReviewHint()}}
+	hint := r.ReviewHint()
+	if len(r.Voided) > 0 && slices.ContainsFunc(byMissing[missing], func(key string) bool { return r.Member(key).PlansDestroy() }) {
+		hint += "; an approval covers only the destroys and replacements that were shown before it"
+	}
+	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: hint}}
 }
 
 // untouchedStacks returns the stacks that need no approval when other selected stacks are applied: they have

@@ -6,6 +6,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -54,6 +56,19 @@ func (members Members) SetSkips(skips map[string]v1.StackSkip) {
 			marked[m.Key] = skip
 		}
 	}
+}
+
+// SkipperRefusals returns the reasons why a user may not skip some planned and some deleted stacks. The user must be
+// allowed to apply them all.
+func (r *Rollout) SkipperRefusals(people require.People, login string, planned, deleted []string) []problem.Notice {
+	all := *r
+	for _, m := range r.DestroyPreview.Members {
+		if slices.ContainsFunc(deleted, func(key string) bool { return stack.Selects(key, m.Key) }) {
+			all.Members = append(slices.Clip(all.Members), m)
+			planned = append(slices.Clip(planned), m.Key)
+		}
+	}
+	return all.RequesterRefusals(people, login, planned)
 }
 
 // SkipRefusals returns the reasons why some of the given stacks cannot be skipped, that is, left unapplied

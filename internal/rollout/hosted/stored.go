@@ -18,7 +18,9 @@ type storedMember struct {
 	Requires struct {
 		require.Set
 		// The number of required approvals; nil if an older release stored that number only for the whole rollout.
-		Approvals *int   `json:"approvals"`
+		Approvals *int `json:"approvals"`
+		// Mergeable is nil if an older release, in which it was off by default, stored the stack.
+		Mergeable *bool  `json:"mergeable"`
 		Branch    string `json:"branch,omitempty"`
 		Secrets   bool   `json:"secrets,omitempty"`
 	} `json:"requires"`
@@ -31,6 +33,7 @@ func (m *Member) MarshalJSON() ([]byte, error) {
 	stored.Requires.Teams = nil
 	stored.Requires.Owners = nil
 	stored.Requires.Approvals = &m.Requires.Approvals
+	stored.Requires.Mergeable = &m.Requires.Mergeable
 	stored.Requires.Branch = m.AppliedFrom
 	stored.Requires.Secrets = m.NeedsSecrets
 	return json.Marshal(stored)
@@ -45,6 +48,7 @@ func (m *Member) UnmarshalJSON(data []byte) error {
 	}
 
 	m.Requires = stored.Requires.Set
+	m.Requires.Mergeable = stored.Requires.Mergeable == nil || *stored.Requires.Mergeable
 	m.Requires.Teams = stored.Teams
 	m.Requires.Owners = stored.Owners
 	m.AppliedFrom = stored.Requires.Branch

@@ -110,7 +110,7 @@ func TestReleasedKeysAreWritten(t *testing.T) {
 }
 
 func TestStoredRequirementsOfRulesAndStackCombine(t *testing.T) {
-	want := require.Set{Approvals: 1, CodeOwner: true, FourEyes: true}
+	want := require.Set{Approvals: 1, CodeOwner: true, FourEyes: true, Mergeable: true}
 	for _, text := range []string{
 		`{"rules": {"approvals": 1, "code_owners": true, "four_eyes": true}, "members": [{}]}`,
 		`{"members": [{"requires": {"approvals": 1, "code_owner": true, "four_eyes": true}}]}`,

@@ -39,7 +39,7 @@ func (r *Rollout) listCommands() commands {
 			if r.NeedsFourEyes() {
 				c.apply += "; `apply.four_eyes` needs someone other than the author or a pusher to merge"
 			}
-		} else if open && r.Rules.AutoMerge != "" && len(r.ChangesRequestedBy) == 0 {
+		} else if open && r.Rules.AutoMerge != "" {
 			c.apply += " to apply and merge"
 		}
 		return c
@@ -237,8 +237,6 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 		next = "Review and approve the plans, then " + apply
 	case len(r.Blockers) > 0:
 		next = "Resolve the blockers below, then " + apply
-	case len(r.ChangesRequestedBy) > 0:
-		next = "Read the request for changes and review the plans, then " + apply
 	}
 	if problem.HasNotice(r.Notices, rollout.MayMove) {
 		next = "Declare the move as the warning says, and push. Only to destroy the objects and create new ones, " + strings.ToLower(next[:1]) + next[1:]
@@ -322,8 +320,6 @@ func (r *Rollout) mergeAdvice() string {
 		return "Merge this pull request."
 	case r.KeepOpen:
 		return "Merge this pull request yourself: Assize leaves it open."
-	case len(r.ChangesRequestedBy) > 0:
-		return "Assize merges this pull request once nobody requests changes. You can also merge it yourself."
 	case !OnlyUnchecked(r.Reviews):
 		return "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
 	}

@@ -39,7 +39,7 @@ func From(root *settings.Root, stack settings.Effective) Set {
 		Approvals:  q.Approvals.Value,
 		Teams:      stack.AllowedTeams,
 		FourEyes:   root.Apply.FourEyes.Value,
-		Mergeable:  q.Mergeable.Value,
+		Mergeable:  q.HonoursProtection(),
 		Checks:     q.Checks.Value,
 		AllChecks:  q.AllChecks.Value,
 		ChecksWait: q.ChecksWait.Value,

@@ -71,7 +71,7 @@ func TestFromReadsEveryField(t *testing.T) {
 		"Approvals":    "apply: {require_approvals: 2}",
 		"Teams":        "apply: {allowed_teams: [ops]}",
 		"FourEyes":     "apply: {four_eyes: true}",
-		"Mergeable":    "apply: {require_mergeable: true}",
+		"Mergeable":    "apply: {require_mergeable: false}",
 		"Checks":       "apply: {require_checks: [ci]}",
 		"AllChecks":    "apply: {require_all_checks: true}",
 		"ChecksWait":   "apply: {wait_for_checks: 1m}",
@@ -91,6 +91,7 @@ func TestFromReadsEveryField(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		want.Mergeable = name != "Mergeable" // it is on by default
 		if diff := cmp.Diff(want, From(root, effective)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

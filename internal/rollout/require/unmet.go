@@ -13,14 +13,14 @@ type People interface {
 	InTeam(team, login string) bool
 }
 
-// Evidence is what a pull request, a merge or a branch can show for a stack. A missing fact meets no requirement.
+// Evidence is what a pull request, a merge or a branch can show for a stack.
 type Evidence struct {
 	People    People // nil if the requester and the approvers are no users of the forge
 	Requester string
 	Approvers []string // the users whose approval counts
 	ByRule    bool     // an approval rule stands in for the approvals, also for those of code owners
 
-	Status *forge.MergeStatus  // a pull request's checks and branch protection; nil if unknown
+	Status *forge.MergeStatus  // a pull request's checks and branch protection; if nil, they are not compared
 	Named  []forge.CheckResult // the stack's results of assize rollout check, as assize/NAME
 }
 
@@ -33,7 +33,6 @@ type Shortfall struct {
 	NoOwner     bool       // the stack has no code owner
 	Owners      [][]string // the lists of code owners in which no owner has approved
 
-	NoStatus   bool     // Evidence.Status is needed but nil, so Checks and Protection are unknown
 	Checks     Checks   // the forge's required checks that have not passed
 	Protection []string // the unmet rules of the forge's branch protection, as in [forge.MergeStatus].Unmet
 
@@ -61,7 +60,6 @@ func (s Set) Unmet(e Evidence) Shortfall {
 	}
 
 	if e.Status == nil {
-		unmet.NoStatus = s.NeedsStatus()
 		return unmet
 	}
 	unmet.Checks = s.unmetChecks(e.Status.Checks)
@@ -71,8 +69,8 @@ func (s Set) Unmet(e Evidence) Shortfall {
 	return unmet
 }
 
-// NeedsStatus reports whether s depends on a pull request's checks or branch protection.
-func (s Set) NeedsStatus() bool { return s.Mergeable || s.AllChecks || len(s.Checks) > 0 }
+// NeedsChecks reports whether s depends on a commit's checks, whatever branch protection says.
+func (s Set) NeedsChecks() bool { return s.AllChecks || len(s.Checks) > 0 }
 
 func (e Evidence) isInTeam(team, login string) bool {
 	return e.People != nil && login != "" && e.People.InTeam(team, login)

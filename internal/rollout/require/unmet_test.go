@@ -36,9 +36,6 @@ func TestUnmet(t *testing.T) {
 		{name: "owners count only if required", set: Set{Owners: [][]string{{"eve"}}, InvalidLine: "a:1"}},
 		{name: "no owner is defined", set: Set{CodeOwner: true}, want: Shortfall{NoOwner: true}},
 		{name: "an invalid line may define one", set: Set{CodeOwner: true, InvalidLine: "a:1"}, want: Shortfall{InvalidLine: "a:1"}},
-		{name: "protection needs a status", set: Set{Mergeable: true}, want: Shortfall{NoStatus: true}},
-		{name: "all checks need a status", set: Set{AllChecks: true}, want: Shortfall{NoStatus: true}},
-		{name: "listed checks need a status", set: Set{Checks: []string{"ci"}}, want: Shortfall{NoStatus: true}},
 		{name: "protection is required", set: Set{Mergeable: true}, evidence: protected, want: Shortfall{Protection: []string{"reviews"}}},
 		{name: "protection counts only if required", evidence: protected},
 	} {

@@ -14,7 +14,7 @@ stack() { mkdir -p "$1"; printf 'terraform {\n  backend "local" {}\n}\n' >"$1/ma
 save() { git add -A; git -c user.name=a -c user.email=a@example.test commit -qm change; git rev-parse HEAD; }
 list() {
   echo "environments:
-  - {name: dev, stacks: [$1], apply: {require_mergeable: true}}
+  - {name: dev, stacks: [$1], apply: {require_all_checks: true}}
   - {name: prod, stacks: [$2], apply: {require_approvals: 2}}" >assize.yaml
 }
 git init -q -b main base; cd base
@@ -56,7 +56,7 @@ func TestStackThatChangesItsEnvironmentMeetsBothRequirements(t *testing.T) {
 				t.Fatalf("got %q and the error %v", describeMembers(found), found.Error)
 			}
 			m := found.Members[i]
-			if m.Environment != tc.environment || m.Requires.Approvals != tc.approvals || m.Requires.Mergeable != tc.mergeable {
+			if m.Environment != tc.environment || m.Requires.Approvals != tc.approvals || m.Requires.AllChecks != tc.mergeable {
 				t.Errorf("got the environment %s, which requires %+v", m.Environment, m.Requires)
 			}
 		})

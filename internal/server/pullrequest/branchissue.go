@@ -111,7 +111,7 @@ func (p *pass) summariseCommits(ctx context.Context) error {
 func (p *pass) readBranchChecks(ctx context.Context, facts *flow.PushFacts) error {
 	r := p.state.Rollout
 	mayApply := r.Selected != nil || len(r.Unapplied()) > 0
-	if !r.NeedsBranchChecks() || !mayApply {
+	if !r.NeedsMergeStatus() || !mayApply {
 		return nil
 	}
 	facts.BranchChecks, facts.BranchChecksError = p.client.BranchChecks(ctx, r.BaseBranch(p.state.DefaultBranch), r.Commit)

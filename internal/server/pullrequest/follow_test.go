@@ -156,13 +156,14 @@ func TestLockFollowsForcedRename(t *testing.T) {
 	p.awaitComment("Ready to apply")
 }
 
-func TestAutomaticMergeWaitsForAnObjection(t *testing.T) {
+func TestObjectionHoldsApplyAndMerge(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: squash}\n"})
 	p := w.openPull("change", setDNS("d2"))
 	w.Review(p.number, "bob", "CHANGES_REQUESTED")
-	p.awaitComment("Ready to apply 1 stack; changes requested", "**Changes requested** by `bob`")
-	p.postComment("ann", "assize apply")
-	p.expectReply("Applied, but not merged", "requested by bob")
+	p.awaitComment("not ready to apply; changes requested", "changes are requested by bob")
+	p.postComment("ann", "assize apply", "Apply refused", "changes are requested by bob")
 	w.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready to apply 1 stack")
+	p.postComment("ann", "assize apply")
 	p.mergedBy("squash")
 }
