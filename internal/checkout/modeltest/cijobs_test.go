@@ -85,6 +85,8 @@ func (p *pipeline) asksForApproval() bool {
 func (s *service) applyJob(p *pipeline, killed bool) {
 	const ref = "refs/assize/ci/main"
 	s.note("%s: apply (killed: %t)", filepath.Base(p.out), killed)
+	s.continues = p.hasStarted
+	defer func() { s.continues = false }()
 	p.hasStarted = true
 	s.shown, s.broken = p.planned.plans, p.planned.broken
 	record, earlier := s.git("origin", "for-each-ref", ref), s.listAppliedPlans()

@@ -47,7 +47,6 @@ type pullRequest struct {
 func newService(w *world) *service {
 	s := &service{world: w, changed: map[string]int{}, reached: map[string]int{}}
 	s.policy, s.dir = "no-public", "runner"
-	s.continues = true
 	s.git("", "init", "--template=", "--initial-branch=main", "origin")
 	must(os.Symlink(filepath.Join(w.root, "states"), filepath.Join(w.root, "origin", "states")))
 	s.commits = []commit{s.commitEdits(w.stacks, nil)}

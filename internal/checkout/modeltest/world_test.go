@@ -40,7 +40,7 @@ type world struct {
 
 	checkPairApply func(*plan) // replaces the checks of one user's applies, if it is set
 
-	continues bool // a repeated apply may finish the rest of a plan, as in CI
+	continues bool // a CI job is being repeated, and may finish the rest of its plan
 
 	running    *command
 	history    []string
