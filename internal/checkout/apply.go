@@ -115,7 +115,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		// A plan counts as the rollout's own plan only if it is in the default location, covers the whole stack, and
 		// is of the rollout's kind: destroy or ordinary (docs/reference/rollouts.md#resuming).
 		if unrelated {
-			j.warn("the last rollout is still pending for " + j.Key.String() + "; run assize plan" + shellWords([]string{j.Key.String()}) + ", then assize apply")
+			j.warn("the last rollout is still pending for " + j.Key.String() + "; run assize plan" + shellWords([]string{j.Key.String()}) + ", then assize apply --all")
 		}
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithAction(problem.Plan.Action()))
 	case j.hasOtherInputs(saved.Warrant):
@@ -356,10 +356,10 @@ func (a *attempt) Execute(ctx context.Context) error {
 // explainMissingPlan improves the error for an apply without a saved plan.
 func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 	if _, w, missing := j.savedPreview(); missing == nil && o.File == "" {
-		command := "assize apply"
+		command := "assize apply --all"
 		// Limit the suggested command to this instance, because the rollout may hold other environments too.
 		if j.Key.Instance != "" {
-			command += " '**:" + j.Key.Instance + "'"
+			command = "assize apply '**:" + j.Key.Instance + "'"
 		}
 		return problem.New(api.Stale, "the plan is a preview, based on the planned outputs of %s", strings.Join(w.Upstream, " and ")).
 			WithRefusal("upstream").

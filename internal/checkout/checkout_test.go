@@ -73,7 +73,7 @@ func (c *checkout) savePlan(path string, summary api.Summary, flags ...string) s
 	b := api.Binding{
 		Plan: digest, Document: digest, Configuration: digest, Variables: digest, Backend: digest, Settings: digest,
 		Tool: api.Tool{Name: "tofu", Version: "1.12.6", Digest: digest}, Workspace: "default", Flags: flags,
-		Provenance: api.Provenance{Kind: api.ManualRun},
+		Provenance: api.Provenance{Kind: api.ManualRun}, Rollout: c.record.state.ID,
 	}
 	w, err := gate.Issue(run, b, path, nil, summary, time.Now())
 	c.check(err)

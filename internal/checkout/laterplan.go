@@ -6,19 +6,18 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
-	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file tells an apply without arguments which plans the user's last plan command showed, and which are
-// older (docs/reference/rollouts.md#which-plans-are-applied).
+// This file tells an apply without arguments which plans the user's last plan command showed
+// (docs/reference/rollouts.md#which-plans-are-applied).
 
 // laterPlanName is the file that holds a [LaterPlan]. It is separate from the rollout's record, because plans of
 // single stacks may run concurrently, without the record's lock.
@@ -33,9 +32,6 @@ type LaterPlan struct {
 	Saved   bool   `json:"saved,omitempty"`   // the plan was saved in the stack's default location
 
 	Unfinished bool `json:"unfinished,omitempty"` // an apply of that plan has started, and has not succeeded
-
-	// Resumed lists the stacks whose earlier plans an apply has gone on with since.
-	Resumed []string `json:"resumed,omitempty"`
 }
 
 func laterPlanFile(cfg repo.Config) string {
@@ -121,84 +117,18 @@ func (p LaterPlan) HasWork(cfg repo.Config) bool {
 	return p.Unfinished || err == nil && hasPlanFile(cfg, k)
 }
 
-// An OlderPlan is a plan or preview that an apply would run, although the last plan command did not show it.
-type OlderPlan struct {
-	Key     string
-	Changes api.Summary
-}
-
-// An ApplyScope compares an apply of the resumed rollout with the last plan command.
-type ApplyScope struct {
-	LaterPlan
-	Pending bool        // the plan of Stack is still saved
-	Member  bool        // that plan takes the place of the rollout's own
-	CanJoin bool        // the rollout lacks the stack, but could apply that plan with its own
-	Older   []OlderPlan // sorted as the rollout's stacks
-
-	Resuming bool // one of the stacks in Resumed has work left
-}
-
-// DescribeScope returns the scope of an apply of keys. found is false if the rollout is itself the last plan.
-func (r *Rollout) DescribeScope(keys []stack.Key) (scope ApplyScope, found bool) {
-	cfg := r.Repository.Config
-	scope.LaterPlan, found = ReadLaterPlan(cfg)
-	if !found {
-		return scope, false
-	}
-
-	if k, err := stack.ParseKey(scope.Stack); err == nil && scope.Saved {
-		recorded := r.record.findResult(k)
-		scope.Member = recorded.Status != ""
-		if w, err := r.savedWarrant(k); err == nil {
-			_, listed := r.Repository.Graph.Stack(k)
-			fits := listed && !rollout.IsPartial(w) && rollout.Destroys(w) == r.record.isDestroy() && rollout.CheckReplacement(recorded, w) == nil
-			// A plan for another workspace than the rollout's is most likely a mistake, which the rollout refuses.
-			isStray := rollout.Unfinished(recorded) && recorded.Workspace != "" && recorded.Workspace != w.Binding.Workspace
-			scope.Pending = true
-			scope.Member = isStray || fits && recorded.Status != ""
-			scope.CanJoin = fits && recorded.Status == "" && !r.record.isDestroy()
-		}
-	}
-
-	for _, k := range keys {
-		isLast := scope.Saved && k.String() == scope.Stack
-		if isLast || !r.Unfinished(k) {
-			continue
-		}
-		if slices.Contains(scope.Resumed, k.String()) {
-			scope.Resuming = true
-			continue
-		}
-		j, err := r.Driver.Open(cfg, k, settings.Apply)
-		if err != nil { // the stack's apply reports the error
-			continue
-		}
-		if w, planned := j.pendingWarrant(r.record.findResult(k)); planned {
-			scope.Older = append(scope.Older, OlderPlan{Key: k.String(), Changes: w.Summary})
-		}
-	}
-	return scope, true
-}
-
-// NoteResumed records that the user goes on with the rollout's plans of keys, so that a later apply without
-// arguments finishes them without a question.
-func (r *Rollout) NoteResumed(keys []stack.Key) error {
-	later, found := ReadLaterPlan(r.Repository.Config)
-	if !found {
+// CheckRolloutWorkspace refuses a saved plan if the last rollout has work for its stack in another workspace. The user
+// has then most likely followed the rollout's hint without setting TF_WORKSPACE.
+func (j *Job) CheckRolloutWorkspace() error {
+	last, _ := LastRollout(j.Config) // if the last rollout cannot be read, treat it as empty
+	recorded := rollout.Find(&last, j.Key)
+	saved, err := j.SavedRun("") // the apply reports a plan that cannot be read
+	planned := saved.Warrant.Binding.Workspace
+	isStray := rollout.Unfinished(recorded) && recorded.Workspace != "" && recorded.Workspace != planned
+	if err != nil || !isStray {
 		return nil
 	}
-	for _, k := range keys {
-		later.Resumed = append(later.Resumed, k.String())
-	}
-	slices.Sort(later.Resumed)
-	later.Resumed = slices.Compact(later.Resumed)
-	return later.write(r.Repository.Config)
-}
-
-// HasOlderPlans reports whether the last rollout has work left that an apply without arguments would ask about.
-func HasOlderPlans(cfg repo.Config, last api.Rollout) bool {
-	later, found := ReadLaterPlan(cfg)
-	return found && slices.ContainsFunc(last.Stacks, func(s api.StackResult) bool {
-		return rollout.Unfinished(s) && s.Stack != later.Stack && !slices.Contains(later.Resumed, s.Stack)
-	})
+	return problem.New(api.Stale, "the last plan of %s is for the workspace %q, but the rollout is for %q", j.Key, planned, recorded.Workspace).
+		WithRefusal("workspace").
+		WithHint("repeat that plan with TF_WORKSPACE=%s; to apply it as it is, name the stack", problem.ShellWord(recorded.Workspace))
 }

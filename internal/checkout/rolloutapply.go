@@ -3,10 +3,8 @@ package checkout
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
@@ -94,27 +92,13 @@ func (r *Rollout) Incomplete() bool { return r.record.state.Incomplete }
 
 // PlannedSince returns the stacks whose saved plan is newer than the resumed rollout, and not part of it.
 func (r *Rollout) PlannedSince() []stack.Key {
-	// Find out when the rollout began. Created has only whole seconds; the modification time of the record's file is
-	// more precise, unless the record has been rewritten since.
-	since, _ := time.Parse(time.RFC3339, r.record.state.Created)
-	since = since.Add(time.Second)
-	if info, err := os.Stat(r.record.filePath()); err == nil && info.ModTime().Before(since) {
-		since = info.ModTime()
-	}
-	included := map[string]bool{}
-	for _, result := range r.record.state.Stacks {
-		included[result.Stack] = true
-	}
-	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
-		info, err := os.Stat(defaultPlanFile(r.Repository.Config, k))
-		return included[k.String()] || err != nil || !info.ModTime().After(since)
+	_, alone := Unapplied(r.Repository)
+	return slices.DeleteFunc(alone, func(k stack.Key) bool {
+		w, err := r.savedWarrant(k)
+		last := r.record.findResult(k)
+		isLeftOut := last.Status == "" || r.leavesOut(last, w)
+		return err != nil || w.Binding.Rollout != r.record.state.ID || !isLeftOut
 	})
-	for _, k := range PlannedAgain(r.Repository.Config, r.record.state) {
-		if w, err := r.savedWarrant(k); err == nil && r.leavesOut(r.record.findResult(k), w) {
-			keys = append(keys, k)
-		}
-	}
-	return keys
 }
 
 // Unapplied returns the stacks with work left in the last rollout, and the other stacks
@@ -273,7 +257,7 @@ func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.S
 	case warrant != nil && warrant.Seal != start.warrants[j.Key].Seal:
 		err = problem.New(api.Conflict, "it was planned again after this apply started").
 			WithRefusal("replaced_plan").
-			WithHint("review that plan, then assize apply")
+			WithHint("review that plan, then assize apply --all")
 	}
 	return step, warrant, err
 }

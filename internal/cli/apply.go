@@ -26,15 +26,15 @@ and can be applied once. A plan made with --destroy asks for confirmation, but o
 on a terminal outside CI.
 
 Applies the named stacks, or in a stack's directory, that stack. Elsewhere, applies
-the plans that your last assize plan showed, or their unapplied rest. If an earlier
-rollout has plans left, it lists them and asks. Without a terminal it applies them
-too, unless they destroy or replace anything. A failed stack blocks only its dependents.
+the plans that your last assize plan showed, or their unapplied rest. After a later
+plan, even a failed one, name the stacks of an earlier plan, or pass --all for the
+last rollout. A failed stack blocks only its dependents.
 
 With --assistant, shows the plans of an AI assistant and asks before it applies them.
 
 After its dependencies are applied, a stack is planned again. If the new plan
-differs, or the stack was deferred, it stops for review; run assize apply again to
-apply the new plan.
+differs, or the stack was deferred, it stops for review; run the same command again
+to apply the new plan.
 
 Ctrl-C stops the tool gracefully. A second Ctrl-C stops it at once and may lose state.
 
@@ -143,16 +143,6 @@ func savesInvocation(j *checkout.Job) bool {
 	return rollout.Invokes(saved.Warrant)
 }
 
-// applyLastPlan applies one stack, which the last plan selects. That does not count as naming the stack.
-func applyLastPlan(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, key string) error {
-	c.args = []string{key}
-	c.literal = true
-	c.unnamed = true
-	g.selection = c
-	o.at = c.singleStack()
-	return applyOne(cmd, g, c, o)
-}
-
 // runApply applies the plan of one stack. JSON output covers every outcome, so that scripts need not
 // parse messages.
 func runApply(ctx context.Context, g *globals, o applyOptions) error {
@@ -212,74 +202,55 @@ func explainNoPlan(j *checkout.Job, err error) error {
 	return explained.WithRefusal("no_plan").WithHintOf(err)
 }
 
-// applyMany applies the last rollout, or the named stacks of it.
+// applyMany applies the last plan, or the selected stacks of the last rollout.
 func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) error {
 	if err := cmp.Or(c.validate(), refuseFlags(cmd, "override")); err != nil {
 		return err
 	}
+	if cfg, err := g.loadSettings(c.dir); err == nil && c.meansLastPlan() { // the rollout reports invalid settings
+		if later, found := checkout.ReadLaterPlan(cfg); found {
+			return applyLaterPlan(cmd, g, c, o, cfg, later)
+		}
+	}
 	c.destroys = lastRolloutDestroys
-	var alone string
-	err := g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) (err error) {
+	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
 		if err := r.lockForPolicies(o.policies); err != nil {
 			return err
 		}
 		if err := r.checkServedRollout(); err != nil {
 			return err
 		}
-		alone, err = r.resumeRollout(ctx, o)
-		return err
+		return r.resumeRollout(ctx, o)
 	})
-	if alone != "" { // apply it only now that the rollout's record is released
-		return applyLastPlan(cmd, g, c, o, alone)
-	}
-	return err
 }
 
-// resumeRollout applies the selected stacks of the last rollout. If only the last plan is to be applied, it
-// returns that plan's stack instead.
-func (r *rolloutCommand) resumeRollout(ctx context.Context, o applyOptions) (alone string, _ error) {
+// resumeRollout applies the selected stacks of the last rollout.
+func (r *rolloutCommand) resumeRollout(ctx context.Context, o applyOptions) error {
 	c := r.choice
-	meansLastPlan := len(c.args) == 0 && !c.all
 	named := c.args
 	if len(c.environments) > 0 { // the arguments then only choose among the environment's stacks
 		named = nil
 	}
 	keys, err := r.Resume(named)
 	if err != nil {
-		if meansLastPlan && !c.narrows() {
-			return r.chooseWithoutRollout(err)
-		}
-		return "", err
+		return err
 	}
 
 	if c.narrows() {
 		if keys, err = r.narrowApply(keys); err != nil {
-			return "", err
+			return err
 		}
 		if !slices.ContainsFunc(keys, r.Unfinished) {
-			return "", r.finishEmpty("The selection leaves nothing to apply.")
+			return r.finishEmpty("The selection leaves nothing to apply.")
 		}
 	}
-	if meansLastPlan {
-		if keys, alone, err = r.chooseScope(ctx, keys, o.yes); err != nil {
-			return "", err
-		}
-	}
-	if alone != "" {
-		return alone, nil
-	}
-	return "", r.applyResumed(ctx, keys, o)
+	return r.applyResumed(ctx, keys, o)
 }
 
 func (r *rolloutCommand) applyResumed(ctx context.Context, keys []stack.Key, o applyOptions) error {
-	if len(r.choice.args) == 0 {
-		if err := r.NoteResumed(keys); err != nil {
-			return err
-		}
+	if r.choice.all {
 		for _, k := range r.PlannedSince() {
-			if !slices.Contains(keys, k) || !r.Unfinished(k) {
-				r.g.printWarnings(fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, stackRef{r.choice.dir, k.String()}.commandArgs()))
-			}
+			r.g.printWarnings(fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, stackRef{r.choice.dir, k.String()}.commandArgs()))
 		}
 	}
 	finished := !slices.ContainsFunc(keys, r.Unfinished)

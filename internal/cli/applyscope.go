@@ -1,165 +1,87 @@
 package cli
 
 import (
-	"context"
 	"fmt"
-	"slices"
-	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/checkout"
-	"github.com/assize-iac/assize/internal/report"
-	drawing "github.com/assize-iac/assize/internal/report/board"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// This file decides what an apply without arguments applies (docs/reference/rollouts.md#which-plans-are-applied).
+// This file limits an apply without arguments to the last plan (docs/reference/rollouts.md#which-plans-are-applied).
 
-// A scopeDecision says how an apply goes on if the last plan is later than the last rollout.
-type scopeDecision int
-
-const (
-	refuseOlder  scopeDecision = iota // older plans would destroy or replace objects, and nobody can confirm them
-	askOlder                          // the user chooses
-	applyLast                         // only the last plan, without the rollout
-	applyRollout                      // the rollout, with the last plan if that fits into it
-)
-
-func decideScope(s checkout.ApplyScope, canAsk bool) scopeDecision {
-	destroys := func(p checkout.OlderPlan) bool { return p.Changes.Destroy+p.Changes.Replace > 0 }
-	switch {
-	case len(s.Older) > 0 && canAsk:
-		return askOlder
-	case slices.ContainsFunc(s.Older, destroys):
-		return refuseOlder
-	case len(s.Older) == 0 && (s.Pending || s.Unfinished) && !s.Member && !s.Resuming:
-		return applyLast
+// notePlanCommand turns all saved plans into earlier ones, if cmd is assize plan. It runs before the plan, and after a
+// command line that is too wrong to start one.
+func (g *globals) notePlanCommand(cmd *cobra.Command) error {
+	if g.notedPlan || cmd.CommandPath() != "assize plan" {
+		return nil
 	}
-	return applyRollout
+	g.notedPlan = true
+	cfg, err := g.loadSettings(workingDir(cmd))
+	if err != nil { // the plan reports invalid settings
+		return nil
+	}
+	return checkout.NotePlanCommand(cfg)
 }
 
-// chooseScope returns the stacks of the rollout to apply, or else the one stack to apply without the rollout.
-func (r *rolloutCommand) chooseScope(ctx context.Context, keys []stack.Key, yes bool) (_ []stack.Key, alone string, _ error) {
-	scope, found := r.DescribeScope(keys)
-	if !found {
-		return keys, "", nil
-	}
-	if r.choice.narrows() { // those flags choose among the rollout's stacks, and may exclude the last plan
-		scope.Pending = false
-		scope.Unfinished = false
-	}
+// meansLastPlan reports whether an apply leaves the choice of its stacks to the last plan command.
+func (c stackSelection) meansLastPlan() bool {
+	return len(c.args) == 0 && !c.all && !holdsConfiguration(c.dir)
+}
 
-	decision := decideScope(scope, r.g.canAsk(yes))
-	switch {
-	case decision == askOlder:
-		decision = r.g.askScope(ctx, scope)
-	case decision == applyRollout && len(scope.Older) > 0:
-		report.Problem(r.g.Err, "note", describeLastPlan(scope)+"; also applying the earlier plans of "+abbreviateOlder(scope))
+// applyLaterPlan applies the result of a plan command that is later than the last rollout, and none of that rollout.
+func applyLaterPlan(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, cfg repo.Config, later checkout.LaterPlan) error {
+	if !later.Saved || c.narrows() {
+		return c.refuseEarlierPlans(later)
 	}
-
-	switch decision {
-	case applyLast:
-		r.warnLeftPlans(scope.Stack)
-		return nil, scope.Stack, nil
-	case applyRollout:
-		if k, err := stack.ParseKey(scope.Stack); err == nil && scope.Pending && scope.CanJoin {
-			keys = append(keys, k)
+	defer g.warnPendingRollout(cfg, c.dir)
+	if !later.HasWork(cfg) {
+		if !o.json {
+			fmt.Fprintf(g.Out, "The last plan, of %s, has been applied or discarded; there is nothing left to do.\n", page.Visible(later.Stack))
 		}
-		r.warnUnsavedPlan(scope, keys)
-		return keys, "", nil
+		return nil
 	}
-	return nil, "", r.refuseOlderPlans(scope)
-}
 
-// chooseWithoutRollout returns the stack of the last plan, for an apply that cannot resume a rollout because of cause.
-func (r *rolloutCommand) chooseWithoutRollout(cause error) (alone string, _ error) {
-	later, _ := checkout.ReadLaterPlan(r.Repository.Config)
-	if !later.Saved {
-		return "", cause
-	}
-	r.warnLeftPlans(later.Stack)
-	if !later.HasWork(r.Repository.Config) {
-		return "", r.finishEmpty("The last plan, of " + page.Visible(later.Stack) + ", has been applied or discarded; there is nothing left to do.")
-	}
-	return later.Stack, nil
-}
-
-func describeLastPlan(s checkout.ApplyScope) string {
-	if s.Stack == "" {
-		return "the last plan command did not finish"
-	}
-	return "the last plan showed only " + s.Stack
-}
-
-func abbreviateOlder(s checkout.ApplyScope) string {
-	var plans []string
-	for _, p := range s.Older {
-		plans = append(plans, p.Key+" ("+drawing.ChangeCounts(p.Changes)+")")
-	}
-	return stack.Abbreviate(plans, 10)
-}
-
-// askScope lists the older plans and asks whether to apply them. Any other answer refuses.
-func (g *globals) askScope(ctx context.Context, s checkout.ApplyScope) scopeDecision {
-	width := 0
-	for _, p := range s.Older {
-		width = max(width, len(p.Key))
-	}
-	fmt.Fprintf(g.Err, "assize: %s. These earlier plans are not applied yet:\n", page.Visible(describeLastPlan(s)))
-	for _, p := range s.Older {
-		fmt.Fprintf(g.Err, "  %-*s  %s\n", width, page.Visible(p.Key), drawing.ChangeCounts(p.Changes))
-	}
-	question := `Enter "all" to apply them`
-	if s.Pending {
-		question = `Enter "last" to apply only ` + s.Stack + `, or "all" to apply the earlier plans`
-	}
-	if s.Pending && (s.Member || s.CanJoin) {
-		question += " too"
-	}
-	fmt.Fprintf(g.Err, "%s: ", page.Visible(question))
-
-	answer, _ := g.ReadLine(ctx, false) // treat a read error as no answer
-	switch strings.TrimSpace(answer) {
-	case "all", "rollout": // earlier releases asked for "rollout" or "newest"
-		return applyRollout
-	case "last", "newest":
-		if s.Pending {
-			return applyLast
+	c.args = []string{later.Stack}
+	c.literal, c.unnamed = true, true
+	g.selection = c
+	o.at = c.singleStack()
+	if j, err := o.at.openQuietly(g, settings.Apply); err == nil { // the apply reports the error
+		if err := j.CheckRolloutWorkspace(); err != nil {
+			return err
 		}
 	}
-	return refuseOlder
+	return applyOne(cmd, g, c, o)
 }
 
-// refuseOlderPlans returns the refusal that gives the command for each choice.
-func (r *rolloutCommand) refuseOlderPlans(s checkout.ApplyScope) error {
-	c := r.choice
-	hint := "for the whole rollout: assize apply --all" + c.commandArgs() + inDir(c.dir) + "; to drop it: assize discard" + inDir(c.dir)
-	if s.Pending {
-		hint = "for only the last plan: assize apply" + stackRef{c.dir, s.Stack}.commandArgs() + "; " + hint
+func (c stackSelection) refuseEarlierPlans(later checkout.LaterPlan) error {
+	cause, next := "the last plan command failed, or saved its plan with --out", "plan again, or name the stacks whose earlier plans you want"
+	if later.Saved {
+		cause = "the last plan showed only " + later.Stack + ", and --skip and --environment choose among the stacks of a rollout"
+		next = "for the last plan: assize apply" + stackRef{c.dir, later.Stack}.commandArgs()
 	}
-	return problem.New(api.Refused, "nothing was applied: %s, but the last rollout still has the earlier plans of %s", describeLastPlan(s), abbreviateOlder(s)).
+	return problem.New(api.Refused, "nothing was applied: %s", cause).
 		WithRefusal("ambiguous_apply").
-		WithHint("%s", hint)
+		WithHint("%s; for the last rollout: assize apply --all%s%s", next, c.commandArgs(), inDir(c.dir))
 }
 
-// warnUnsavedPlan says that an apply of keys leaves out the stack of the last plan, if that plan was not saved for it.
-func (r *rolloutCommand) warnUnsavedPlan(s checkout.ApplyScope, keys []stack.Key) {
-	if s.Stack == "" || s.Saved || r.choice.narrows() || slices.Contains(keyNames(keys), s.Stack) {
-		return
+// warnPendingRollout names the stacks for which the last rollout has work left.
+func (g *globals) warnPendingRollout(cfg repo.Config, dir string) {
+	last, _ := checkout.LastRollout(cfg) // without a last rollout, nothing is left
+	var left []string
+	for _, result := range last.Stacks {
+		if rollout.Unfinished(result) {
+			left = append(left, result.Stack)
+		}
 	}
-	r.g.printWarnings(s.Stack + " is not applied, because its last plan saved nothing for this command; run assize plan" + stackRef{r.choice.dir, s.Stack}.commandArgs())
-}
-
-// warnLeftPlans names the work that an apply of only the last plan leaves.
-func (r *rolloutCommand) warnLeftPlans(last string) {
-	inRollout, alone := checkout.Unapplied(r.Repository)
-	isLast := func(k stack.Key) bool { return k.String() == last }
-	if left := keyNames(slices.DeleteFunc(inRollout, isLast)); len(left) > 0 {
-		r.g.printWarnings("the last rollout is still pending for " + stack.Abbreviate(left, 10) + "; run assize apply --all" + inDir(r.choice.dir))
-	}
-	for _, k := range slices.DeleteFunc(alone, isLast) {
-		r.g.printWarnings(k.String() + " has an earlier saved plan, which is not applied; run assize apply" + stackRef{r.choice.dir, k.String()}.commandArgs())
+	if len(left) > 0 {
+		g.printWarnings("the last rollout is still pending for " + stack.Abbreviate(left, 10) + "; run assize apply --all" + inDir(dir))
 	}
 }

@@ -35,6 +35,7 @@ type globals struct {
 	owner     stack.PlanOwner   // whose saved plans the command works on
 	exchange  *mcp.Exchange     // nil unless assize mcp has started the command
 
+	notedPlan bool  // see [globals.notePlanCommand]
 	annotated bool  // the failures were already printed as GitHub Actions annotations
 	helpErr   error // the error from --help, which cobra's help function cannot return
 }
@@ -57,6 +58,9 @@ func Run(ctx context.Context, shared *Globals, args []string) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	err = suggestOtherCommand(cmd, cmp.Or(err, g.helpErr))
 	g.printError(err)
+	if err != nil {
+		g.printError(g.notePlanCommand(cmd))
+	}
 	g.noteOtherPlans(ctx, cmd, err)
 	g.reportFailure(cmd, err)
 	return command.ExitCode(err)

@@ -92,10 +92,10 @@ func newPlanCmd(g *globals) *cobra.Command {
 			o.reserve = reserve.NewReserver(g.Globals)
 			c.literal = g.servesOneStack()
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
+			if err := g.notePlanCommand(cmd); err != nil {
+				return err
+			}
 			if cfg, err := g.loadSettings(c.dir); err == nil { // if the settings are invalid, the plan reports the error later
-				if err := checkout.NotePlanCommand(cfg); err != nil {
-					return err
-				}
 				o.forecast = checkout.NewForecast(cmd.Context(), cfg, c.base)
 			}
 			if c.ignoreDependents {

@@ -87,7 +87,8 @@ func (g *globals) showStatus(ctx context.Context, c stackSelection, json bool) (
 		err = page.JSON(g.Out, status.Rollout)
 	} else {
 		c.dir = multiStackDir(dir, cfg.Root)
-		err = g.printStatus(status, c, checkout.HasOlderPlans(cfg, r), busy)
+		_, hasLaterPlan := checkout.ReadLaterPlan(cfg)
+		err = g.printStatus(status, c, hasLaterPlan, busy)
 	}
 	if err != nil {
 		return r, problem.New(api.Internal, "the result could not be written: %w", err)
@@ -139,7 +140,7 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(status checkout.Status, c stackSelection, hasOlderPlans, busy bool) error {
+func (g *globals) printStatus(status checkout.Status, c stackSelection, hasLaterPlan, busy bool) error {
 	dir := c.dir
 	r := status.Rollout
 	o := drawing.Options{Options: g.PageOptions()}
@@ -158,7 +159,7 @@ func (g *globals) printStatus(status checkout.Status, c stackSelection, hasOlder
 	if err := drawing.RecordClosing(g.Out, advised, o); err != nil || busy {
 		return err
 	}
-	next := nextStepHint(r, c, hasOlderPlans)
+	next := nextStepHint(r, c, hasLaterPlan)
 	if status.AbandonedBy != "" {
 		next = fmt.Sprintf(abandonedDestroyHint, page.Visible(status.AbandonedBy), inDir(dir))
 	}
@@ -190,7 +191,7 @@ Next: assize discard%s, which drops only the destroy plans`
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
 // nextStepHint returns the next command for the rollout as a whole, or for its part in the environments of c.
-func nextStepHint(r api.Rollout, c stackSelection, hasOlderPlans bool) string {
+func nextStepHint(r api.Rollout, c stackSelection, hasLaterPlan bool) string {
 	dir := c.dir
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
@@ -202,7 +203,7 @@ func nextStepHint(r api.Rollout, c stackSelection, hasOlderPlans bool) string {
 	// The repository's root is itself a stack, so a command without flags would select only that stack.
 	if holdsConfiguration(dir) {
 		apply, plan = apply+" --all", plan+" --affected"
-	} else if hasOlderPlans {
+	} else if hasLaterPlan {
 		apply += " --all"
 	}
 	apply += c.commandArgs()

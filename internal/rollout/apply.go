@@ -226,11 +226,11 @@ func NoPlan(last api.StackResult) error {
 	case last.Deferred != nil:
 		return problem.New(api.Stale, "it was deferred until after the apply of %s, and has no plan", strings.Join(last.Upstream, " and ")).
 			WithRefusal("upstream").
-			WithHint("assize apply, without naming stacks")
+			WithHint("assize apply --all")
 	case len(last.Upstream) > 0:
 		return problem.New(api.Stale, "its plan is a preview, based on upstream stacks that have not been applied").
 			WithRefusal("upstream").
-			WithHint("assize apply, without naming stacks")
+			WithHint("assize apply --all")
 	case last.Status != "" && !last.Status.Good():
 		cause := cmp.Or(last.Cause, last.Error, "planning was interrupted")
 		next := problem.Plan.Action()
