@@ -64,7 +64,11 @@ func (w *world) parseCommand(args []string) *command {
 		}
 	}
 
+	meansLastPlan := c.verb == "apply" && !c.all && len(patterns) == 0 && w.stacks[w.dir] == nil
 	switch {
+	case meansLastPlan && w.newest != nil && w.newest.alone && c.environment == "":
+		c.alone, c.selected = true, w.newest.selected
+	case meansLastPlan && w.newest != nil && (w.newest.alone || w.newest.verb == ""): // it may apply nothing
 	case c.environment != "":
 		w.selectEnvironment(c)
 	case len(patterns) > 0:
@@ -77,11 +81,6 @@ func (w *world) parseCommand(args []string) *command {
 	case !c.all && w.stacks[w.dir] != nil:
 		c.named, c.alone, c.selected = true, c.verb != "destroy", []string{w.dir}
 		c.names = c.selected
-	case c.verb == "apply" && !c.all && w.newest != nil && w.newest.alone && !w.inRollout(w.newest.selected[0]):
-		c.selected = slices.Concat(w.rollout, w.newest.selected)
-		if w.previous == w.newest && len(w.rollout) == 0 {
-			c.alone = true
-		}
 	case c.verb == "apply", c.verb == "discard" && !c.all:
 		c.selected = slices.Clone(w.rollout)
 	case c.all:

@@ -47,7 +47,8 @@ func (w *world) hasPlainOrder() bool {
 func (w *world) checkPromotion(p *plan) {
 	c := w.running
 	earlier := w.counterpartOf(p.stack)
-	if earlier == "" || !w.hasPlainOrder() || !w.inRollout(earlier) || !w.inRollout(p.stack) {
+	isHotfix := p.madeBy.alone && c.alone // the plan command has named the stack
+	if earlier == "" || isHotfix || !w.hasPlainOrder() || !w.inRollout(earlier) || !w.inRollout(p.stack) {
 		return
 	}
 	done := c.hasApplied(earlier) || c.plans[earlier] != nil && !c.plans[earlier].hasChanges()

@@ -15,13 +15,11 @@ type memory struct {
 	denied   map[string]bool  // stacks whose newest plan was denied, and so not saved
 	broken   map[edge]bool    // previews of the pending rollout that planned outputs broke
 	newest   *command         // the last one that planned
-	meant    map[string]bool  // the stacks that it selected, and those that the user has named or been shown since
 	previous *command         // the last step, if it was a command; the other user's plans do not count
 }
 
 func newMemory(isAssistant bool) memory {
-	return memory{isAssistant: isAssistant, shown: map[string]*plan{}, left: map[string]bool{}, separate: map[string]bool{}, meant: map[string]bool{},
-		denied: map[string]bool{}}
+	return memory{isAssistant: isAssistant, shown: map[string]*plan{}, left: map[string]bool{}, separate: map[string]bool{}, denied: map[string]bool{}}
 }
 
 // An edge is a stack's read of a state.
@@ -37,11 +35,7 @@ func (w *world) remember(c *command) {
 		w.rememberPlanning(c)
 	case c.verb == "plan": // it was refused before it planned anything, but is the last plan all the same
 		w.newest = &command{}
-		clear(w.meant)
 	case c.verb == "apply" && !c.alone: // the stacks join the rollout
-		for _, key := range c.selected {
-			w.meant[key] = w.meant[key] || c.named || c.all || c.plans[key] != nil
-		}
 		members := w.readRecord().Stacks
 		w.rollout = w.stacksWhere(func(key string) bool {
 			return w.inRollout(key) || c.selects(key) && slices.Contains(members, member{key})
@@ -59,7 +53,6 @@ func (w *world) remember(c *command) {
 
 func (w *world) rememberPlanning(c *command) {
 	w.newest = c
-	clear(w.meant)
 	if !c.alone {
 		for _, key := range w.rollout { // only its plans outlive a rollout, and not those of a destroy
 			if p := w.shown[key]; p != nil && p.destroy && !p.madeBy.alone {
@@ -71,7 +64,6 @@ func (w *world) rememberPlanning(c *command) {
 	}
 
 	for _, key := range c.selected {
-		w.meant[key] = true
 		delete(w.shown, key)
 		w.separate[key] = c.alone && (w.separate[key] || !w.left[key])
 		w.left[key] = !w.separate[key] // even a failed plan withdraws an earlier separate one

@@ -108,15 +108,8 @@ func (w *world) checkIntended(p *plan) {
 	if !c.applies() || !c.selects(p.stack) {
 		w.violate("consent: unselected stack", "%s was applied, but the command selects %v", p.stack, c.selected)
 	}
-	if !slices.ContainsFunc(p.changes, change.destroys) {
-		return
-	}
-
-	if here := p.madeBy.fromHere; p.destroy && len(here) > 0 && !slices.Contains(here, p.stack) {
+	if here := p.madeBy.fromHere; p.destroy && slices.ContainsFunc(p.changes, change.destroys) && len(here) > 0 && !slices.Contains(here, p.stack) {
 		w.violate("consent: destroy in a folder", "%s was destroyed by a pattern that means %v in its working directory", p.stack, here)
-	}
-	if !c.named && !c.all && !w.meant[p.stack] && c.verb == "apply" {
-		w.violate("consent: older destroy", "the last plan is of %v, but the apply destroyed objects of %s", w.newest.selected, p.stack)
 	}
 }
 
