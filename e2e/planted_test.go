@@ -263,7 +263,7 @@ func (c plantedCI) perform(a plantedAction) []plantedOutput {
 
 	c.git("switch", "--quiet", "--force-create", "main")
 	c.git("push", "--quiet", "origin", "main")
-	c.capture("the merge's job", 0, "ci", "plan", "--branch", "main", "--allow-local-state")
+	c.capture("the merge's job", 0, "ci", "plan", "--branch", "main", "--allow-local-state", "--require-review=false")
 	c.capture("the apply's job", a.applyExit(), "ci", "apply", "--branch", "main")
 	if a.drifts {
 		c.deleteFile()

@@ -141,7 +141,7 @@ func (p *pipeline) propose(t *testing.T, selection string, c change) (int, strin
 
 	job := p.newRunner(t, p.readHead(t), "pull_request", object{"number": number, "pull_request": pull})
 	job.shell = job.with(fmt.Sprintf("GITHUB_REF=refs/pull/%d/head", number), "GITHUB_BASE_REF=main")
-	job.assize(t, 0, "ci", "plan", "--require-review", "--affected", selection)
+	job.assize(t, 0, "ci", "plan", "--affected", selection)
 
 	comment := p.readComments(t, number)
 	for _, e := range c.effects {
@@ -183,21 +183,21 @@ func (p *pipeline) merge(t *testing.T, number int, c change) {
 			p.recorded = false
 		}
 	}()
-	p.applyMain(t, "--require-review")
+	p.applyMain(t)
 	applied = true
 	p.author.cloud.expectEffects(t, c.effects)
 	forbidNeedlessMasks(t, "the comment", p.readComments(t, number))
 }
 
 // applyMain runs the plan job and the apply job of main.
-func (p *pipeline) applyMain(t *testing.T, planFlags ...string) {
+func (p *pipeline) applyMain(t *testing.T) {
 	t.Helper()
 	commit := p.pullMain(t)
 	planner, applier := p.newRunner(t, commit, "push", object{}), p.newRunner(t, commit, "push", object{})
 	facts := []string{"GITHUB_REF=refs/heads/main", "GITHUB_REF_NAME=main", "ASSIZE_PLAN_KEY=" + planKey}
 	planner.shell, applier.shell = planner.with(facts...), applier.with(facts...)
 
-	planner.assize(t, 0, append([]string{"ci", "plan", "--affected", production}, planFlags...)...)
+	planner.assize(t, 0, "ci", "plan", "--affected", production)
 	check(t, os.CopyFS(filepath.Join(applier.dir, ".assize-ci"), os.DirFS(filepath.Join(planner.dir, ".assize-ci"))))
 	r := applier.assize(t, 0, "ci", "apply", "--affected", production)
 	forbidNeedlessMasks(t, r.command, r.output())

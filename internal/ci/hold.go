@@ -109,7 +109,7 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 	reviewed, recorded, err := h.Reviews.Since(ctx, base, k)
 	if err == nil && !recorded && !needsRecord {
 		if losses, _ := shown.Unreviewed(reviewed, changes); len(losses) > 0 {
-			h.Notes = append(h.Notes, fmt.Sprintf("%s: no review is recorded for this, which only --require-review would hold: %s", k, listChanges(losses)))
+			h.Notes = append(h.Notes, fmt.Sprintf("%s: applied without a review, because of --require-review=false: %s", k, listChanges(losses)))
 		}
 		return nil
 	}

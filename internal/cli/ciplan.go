@@ -68,7 +68,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 	flags.BoolVar(&c.choice.all, "all", false, "plan every selected stack, changed or not")
 	flags.StringVar(&c.stacks, "stacks", "", "of the selection, plan only the space-separated `STACKS`, changed or not (default $"+ci.StacksVariable+")")
 	flags.StringVar(&accept, "accept", "", "accept the unreviewed destroys and variables for which a job printed these `CODES` (default $"+ci.AcceptVariable+")")
-	flags.BoolVar(&c.holds.RequireReview, "require-review", false, "count commits without a recorded review as unreviewed")
+	flags.BoolVar(&c.holds.RequireReview, "require-review", true, "hold the destroys of commits without a recorded review; =false applies them")
 	flags.BoolVar(&c.holds.AllowLocalState, "allow-local-state", false, "allow states on the runner, which the pipeline must then save itself")
 	flags.StringVar(&c.job.Target, "target", "", "plan a change that is to be merged into `BRANCH`")
 	flags.IntVar(&c.job.PullRequest, "pull-request", 0, "`NUMBER` of the pull request to comment on")

@@ -50,7 +50,7 @@ func (s *service) includeExtra(c *command) (restore func()) {
 func (s *service) runExtra(planFlags ...string) (planned *command, exit int) {
 	out := filepath.Join(s.root, "pipeline-extra")
 	s.note("pipeline for %s: %q", extraKey, planFlags)
-	planned = s.runJob(s.commits[s.tip()], "dev", slices.Concat([]string{"plan", "--out", out, "--require-review"}, planFlags)...)
+	planned = s.runJob(s.commits[s.tip()], "dev", slices.Concat([]string{"plan", "--out", out}, planFlags)...)
 	if planned.exit != 0 {
 		return planned, planned.exit
 	}

@@ -69,7 +69,7 @@ func (s *service) planJob(n int, environment string, held *command) *pipeline {
 	}
 
 	s.note("%s: plan %s at commit %d%s", filepath.Base(p.out), environment, n, codes)
-	p.planned = s.runJob(s.commits[n], environment, "plan", "--out", p.out, "--require-review", "--accept", codes)
+	p.planned = s.runJob(s.commits[n], environment, "plan", "--out", p.out, "--accept", codes)
 	if len(s.findUnmatched(p)) == 0 && p.asksForApproval() {
 		s.violate("no needless work: approval", "there is nothing to apply")
 	}

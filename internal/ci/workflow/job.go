@@ -61,7 +61,7 @@ func (p Pipeline) Command(subcommand string, args ...string) string {
 
 // PlanCommand returns the command that plans the environment's changed stacks.
 func (j Job) PlanCommand() string {
-	return j.Command("ci plan", slices.Concat([]string{"--require-review", "--affected"}, j.selection())...)
+	return j.Command("ci plan", slices.Concat([]string{"--affected"}, j.selection())...)
 }
 
 // ApplyCommand returns the command that applies the environment's plans. GitHub starts a job at once if its environment

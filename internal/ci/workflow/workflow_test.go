@@ -83,7 +83,7 @@ func TestWrongHost(t *testing.T) {
 
 func TestCommandsAreQuoted(t *testing.T) {
 	p := Pipeline{Service: GitLab, Dir: "a: b #c", Branches: []string{"main"}, Environments: []Environment{{Name: "dev", only: []string{"**:dev"}}}}
-	const want = `- "assize ci plan -C 'a: b #c' --require-review --affected '**:dev'"`
+	const want = `- "assize ci plan -C 'a: b #c' --affected '**:dev'"`
 	if _, text, err := p.Render(); !strings.Contains(string(text), want) {
 		t.Errorf("want %s, got %v:\n%s", want, err, text)
 	}
