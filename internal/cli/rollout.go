@@ -84,9 +84,10 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 }
 
 // lockForPolicies locks the rollout's record for a command that evaluates policies. It fails first if the pattern of a
-// configured policy or exception misses the stacks below a folder, unless the command names its own policies.
+// configured policy, check or exception misses its stacks, unless the command names its own policies.
 func (r *rolloutCommand) lockForPolicies(policies command.PolicyFlags) error {
-	if err := r.Repository.PatternErr; err != nil && !policies.Explicit() {
+	isFormerCommit := policies.Trusted != nil && r.Repository.Config.Destroying // nobody can correct its patterns any more
+	if err := r.Repository.PatternErr; err != nil && !policies.Explicit() && !isFormerCommit {
 		return &command.Exit{Code: command.ExitPolicy, Err: err}
 	}
 	return r.Lock()

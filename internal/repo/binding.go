@@ -30,6 +30,7 @@ type PatternProblem struct {
 	Partial bool   // the pattern also matches at least one stack
 
 	NoInstance bool // the pattern names an instance that none of its directories has
+	Disables   bool // the pattern belongs to a mandatory policy or check, and matches no stack of the repository
 
 	// Replacement is set if the pattern has syntax that cannot match, and so turns a policy off. It is a pattern that
 	// covers the stacks that the author meant.
@@ -48,9 +49,13 @@ func (m PatternProblem) Fixed() string {
 	return withDescendants(dir)
 }
 
-// Err returns the error for a pattern that matches only folders above stacks or can
-// never match, or nil.
+// Err returns the error for a pattern that matches only folders above stacks, can never match, or is mandatory and
+// matches nothing. For any other pattern it returns nil.
 func (m PatternProblem) Err() error {
+	if m.Disables {
+		return problem.New(api.Invalid, "%s", m).
+			WithHint("a mandatory pattern must match: if its stacks were renamed, correct it; if they are deleted or do not exist yet, remove it")
+	}
 	if m.Replacement != "" && strings.HasPrefix(m.Pattern, "!") {
 		return problem.New(api.Invalid, "%s: %q matches no stack, because patterns cannot be negated; list the stacks that the policy applies to, or use exclude_stacks", m.Setting, m.Pattern)
 	}
@@ -96,27 +101,37 @@ func CheckPatterns(problems []PatternProblem) (warnings []string, err error) {
 // PatternProblems checks the patterns of the configured policies and exceptions for a command
 // about the directory current, which counts as a stack whatever it holds.
 func (c Config) PatternProblems(current string) []PatternProblem {
-	return slices.Concat(c.lintPolicyPatterns(current, nil), c.lintExceptionPatterns(current, nil))
+	return slices.Concat(c.lintPolicyPatterns(current, nil, Config.listUnseenFiles), c.lintExceptionPatterns(current, nil))
 }
 
 // PatternProblems checks the patterns of the configured policies and exceptions against all stacks.
-func (r *Repository) PatternProblems() []PatternProblem {
-	return slices.Concat(r.Config.lintPolicyPatterns("", r.Scan.Stacks), r.Config.lintExceptionPatterns("", r.Scan.Stacks))
+func (r *Repository) PatternProblems(unseen UnseenFiles) []PatternProblem {
+	return slices.Concat(r.Config.lintPolicyPatterns("", r.Scan.Stacks, unseen), r.Config.lintExceptionPatterns("", r.Scan.Stacks))
 }
 
 // PatternProblemsUnder checks the policy patterns of other settings against the stacks of r.
-func (r *Repository) PatternProblemsUnder(other *settings.Root) []PatternProblem {
-	return Config{Root: r.Config.Root, Settings: other}.lintPolicyPatterns("", r.Scan.Stacks)
+func (r *Repository) PatternProblemsUnder(other *settings.Root, unseen UnseenFiles) []PatternProblem {
+	return Config{Root: r.Config.Root, Settings: other}.lintPolicyPatterns("", r.Scan.Stacks, unseen)
 }
 
-func (c Config) lintPolicyPatterns(current string, known []stack.Stack) (out []PatternProblem) {
+// lintPolicyPatterns checks the patterns of policies and checks. If unseen is nil, none of them counts as mandatory.
+func (c Config) lintPolicyPatterns(current string, known []stack.Stack, unseen UnseenFiles) (out []PatternProblem) {
 	for _, file := range c.governingConfigs() {
 		check := c.patternCheck(file, current, known)
+		listUnseen := sync.OnceValue(func() []string { return unseen(file) })
+		add := func(enforcement api.Enforcement, problems []PatternProblem) {
+			for _, m := range problems {
+				isMandatory := enforcement != api.Advisory && unseen != nil
+				matchesNothing := m.Below == "" && m.Replacement == "" && !strings.HasPrefix(m.Pattern, "!")
+				m.Disables = isMandatory && matchesNothing && !check.mayMatchScan(m.Pattern) && !file.mayMatchFiles(m.Pattern, listUnseen())
+				out = append(out, m)
+			}
+		}
 		for _, p := range file.Settings.Policies {
-			out = append(out, check.lintPatterns(path.Join(file.rootFrom(c), ConfigName)+": policy "+p.Path+": stacks", p.Stacks, false)...)
+			add(p.Enforcement, check.lintPatterns(path.Join(file.rootFrom(c), ConfigName)+": policy "+p.Path+": stacks", p.Stacks, false))
 		}
 		for _, each := range file.Settings.Checks {
-			out = append(out, check.lintCheckPatterns(path.Join(file.rootFrom(c), ConfigName)+": check "+each.Name+": stacks", each.Stacks)...)
+			add(each.Enforcement, check.lintCheckPatterns(path.Join(file.rootFrom(c), ConfigName)+": check "+each.Name+": stacks", each.Stacks))
 		}
 	}
 	return out

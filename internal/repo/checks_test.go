@@ -39,7 +39,7 @@ func TestPatternOnAParentModule(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, problems := range [][]repo.PatternProblem{r.PatternProblems(), r.Config.PatternProblems("app/prod")} {
+		for _, problems := range [][]repo.PatternProblem{r.PatternProblems(nil), r.Config.PatternProblems("app/prod")} {
 			if warnings, err := repo.CheckPatterns(problems); !strings.Contains(fmt.Sprint(warnings, err), tc.want) {
 				t.Errorf("%v: got %q and %v", tc, warnings, err)
 			}

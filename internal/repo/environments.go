@@ -133,9 +133,9 @@ func (c Config) listRuleEnvironments(policy string) (selectors []settings.Text) 
 	return selectors
 }
 
-// LintPatterns returns the warnings about the selectors of stacks and environments in the settings, and an error if the
-// pattern of a policy or exception misses the stacks below a folder.
-func (r *Repository) LintPatterns() (warnings []string, _ error) {
-	warnings, err := CheckPatterns(r.PatternProblems())
+// LintPatterns returns the warnings about the selectors of stacks and environments in the settings, and the first
+// [PatternProblem.Err].
+func (r *Repository) LintPatterns(unseen UnseenFiles) (warnings []string, _ error) {
+	warnings, err := CheckPatterns(r.PatternProblems(unseen))
 	return append(warnings, r.lintEnvironments()...), err
 }

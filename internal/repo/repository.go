@@ -35,7 +35,7 @@ type Repository struct {
 	// FormerDirs is set by [Repository.Affected]. It maps each renamed directory to its former path.
 	FormerDirs map[string]string
 
-	// PatternErr is set by [Load] if a policy or exception misses the stacks below a folder.
+	// PatternErr is set by [Load] if a policy, check or exception misses its stacks; see [PatternProblem.Err].
 	PatternErr error
 
 	checkout *git.Checkout // nil outside a Git checkout
@@ -99,7 +99,7 @@ func loadRepository(ctx context.Context, cfg Config, ref *string) (*Repository, 
 	if r.Scan, err = r.Config.Stacks(name); err != nil {
 		return nil, err
 	}
-	warnings, patternErr := r.LintPatterns()
+	warnings, patternErr := r.LintPatterns(Config.listUnseenFiles)
 	r.Scan.Warnings, r.PatternErr = append(r.Scan.Warnings, warnings...), patternErr
 	r.Graph, err = stack.Build(r.Scan.Scanned)
 	return r, err

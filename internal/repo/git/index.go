@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -106,6 +107,13 @@ func (c *Checkout) collectFilters(ctx context.Context, submodules []string, driv
 		}
 	}
 	return nil
+}
+
+// ListAbsent returns the files that a sparse checkout leaves out, and the submodules that are not checked out. It
+// returns nothing outside a checkout.
+func (c *Checkout) ListAbsent(ctx context.Context) []string {
+	index, _ := c.readIndex(ctx)
+	return append(index.absent, slices.DeleteFunc(index.submodules, c.isPopulated)...)
 }
 
 // isPopulated reports whether a submodule is checked out.

@@ -3,10 +3,12 @@ package commits
 import (
 	"cmp"
 	"context"
+	"maps"
 	"os"
 	"path"
 	"reflect"
 	"slices"
+	"sync"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge/codeowners"
@@ -122,12 +124,7 @@ func (r *selector) noteNewRules() {
 		}) {
 			continue
 		}
-		need := readRequirements(r.base.Config, k)
-		need.Owners = owners
-		if i := slices.IndexFunc(r.drafts, func(d *draft) bool { return d.Key == key }); i >= 0 {
-			need = r.drafts[i].Requires
-		}
-		note(key, need)
+		note(key, r.findRequirements(k, owners))
 	}
 
 	// A new approval rule can select stacks that do not exist yet, or that exist only on an environment branch, so the
@@ -140,6 +137,56 @@ func (r *selector) noteNewRules() {
 		}
 		note(repo.ConfigName, need)
 	}
+}
+
+// noteEscapedPolicies treats a stack that the change takes out of a mandatory policy or check, by a rename or in
+// assize.yaml, as a stack whose requirements the change lowers.
+func (r *selector) noteEscapedPolicies() {
+	if !r.Open {
+		return
+	}
+	before := r.base.Config.Settings
+	after := before
+	if r.EnvBranch.Name == "" && r.head.Changed(repo.ConfigName) {
+		after = r.head.Config.Settings
+	}
+	escaped := map[string][]string{} // the stacks, by policy or check
+	listOwners := sync.OnceValue(r.listSettingsOwners)
+	for _, k := range r.head.Keys() {
+		key := k.String()
+		note := func(name string) {
+			escaped[name] = slices.Compact(append(escaped[name], key))
+			r.out.Lowered[key] = r.out.Lowered[key].Strictest(require.Choice{Requires: r.findRequirements(k, listOwners())}.ForLowering())
+		}
+		formerKeys := r.out.FormerKeys[key]
+		if _, existed := r.former.Graph.Stack(k); existed {
+			formerKeys = append(slices.Clip(formerKeys), key)
+		}
+		for _, former := range formerKeys {
+			from, _ := stack.ParseKey(former) // the scan has made these keys
+			policies, checks := before.ListEscaped(from, after, k)
+			for _, p := range policies {
+				note("policy " + p.Path)
+			}
+			for _, c := range checks {
+				note("check " + c.Name)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(escaped)) {
+		r.out.Warnings = append(r.out.Warnings, "the merge needs an approval, because it lifts or weakens the mandatory "+name+" for "+stack.Abbreviate(escaped[name], 10))
+	}
+}
+
+// findRequirements returns a stack's requirements on the default branch. If the stack is not planned, owners approve in
+// place of its own.
+func (r *selector) findRequirements(k stack.Key, owners [][]string) require.Set {
+	if i := slices.IndexFunc(r.drafts, func(d *draft) bool { return d.Key == k.String() }); i >= 0 {
+		return r.drafts[i].Requires
+	}
+	need := readRequirements(r.base.Config, k)
+	need.Owners = owners
+	return need
 }
 
 // readRequirements returns a stack's requirements. If the stack's settings cannot be read, it returns the requirements

@@ -1,26 +1,39 @@
 package commits
 
 import (
+	"context"
 	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // checkPatterns refuses a commit in which a stack pattern of a policy or exception names a folder but does not match
-// the stacks below it. If only the default branch has such a policy pattern, the pattern is widened to those stacks
-// instead, so that the pull request that corrects it is checked and can be merged.
-func (r *selector) checkPatterns() error {
+// the stacks below it, or in which a mandatory pattern matches no stack. If only the default branch has a pattern that
+// names a folder, the pattern is widened to those stacks instead, so that the pull request that corrects it is checked
+// and can be merged.
+func (r *selector) checkPatterns(ctx context.Context) error {
 	if r.Drift {
 		return nil
 	}
-	warnings, err := r.head.LintPatterns()
+	// The mandatory patterns that must match are those that hold after the merge.
+	var own, trusted repo.UnseenFiles
+	if unseen := func(repo.Config) []string { return r.listUnseenFiles(ctx) }; r.EnvBranch.Name == "" {
+		own = unseen
+	} else {
+		trusted = unseen
+	}
+	warnings, err := r.head.LintPatterns(own)
 	if err != nil {
 		return err
 	}
-	for _, m := range r.head.PatternProblemsUnder(r.base.Config.Settings) {
+	for _, m := range r.head.PatternProblemsUnder(r.base.Config.Settings, trusted) {
+		if m.Disables {
+			return onDefaultBranch(m.Err())
+		}
 		if m.Err() != nil {
 			r.out.Widened[m.Pattern] = m.Fixed()
 			warnings = append(warnings, "on the default branch, "+m.String()+"; the policy is applied to those stacks")
@@ -28,6 +41,29 @@ func (r *selector) checkPatterns() error {
 	}
 	r.out.Warnings = append(r.out.Warnings, warnings...)
 	return nil
+}
+
+// listUnseenFiles returns the files of the branches that the commit is not for, and those that its work tree lacks.
+func (r *selector) listUnseenFiles(ctx context.Context) []string {
+	var tips []string
+	if r.EnvBranch.Name != "" {
+		tips = append(tips, r.Trusted)
+	}
+	for _, b := range r.base.Config.Settings.Branches {
+		switch tip, fetched := r.OtherTips[b.Name]; {
+		case b.Name == r.EnvBranch.Name || b.Name == r.DefaultBranch:
+		case !fetched:
+			r.out.MissingBranches = append(r.out.MissingBranches, b.Name)
+		case tip != "":
+			tips = append(tips, tip)
+		}
+	}
+	files := slices.Clone(r.Skipped)
+	for _, tip := range tips {
+		listed, _ := git.MirrorCheckout(r.BaseDir).ListAt(ctx, tip, ".") // a branch that cannot be read excuses no pattern
+		files = append(files, listed...)
+	}
+	return files
 }
 
 // extendPolicies applies a policy of the default branch to the stacks that the commit adds to that policy's stack

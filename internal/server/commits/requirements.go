@@ -47,6 +47,10 @@ func (r *selector) addSettings(ctx context.Context) error {
 	for _, m := range members {
 		otherKeys[m.Key] = append(r.listRenamedKeys(m), m.newMember().OtherKeys(onDefault, r.States)...)
 		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
+		r.out.FormerKeys[m.Key] = slices.DeleteFunc(slices.Clone(otherKeys[m.Key]), func(key string) bool {
+			_, remains := findStack(r.head.Graph, key)
+			return remains
+		})
 		retired[m.Key] = m.newMember().RetiredKeys(onDefault, r.States)
 		keys = append(keys, retired[m.Key]...)
 	}
@@ -90,6 +94,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 	r.noteDeletions(sources, untraceable)
 	r.noteRootLowering()
 	r.noteNewRules()
+	r.noteEscapedPolicies()
 	r.noteReplacedOwners()
 	return nil
 }
@@ -169,14 +174,21 @@ func (r *selector) knowsInputs(k stack.Key) bool {
 	return r.head.Graph.KnowsFiles(s) && len(s.PartialReads)+len(s.OtherReads)+len(s.MayDependOn) == 0 && !slices.ContainsFunc(s.Reads, isForeign)
 }
 
-func (rd *reader) addPolicies(ctx context.Context, r *hosted.Rollout, base repo.Config) error {
+func (rd *reader) addPolicies(ctx context.Context, r *hosted.Rollout, base repo.Config, formerKeys map[string][]string) error {
 	bundles := map[string][]run.Policy{}
 	for _, m := range r.Members {
 		k, err := stack.ParseKey(m.Key)
 		if err != nil {
 			return err
 		}
-		own, err := rd.policiesOf(ctx, base, k, bundles)
+		inForce := base
+		for _, key := range formerKeys[m.Key] {
+			// A declared rename that would escape a policy is refused instead; see [hosted.Member.AssignPolicies].
+			if from, err := stack.ParseKey(key); err == nil && !m.Renames {
+				inForce.Settings = inForce.Settings.WithEscaped(from, k)
+			}
+		}
+		own, err := rd.policiesOf(ctx, inForce, k, bundles)
 		if err != nil {
 			return onDefaultBranch(err)
 		}

@@ -149,7 +149,7 @@ func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout,
 	if err := rd.request.Link(r, found); err != nil {
 		return nil, err
 	}
-	err = rd.addPolicies(ctx, r, trusted)
+	err = rd.addPolicies(ctx, r, trusted, found.FormerKeys)
 	if err != nil && !control.Retryable(err) {
 		return err, nil
 	}

@@ -67,6 +67,7 @@ type Result struct {
 	Error     *problem.Error
 
 	ExtendedChecks map[string][]string // additional stack patterns for the default branch's checks, by the check's name
+	FormerKeys     map[string][]string // the keys that a stack had before, and that the commit no longer has
 
 	MissingBranches missingBranches // the branches that must be fetched before the result can be complete
 
@@ -111,7 +112,8 @@ func Scan() confine.Handler {
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
 			out: Result{States: map[string]stack.State{}, Upstream: map[string][]KeyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
-				ScanResult: hosted.ScanResult{Lowered: map[string]require.Set{}}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
+				ScanResult: hosted.ScanResult{Lowered: map[string]require.Set{}}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{},
+				FormerKeys: map[string][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}

@@ -49,7 +49,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	}
 	if r.Repair {
 		r.out.Graph = new(r.head.Graph.Shape())
-		return r.checkPatterns()
+		return r.checkPatterns(ctx)
 	}
 	keys, err := r.selectStacks()
 	if err != nil {
@@ -58,7 +58,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	r.out.Graph = new(r.head.Graph.Shape())
 	absentErr := r.checkAbsent()
 	// The patterns are checked even if checkAbsent has failed, because the check also adds warnings.
-	patternsErr := r.checkPatterns()
+	patternsErr := r.checkPatterns(ctx)
 	if err := cmp.Or(absentErr, patternsErr, r.checkNames(keys)); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ package commits
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -139,6 +140,7 @@ func TestScanRefusesACommit(t *testing.T) {
 		{name: "a cycle", change: "echo 'depends_on: [app]' >net/.assize.yaml", want: "cycle"},
 		{name: "an unknown earlier stack", change: "echo 'after: [nett]' >app/.assize.yaml", want: "nett"},
 		{name: "a colon in a path", change: "stack web:prod", want: "the directory web:prod has a colon in its path"},
+		{name: "a renamed folder of a mandatory policy", change: "git mv net network; rm app/.assize.yaml", want: `"net" matches no stack`},
 		{name: "a fork", change: "stack web", adjust: func(q *scanRequest) { q.Fork = true }, want: "fork"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -173,5 +175,59 @@ func TestCommitCanOnlyExtendPolicies(t *testing.T) {
 				t.Errorf("got the warnings %q, want %q", warnings, tc.unchecked)
 			}
 		})
+	}
+}
+
+func TestLeavingAMandatoryPolicyLowersRequirements(t *testing.T) {
+	t.Parallel()
+	settings := func(text string) string { return "echo '" + text + "' >assize.yaml\n" }
+	policy := func(entry string) string { return settings("policies: [{path: rules.json, " + entry + "}]") }
+	const check = "checks: [{name: scan, command: x, stacks: [prod/*]}]"
+	base := policy("stacks: [prod/*]")
+	for _, tc := range []struct{ name, base, change, lowered string }{
+		{name: "an edit", base: base, change: "echo 'locals {}' >prod/db/more.tf"},
+		{name: "a rename within the pattern", base: base, change: "git mv prod/db prod/orders"},
+		{name: "a rename out of it", base: base, change: "git mv prod/db db", lowered: "db"},
+		{name: "a rename out of a check", base: settings(check), change: "git mv prod/db db", lowered: "db"},
+		{name: "a rename out of an advisory policy", base: policy("stacks: [prod/*], enforcement: advisory"), change: "git mv prod/db db"},
+		{name: "a rename with the pattern", base: base, change: "git mv prod live\n" + policy("stacks: [live/*]")},
+		{name: "a narrower pattern", base: base, change: policy("stacks: [prod/web]"), lowered: "prod/db"},
+		{name: "an exclusion", base: base, change: policy("stacks: [prod/*], exclude_stacks: [prod/db]"), lowered: "prod/db"},
+		{name: "a softer enforcement", base: base, change: policy("stacks: [prod/*], enforcement: soft_mandatory"), lowered: "prod/db prod/web"},
+		{name: "a stricter enforcement", base: policy("stacks: [prod/*], enforcement: soft_mandatory"), change: base},
+		{name: "a removed check", base: settings(check), change: settings("{}"), lowered: "prod/db prod/web"},
+		{name: "the last stacks with their pattern", base: base, change: "git rm -qr prod\n" + settings("{}")},
+		{name: "a pattern's first stack", base: policy("stacks: [live/*]"), change: "stack live/db"},
+		{name: "a repaired pattern", base: policy("stacks: [live/*]"), change: base},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			more := "stack prod/db; stack prod/web; echo '# db' >prod/db/a.tf; echo '# web' >prod/web/b.tf\n" + tc.base + "save\ngit worktree"
+			found := scanScript(t, strings.Replace(baseScript, "save\ngit worktree", more, 1)+tc.change, nil)
+			if got := strings.Join(slices.Sorted(maps.Keys(found.Lowered)), " "); found.Error != nil || got != tc.lowered {
+				t.Errorf("got %q and the error %v, want %q", got, found.Error, tc.lowered)
+			}
+		})
+	}
+}
+
+// The default branch has a mandatory pattern for a stack that only the branch live has.
+func TestPatternMayMatchOnAnEnvironmentBranch(t *testing.T) {
+	t.Parallel()
+	const settings = "echo '{policies: [{path: rules.json, stacks: [prod]}], branches: {live: [prod]}}' >assize.yaml\n"
+	script := strings.Replace(baseScript, "save\ngit worktree", settings+"stack prod; save >/dev/null; git branch live; git rm -qr prod; save\ngit worktree", 1)
+	for _, tc := range []struct {
+		tips    map[string]string
+		missing string
+		refused bool
+	}{
+		{missing: "live", refused: true},
+		{tips: map[string]string{"live": "live"}},
+		{tips: map[string]string{"live": "main"}, refused: true},
+	} {
+		found := scanScript(t, script+"stack web", func(q *scanRequest) { q.OtherTips = tc.tips })
+		if (found.Error != nil) != tc.refused || strings.Join(found.MissingBranches, " ") != tc.missing {
+			t.Errorf("%v: got the error %v, and a request for %v", tc.tips, found.Error, found.MissingBranches)
+		}
 	}
 }

@@ -112,7 +112,7 @@ func TestProposedPoliciesAreChecked(t *testing.T) {
 	p := w.openPull("policy", files{"rules.yaml": "- {id: "})
 	p.awaitComment("The changed policies fail", "rules.yaml")
 	p.awaitChecks(forge.Failure, forge.Failure)
-	p.forcePush(files{"assize.yaml": policies + "  - {path: missing.yaml, stacks: [future]}\n"})
+	p.forcePush(files{"assize.yaml": policies + "  - {path: missing.yaml, stacks: [future], enforcement: advisory}\n"})
 	p.awaitComment("The changed policies fail", "missing.yaml")
 	p.forcePush(files{"rules.yaml": strings.Replace(noBad, "value: bad", "value: other", 1)})
 	p.awaitComment("The changed policies fail", "fixture bad")

@@ -52,7 +52,7 @@ func TestMovesAreNoted(t *testing.T) {
 	}
 	w := newWorld(t, files{"assize.yaml": policies + "    stacks: ['prod/**']\n", "prod/app/main.tf": backend("app"), "prod/db/main.tf": backend("db")})
 	p := w.openPull("move", files{"prod/app": "", "live/app/main.tf": backend("app"), "prod/db/main.tf": backend("db2")})
-	body := p.awaitComment("checked prod/app and will not check live/app", "the state of prod/db changes from http")
+	body := p.awaitComment("checked prod/app and will not check live/app", "the state of prod/db changes from http", "lifts or weakens the mandatory policy")
 	if strings.Count(body, "will not check") != 1 {
 		t.Errorf("want one note about the policy:\n%s", body)
 	}
