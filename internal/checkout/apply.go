@@ -98,7 +98,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	after := before
 	if w := saved.Warrant; o.File == "" && w.Run != before.Run {
 		// The recorded result describes an older plan, which the saved plan has replaced.
-		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary}
+		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary, MayMoveTo: before.MayMoveTo}
 	}
 	after = j.markApplying(after)
 	if err := j.record.putResult(after); err != nil {
