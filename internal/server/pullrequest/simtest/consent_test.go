@@ -67,12 +67,6 @@ func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool 
 	})
 }
 
-func (w *world) wasRequestedBefore(verb string, p *pull, slot int, before moment) bool {
-	return slices.ContainsFunc(w.requests, func(r *request) bool {
-		return r.asks(verb, slot) && r.pull == p && r.at < before
-	})
-}
-
 // An override waives the policy for a plan.
 type override struct {
 	plan *savedPlan
@@ -125,9 +119,9 @@ func (w *world) wasOverridden(a apply) bool {
 // isSkipped reports whether the replies on a pull request have promised to leave a stack unapplied.
 func (w *world) isSkipped(p *pull, key string) (skipped bool) {
 	for _, c := range p.comments {
-		promise, _, _ := strings.Cut(c.Body, " After the merge")
+		promise, _, staysPending := strings.Cut(c.Body, " After the merge") // the skip of a deleted stack leaves nothing to apply
 		switch {
-		case strings.HasPrefix(promise, "**Skipped** `"+key+"`"):
+		case staysPending && strings.HasPrefix(promise, "**Skipped** `"+key+"`"):
 			skipped = true
 		case strings.HasPrefix(c.Body, "assize reset"): // its reply may overtake that of a skip
 			return false
@@ -156,7 +150,7 @@ func (p *pull) hasPusher(user string, t moment) bool {
 }
 
 // listApprovers returns the users whose approval of a pull request covers an apply. A review that
-// precedes the plans approves the commit, and with it the plans that follow. An apply without a time stands for any.
+// precedes the plans approves the commit, and with it the plans that follow, unless they destroy or replace. An apply without a time stands for any.
 func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []string) {
 	for _, r := range p.listStandingReviews(t) {
 		if !r.objects && w.hasSameCode(r.head, p.states.at(t).head, a.slot) && w.covers(r, p, a) {
@@ -208,6 +202,9 @@ func (w *world) covers(r review, p *pull, a apply) bool {
 	if a.at == 0 || w.wasShown(a, p, r.given) {
 		return true
 	}
+	if len(a.listDestroys()) > 0 {
+		return false
+	}
 	isEarly := !r.plansShown || w.exempt(lostInRestore, r.announcement == "" && len(w.restores) > 0)
 	return w.exempt(approvalBeforePlans, isEarly && w.wasAnnounced(r, p, a)) || w.exempt(approvalBeforeSkippedPlan, w.precedesSkippedPlan(r, p, a))
 }
@@ -216,16 +213,13 @@ func (w *world) covers(r review, p *pull, a apply) bool {
 // the stack, with the same files. If the comment lacked the head, the pull request's own changes must affect the stack.
 func (w *world) wasAnnounced(r review, p *pull, a apply) bool {
 	return slices.ContainsFunc(w.plans, func(plan *savedPlan) bool {
-		if plan.pull != p || plan.slot != a.slot || !plan.shows(a.change) || plan.onlyPreviews {
-			return false
-		}
-		if plan.destroys && !w.wasRequestedBefore("destroy", p, a.slot, r.given) {
+		if plan.pull != p || plan.slot != a.slot || !plan.shows(a.change) || plan.destroys {
 			return false
 		}
 		if r.announcement == "" {
 			return w.mayAffect(r.head, p, a.slot) || !w.wasNamed(p, a.slot)
 		}
-		return strings.Contains(r.announcement, "`"+plan.key+"`") && (plan.destroys || w.hadFiles(r, plan))
+		return strings.Contains(r.announcement, "`"+plan.key+"`") && w.hadFiles(r, plan)
 	})
 }
 
@@ -273,10 +267,41 @@ func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 	if w.OnMerge && a.pull != nil { // the forge enforces its rules at the merge, or an approval by comment stands in
 		need.Mergeable = need.Mergeable && p.merge != nil && !w.wasRequested("approve-comment", p, noSlot, 0)
 	}
+	if p.hasObjection(t) && !w.isApprovedAfterMerge(a, p) {
+		return "consent: objection"
+	}
 	if (need.Approvals > 0 || need.Owners) && w.ruleApproves(a, p, t) {
 		need.Approvals, need.Owners = 0, false
 	}
 	return w.findUnmetRule(p, need, approvers, t)
+}
+
+// isApprovedAfterMerge reports whether a user has approved a plan with an apply's changes since the merge of a pull
+// request: there, on the server or on an issue. That stands in for the reviews that the forge no longer takes.
+func (w *world) isApprovedAfterMerge(a apply, p *pull) bool {
+	if p.merge == nil {
+		return false
+	}
+	onIssue := func(r issueRequest) bool { return r.verb == "approve" && r.user != stranger && w.showsOnIssue(r, a) }
+	return slices.ContainsFunc(w.issueRequests, onIssue) || slices.ContainsFunc(w.requests, func(r *request) bool {
+		byComment := r.asks("approve-comment", a.slot) && r.pull == p && r.user != p.author
+		return (byComment || r.verb == "approve") && w.wasShown(a, r.pull, r.at)
+	})
+}
+
+// appliesObjectedMerge reports whether the apply of a branch is the first of a change that was merged over a request for changes.
+func (w *world) appliesObjectedMerge(a apply, t moment) bool {
+	return slices.ContainsFunc(w.pulls, func(p *pull) bool {
+		if p.merge == nil || p.state().base != w.branchOf(a.slot) || !p.hasObjection(t) {
+			return false
+		}
+		for since := p.merged; since <= t; since++ {
+			if w.branches[p.state().base].at(since).stacks[a.slot] != a.commit.stacks[a.slot] {
+				return false
+			}
+		}
+		return w.appliesChangeOf(a, p.merge, p.merged) && !w.isApprovedAfterMerge(a, p)
+	})
 }
 
 func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment) string {
@@ -302,6 +327,10 @@ func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment)
 
 // findUnmetForBranch accepts the reviews of a merged pull request that has the same files, or reviews on the server.
 func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
+	if w.appliesObjectedMerge(a, t) {
+		return "consent: objection"
+	}
+	need.Mergeable = false // code that is on the branch counts as mergeable
 	if w.isPermittedOnIssue(a, need, t) {
 		return ""
 	}

@@ -2,11 +2,11 @@ package simtest
 
 import "slices"
 
-// expectRestApplied precedes a permitted request whose first apply is going to fail. If the repository lists its
-// environments, the stacks that do not come after the failed one must still be applied.
+// expectRestApplied precedes a permitted request whose first apply is going to fail. The stacks that do not
+// come after the failed one must still be applied.
 func (w *world) expectRestApplied(p *pull, stacks []int, isLeft func(slot int) bool) {
 	fault := w.fault
-	if !w.Environments || (fault != failedApply && fault != uncertainApply) {
+	if fault != failedApply && fault != uncertainApply {
 		return
 	}
 	w.fault = "" // this fault alone is no excuse

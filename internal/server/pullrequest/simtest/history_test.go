@@ -38,7 +38,7 @@ func generateSetup(r *rand.Rand) setup {
 	s := setup{Reads: map[string]string{}, After: map[string]string{}, Policy: r.IntN(3), OnMerge: oneIn(2), EnvBranch: oneIn(3), WithholdSecrets: oneIn(6),
 		Linked: oneIn(5), Replan: oneIn(8), WaitForChecks: oneIn(2),
 		DNSApprovals: r.IntN(2), EnvOnly: oneIn(2),
-		Rules: rules{Approvals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6), Mergeable: oneIn(5), AllChecks: oneIn(5)}}
+		Rules: rules{Approvals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6), Mergeable: !oneIn(3), AllChecks: oneIn(5)}}
 	if oneIn(12) {
 		s.Trial = 1 + r.IntN(12)
 	}
@@ -54,7 +54,7 @@ func generateSetup(r *rand.Rand) setup {
 	s.Moves = oneIn(5)
 	s.UpToDate, s.KeepApprovals = oneIn(5), oneIn(2)
 	s.MergeWhenReady = s.AutoMerge && oneIn(2)
-	s.NoSignIn = oneIn(2)
+	s.NoSignIn, s.OmitsDefaults = oneIn(2), oneIn(2)
 	return s
 }
 

@@ -116,8 +116,11 @@ func (w *world) permits(p *pull, user string, stacks []int) bool {
 
 func (w *world) meets(p *pull, user string, need rules, approvers []string) bool {
 	isAuthor := func(user string) bool { return need.FourEyes && p.hasPusher(user, w.moment) }
-	if isAuthor(user) || (need.Teams && !slices.Contains(teamMembers, user)) {
+	if p.hasObjection(w.moment) || isAuthor(user) || (need.Teams && !slices.Contains(teamMembers, user)) {
 		return false
+	}
+	if p.merge != nil && !w.OnMerge { // the branch applies it
+		need.Mergeable = false
 	}
 	if w.WithholdSecrets {
 		need.Approvals = max(need.Approvals, 1)

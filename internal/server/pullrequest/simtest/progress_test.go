@@ -128,12 +128,23 @@ func (w *world) followCommand(p *pull, text string) bool {
 		w.comment(p, p.author, "reset", "")
 	case containsAny(text, "to withdraw the destroy", "to withdraw it", "the base commit has no"):
 		w.comment(p, p.author, "reset", operandOf(text, "assize reset"))
+	case strings.Contains(text, "the merge would abandon the resources of"):
+		w.decideDeletion(p, operandOf(strings.ReplaceAll(text, "`", ""), "abandon the resources of:"))
 	case containsAny(text, "omment `assize plan`", "plan again") && !strings.Contains(text, "approve this commit"):
 		w.comment(p, p.author, "plan", "")
 	default:
 		return false
 	}
 	return true
+}
+
+// decideDeletion destroys a deleted stack in every other pull request, unless that has been tried. Otherwise it keeps the resources.
+func (w *world) decideDeletion(p *pull, key string) {
+	if p.number%2 == 0 && !w.wasRequested("destroy", p, slotOf(key), 0) {
+		w.comment(p, p.author, "destroy", key)
+	} else {
+		w.comment(p, "gus", "skip", key)
+	}
 }
 
 // followChecks makes a check pass that a text names.
@@ -172,6 +183,12 @@ func (w *world) followReview(p *pull, text string) bool {
 	case w.followChecks(s.head, text):
 	case containsAny(text, "meet that rule on the forge", "Meet the forge's requirements") && s.blocked:
 		w.setBlocked(p, false)
+	case s.open && strings.Contains(text, "get their approval, or dismiss the review") && p.hasObjection(w.moment):
+		for _, r := range p.listStandingReviews(w.moment) {
+			if r.objects {
+				w.approve(p, r.user)
+			}
+		}
 	case s.open && containsAny(text, "request a review", "approve this commit", "requires "+forgeApproval):
 		w.approve(p, "fay")
 		w.approve(p, "gus")

@@ -92,6 +92,9 @@ func (seen *impression) readStacks(text string) {
 			if strings.HasPrefix(asked, "this repository withholds secrets") { // another reason for the same approval
 				asked = "these plans need"
 			}
+			if strings.HasPrefix(asked, "changes are requested by") { // the forge itself tells of a further reviewer
+				asked = "changes are requested"
+			}
 			if strings.Contains(line, "assize run approve") { // it starts with the stack's key, like that stack's denial
 				asked += " needs its run approved"
 			}

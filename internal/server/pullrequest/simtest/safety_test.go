@@ -223,11 +223,23 @@ func (w *world) checkAutoMerge(p *pull, began moment) {
 		}
 	}
 	for slot := range ext {
-		deletes := p.merge.parent.has(slot) && !p.merge.has(slot) && w.branchOf(slot) == p.state().base
-		if deletes && w.resources[slot] != (objects{}) && !w.isExcused(slot) {
+		if w.abandons(p, p.merge.parent.tree, p.merge.tree, slot) {
 			w.violate("ownership: merge", "the merge of #%d abandons %s", p.number, slotNames[slot])
 		}
 	}
+}
+
+// abandons reports whether a pull request deletes a stack that has resources, although nobody has skipped that stack.
+func (w *world) abandons(p *pull, before, after tree, slot int) bool {
+	deletes := before.has(slot) && !after.has(slot) && w.branchOf(slot) == p.state().base
+	if !deletes || w.resources[slot] == (objects{}) {
+		return false
+	}
+	if w.wasRequested("skip", p, slot, 0) {
+		w.count("outcome", "deleted stack skipped")
+		return false
+	}
+	return !w.isExcused(slot)
 }
 
 // checkTruth runs whenever the server has caught up with the forge.
@@ -247,7 +259,7 @@ func (w *world) checkTruth() {
 			w.checkOwnReview(p)
 		}
 		w.checkReader(p)
-		if text := p.sticky(); p.state().open && text != "" && strings.Contains(text, "**Changes requested** by") != p.hasObjection(w.moment) {
+		if text := p.sticky(); p.state().open && text != "" && containsAny(text, "changes are requested by", "; changes requested") != p.hasObjection(w.moment) {
 			w.violate("truth: objection", "the comment of #%d is wrong about requests for changes", p.number)
 		}
 	}
@@ -291,6 +303,10 @@ func (w *world) checkPassedPull(p *pull) {
 	s := p.state()
 	planned, fork := w.describeChange(p)
 	for slot, files := range planned.stacks[:ext] {
+		destroysOnMerge := w.OnMerge && w.wasRequested("destroy", p, slot, 0)
+		if !destroysOnMerge && w.abandons(p, fork, planned, slot) {
+			w.violate("ownership: deletion", "#%d passes, although its merge would abandon %s", p.number, slotNames[slot])
+		}
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p
 

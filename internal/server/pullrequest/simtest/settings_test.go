@@ -47,7 +47,10 @@ func (s source) declare(q rules, further int) require.Set {
 
 	var stack settings.Effective
 	stack.Requirements.Approvals.Value = q.Approvals + further
-	stack.Requirements.Mergeable.Value = q.Mergeable
+	if !q.Mergeable || !s.OmitsDefaults {
+		stack.Requirements.Mergeable.Value = q.Mergeable
+		stack.Requirements.Mergeable.At = settings.Position{File: "assize.yaml", Line: 1}
+	}
 	stack.Requirements.AllChecks.Value = q.AllChecks
 	if q.Checks {
 		stack.Requirements.Checks.Value = []string{"ci"}

@@ -49,6 +49,8 @@ type setup struct {
 	Inherits bool    `json:",omitzero"` // the rule allows inherited edits of Limit
 	Issues   bool    `json:",omitzero"` // users repair a branch on its issue if they can
 
+	OmitsDefaults bool `json:",omitzero"` // assize.yaml has require_mergeable only to turn it off
+
 	Protected   bool        `json:",omitzero"` // branch protection requires the check lint
 	ForgeReview forgeReview `json:",omitzero"`
 }
