@@ -86,6 +86,20 @@ func (st *State) checkBasis() {
 			outdate(st.Rollout, editsLeft)
 		}
 	}
+	st.checkEmptyPreviews(aliases)
+}
+
+// checkEmptyPreviews notices when another pull request or branch may give resources to a deleted stack that had none.
+// The merge would abandon them.
+func (st *State) checkEmptyPreviews(aliases aliasIndex) {
+	r := st.Rollout
+	for _, m := range r.DestroyPreview.Members {
+		wasHeld := m.LockedBy != 0 || st.Stacks[m.Key].Unlocks != m.Unlocks
+		m.ObserveHolder(st.findHolder(aliases, m))
+		if m.Is(api.StackUnchanged) && wasHeld && m.LockedBy == 0 && r.Selected == nil {
+			outdate(r, released)
+		}
+	}
 }
 
 // isRelinked reports whether the key under which a member is locked now refers to a different

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
@@ -123,6 +124,7 @@ func (st *State) ListTouches() (all []string) {
 				all = append(all, m.Key+"\n"+c.Address)
 			}
 		}
+		all = append(all, r.DestroyPreview.Members.Keys(api.StackUnchanged)...) // see checkEmptyPreviews
 	}
 	return all
 }

@@ -30,7 +30,8 @@ func (r *Rollout) ListLeftBehind() (keys []string, resources int) {
 	countedAll := true
 	for _, gone := range r.ListAbandoned() {
 		previews := slices.DeleteFunc(slices.Clone(r.DestroyPreview.Members), func(m *Member) bool { return !r.CoversRemoved(gone, m.Key) })
-		if len(previews) > 0 && len(previews.Keys(api.StackUnchanged)) == len(previews) {
+		mayHaveResources := func(m *Member) bool { return !m.Is(api.StackUnchanged) || m.LockedBy != 0 }
+		if len(previews) > 0 && !slices.ContainsFunc(previews, mayHaveResources) {
 			continue
 		}
 		keys = append(keys, gone.Key)

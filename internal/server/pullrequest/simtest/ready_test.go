@@ -143,6 +143,8 @@ var conditions = []condition{
 		steps: "push author=cat; review author=cat; apply author=cat user=dan"},
 	{name: "lock: under a former key", refusal: "locked by #", setup: `{"OnMerge":false,"AutoMerge":false}`,
 		steps: "push author=cat; review author=cat; apply author=cat user=dan; rename author=bob steps=1; merge author=bob; update; review"},
+	{name: "none beside a failure", setup: `{"OnMerge":false,"EnvBranch":false,"Moves":false}`,
+		steps: "push stack=net; push stack=app; push stack=dns; review; apply user=dan fault=failed-apply"},
 	{name: "none after a cancelled wait", steps: "lock; apply user=dan; merge user=dan; cancel user=dan; release; apply user=dan"},
 	{name: "none after a cancelled apply", setup: beforeMerge, steps: "apply user=dan steps=4; cancel user=dan; follow; review"},
 	{name: "plan: cancelled", refusal: "the last run was cancelled", setup: `{"OnMerge":false,"UpToDate":false,"Reads":null}`,
