@@ -145,11 +145,12 @@ test: go-version ## install the test tools, and run most packages' tests and a s
 	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)' ./cmd/assize $$(go list -tags integration ./... | grep -Fxv "$$(go list -tags integration $(SCENARIO_PACKAGES))")
 
 scenarios: TOOLS := $(OTHER_TOOLS) $(LARGE_TOOLS)
-scenarios: go-version ## run the tests that make test leaves out: the server, the data of releases, the other scripts and a few rounds of chaos
+scenarios: go-version ## run the tests that make test leaves out: the server, the data of releases, the other scripts, a few rounds of chaos and 2,000 simulated histories
 	@tools/build $(TOOLS)
 	@tools/mirror
 	$(INTEGRATION) -p 3 -parallel 4 $(SCENARIO_PACKAGES)
 	$(INTEGRATION) -parallel 4 -run '$(SCENARIO_TESTS)' ./cmd/assize
+	$(INTEGRATION) -run '^TestSimulation$$' ./internal/server/pullrequest/simtest -first 1001 -histories 2000
 
 # These count attempts or round trips, or coordinate or log from inside a transaction.
 COUNTING_TESTS := ^Test(LostCommitResponse|ConnectionLostDuringCommit|HiddenConflictIsRetried|Retried|StackUpdatesOverlap|ChainOfManyWriters|CostOfWrite|SameOnPostgres)$$

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	histories  = flag.Int("histories", 4*len(conditions), "number of random histories")
+	histories  = flag.Int("histories", 2*len(conditions), "number of random histories")
 	firstSeed  = flag.Int("first", 1, "seed of the first one")
 	seedStep   = flag.Int("step", 1, "distance between seeds; -first 3 -step 4 selects the histories with an approval rule")
 	reportsMax = flag.Int("reports", 1, "number of violations to shrink and report before stopping")
