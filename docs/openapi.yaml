@@ -3748,6 +3748,12 @@ paths:
           schema:
             maxLength: 255
             type: string
+        - description: also list each stack's lock and pause, and whether it has a state
+          in: query
+          name: guards
+          required: false
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -9153,6 +9159,11 @@ components:
           type: string
         graph:
           $ref: '#/components/schemas/Graph'
+        guards:
+          description: only on request
+          items:
+            $ref: '#/components/schemas/StackGuard'
+          type: array
         stacks:
           items:
             $ref: '#/components/schemas/RepositoryStack'
@@ -10104,6 +10115,24 @@ components:
         - name
         - project
         - tags
+      type: object
+    StackGuard:
+      additionalProperties: false
+      properties:
+        has_state:
+          description: the server holds its state
+          type: boolean
+        key:
+          description: empty for every stack that is not listed
+          type: string
+        lock:
+          $ref: '#/components/schemas/Refusal'
+          description: set if a pull request, a run or another user holds it
+        pause:
+          $ref: '#/components/schemas/Refusal'
+          description: set if its applies are paused
+      required:
+        - key
       type: object
     StackModule:
       additionalProperties: false

@@ -263,7 +263,7 @@ func (j *journey) applyLocally() {
 		j.check(os.Chmod(j.writeFile("estate/"+name, content), 0o755))
 	}
 	j.run(*assize, "plan", "--all", "--chdir", "estate")
-	j.run(*assize, "apply", "--chdir", "estate")
+	j.run(*assize, "apply", "--chdir", "estate", "--emergency", "there is no server yet")
 	dir := filepath.Join(j.dir, "estate/.cloud/state")
 	j.check(fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {

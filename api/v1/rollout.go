@@ -240,6 +240,15 @@ type RepositoryGraph struct {
 	Error  string            `json:"error,omitempty" doc:"why the last synchronisation failed"`
 	Graph  api.Graph         `json:"graph"`
 	Stacks []RepositoryStack `json:"stacks"`
+	Guards []StackGuard      `json:"guards,omitempty" doc:"only on request"`
+}
+
+// A StackGuard is what a checkout must respect before it applies a stack of a connected repository.
+type StackGuard struct {
+	Key      string       `json:"key" doc:"empty for every stack that is not listed"`
+	HasState bool         `json:"has_state,omitempty" doc:"the server holds its state"`
+	Lock     *api.Refusal `json:"lock,omitempty" doc:"set if a pull request, a run or another user holds it"`
+	Pause    *api.Refusal `json:"pause,omitempty" doc:"set if its applies are paused"`
 }
 
 // A RepositoryStack links a stack key to a stack on the server.

@@ -66,6 +66,7 @@ func (StartDrift) Route() string { return "POST /v1/repositories/{repository}/dr
 type ShowRepositoryGraph struct {
 	Repository string `path:"repository" json:"-" doc:"id of the repository"`
 	Ref        string `query:"ref" json:"-" doc:"7 to 40 digits of one of the last 100 planned commits; omit for the default branch"`
+	Guards     bool   `query:"guards" json:"-" doc:"also list each stack's lock and pause, and whether it has a state"`
 }
 
 // Route returns the method and path.

@@ -55,6 +55,13 @@ func TestAssistantIsBoundByRepository(t *testing.T) {
 	a.write("assize.yaml", "policies: [{path: rules.yaml}]\n")
 	a.expectTool("policy_check", 1, "the repository forbids it")
 	a.expectTool("apply", 5, "the repository forbids it")
+	a.write("assize.yaml", "apply: {require_approvals: 1}\n")
+	if got := a.callTool("apply", nil); got.ExitCode != 3 || !strings.Contains(got.Text, "apply.require_approvals") || strings.Contains(got.Text, "emergency") {
+		t.Errorf("a stack with requirements: got %s", got.Text)
+	}
+	if got := a.callTool("apply", map[string]any{"stack": "--emergency=now"}); !got.Refused {
+		t.Errorf("a flag as the stack: got %s", got.Text)
+	}
 	a.write("assize.yaml", "policies: [{path: missing.yaml}]\n")
 	a.expectTool("apply", 5, "missing.yaml")
 	a.write("assize.yaml", "checks: [{name: lint, command: exit 1}]\n")
@@ -134,6 +141,15 @@ func TestAssistantHasItsOwnPlans(t *testing.T) {
 	review.Env = a.environ
 	if out, _ := review.CombinedOutput(); review.ProcessState.ExitCode() != 3 || strings.Count(string(out), `"good"`) != 2 {
 		t.Fatalf("%s:\n%s", planned.ForPerson, out)
+	}
+
+	a.write("net/.assize.yaml", "apply: {require_approvals: 1}\n")
+	a.write("app/.assize.yaml", "apply: {require_approvals: 1}\n")
+	a.expectTool("apply_rollout", 3, "apply.require_approvals (net/.assize.yaml:1)")
+	for _, dir := range []string{"net", "app"} {
+		if err := os.Remove(filepath.Join(a.dir, dir, ".assize.yaml")); err != nil {
+			t.Fatal(err)
+		}
 	}
 
 	a.runAsPerson("apply")

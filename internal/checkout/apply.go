@@ -38,8 +38,9 @@ type ApplyOptions struct {
 	// CheckShown refuses a plan or preview, by the digest of its file, that the requester has not seen. It may be nil.
 	CheckShown func(k stack.Key, planDigest string) error
 
-	warrantChecksum string        // if set, the apply refuses a warrant with any other checksum
-	reported        []api.Verdict // the verdicts that were already emitted, which the apply does not repeat
+	refused         map[stack.Key]error // the result of [Driver.Admit]
+	warrantChecksum string              // if set, the apply refuses a warrant with any other checksum
+	reported        []api.Verdict       // the verdicts that were already emitted, which the apply does not repeat
 }
 
 // Apply applies the stack's saved plan. If the last rollout includes the stack, Apply also updates the rollout's record. While
@@ -55,6 +56,11 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 }
 
 func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, error) {
+	if err := j.driver.Admit(ctx, j.Config, []stack.Key{j.Key}, o.File)[j.Key]; err != nil {
+		result := run.NewResult()
+		run.RecordError(&result, err)
+		return result, err
+	}
 	if saved, err := j.SavedRun(o.File); o.Confirm != nil && err == nil { // applyPlan reports a saved plan that cannot be read
 		if err := o.confirmDestroys(map[stack.Key]api.Warrant{j.Key: saved.Warrant}); err != nil {
 			return run.NewResult(), err
@@ -185,7 +191,8 @@ func (j *Job) forecastGate(ctx context.Context, o ApplyOptions) (err error) {
 func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied, err error) {
 	result = run.NewResult()
 	defer func() { run.RecordError(&result, err) }()
-	if err := o.Provenance.refuseSpeculative(); err != nil {
+	// A refused stack gets this far if it had nothing to apply when the rollout began.
+	if err := cmp.Or(o.refused[j.Key], o.Provenance.refuseSpeculative()); err != nil {
 		return result, err
 	}
 	if names := j.Stack.Variables.DropUndeclared(); len(names) > 0 {
@@ -288,10 +295,9 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 // verifyWarrant refuses a warrant that is outdated or whose inputs have changed. The argument apply is true if
 // the warrant's own plan is about to be applied, and false if the plan is only read or compared.
 func (j *Job) verifyWarrant(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance, stored rootmodule.Values, apply bool) (api.Binding, error) {
-	if err := run.Refuse(append(gate.CheckFormat(w), j.freshness.Refusals(j.Key.String())...)); err != nil {
+	if err := run.Refuse(gate.CheckFormat(w)); err != nil {
 		return api.Binding{}, err
 	}
-	j.warn(j.freshness.Warning(j.Key.String()))
 	j.Stack.Spec.RestoreTags(stored)
 	if err := j.Stack.ResolvePlannedTool(ctx, w.Binding.Tool); err != nil {
 		return api.Binding{}, err
@@ -338,6 +344,7 @@ func (a *attempt) Prepare(ctx context.Context) error {
 func (a *attempt) Execute(ctx context.Context) error {
 	w := a.current.Warrant
 	detail := map[string]string{"plan": w.Binding.Plan, "warrant": w.Seal, "command": a.options.Command, "commit": w.Binding.Commit, "policies": describeVerdicts(a.result.Policies)}
+	detail["emergency"] = a.driver.Request.Emergency
 	err := a.Audit(identity.Entry{Action: "apply", Object: w.Run, Detail: detail}, a.options.Labels, func() (err error) {
 		a.notify(Applying{})
 		a.result.State, err = a.Stack.Apply(ctx, a.saved, a.decision)

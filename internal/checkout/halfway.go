@@ -39,7 +39,6 @@ func (r *Rollout) holdForReaders(ctx context.Context, t *task, s *survey, violat
 	}
 
 	t.awaited = rest.listAwaitedReaders()
-	t.held = map[string]error{}
 	var names []string
 	for _, k := range held {
 		names = append(names, k.String())

@@ -49,6 +49,11 @@ type Driver struct {
 	// It is called concurrently, and may be nil.
 	ReportPlan func(api.Warrant) error
 
+	// Request says who asks for the command's applies.
+	Request rollout.ApplyRequest
+	// AskServer asks the user's server about the repository. It may be nil.
+	AskServer func(context.Context, repo.Config) ServerView
+
 	// The following fields are inputs of the rollout check.
 	Named            []stack.Key // the stacks that the command line names by their keys
 	OneStack         bool        // the command selects a single stack, by key or by directory
@@ -168,14 +173,9 @@ func (j *Job) warn(text string) {
 	}
 }
 
-// runAlone runs a single-stack command. To tell whether the branch is up to date, it is compared with the base
-// of the last rollout if the stack has work left in that rollout, and otherwise with the default branch.
+// runAlone runs a single-stack command.
 func (j *Job) runAlone(ctx context.Context, work func() error) error {
-	last, _ := LastRollout(j.Config)
-	if r := rollout.Find(&last, j.Key); r.Status == "" || !rollout.Unfinished(r) {
-		last.BaseRef = ""
-	}
-	j.standalone, j.freshness = true, j.Config.Freshness(ctx, last.BaseRef)
+	j.standalone, j.freshness = true, j.Config.Freshness(ctx, findBaseRef(j.Config, j.Key))
 	warnings, err := j.Stack.HidePrivate()
 	for _, warning := range warnings {
 		j.warn(warning)

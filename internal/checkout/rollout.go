@@ -91,7 +91,8 @@ type task struct {
 	forecast func(context.Context, *Job) error
 
 	awaited   map[string][]string // by stack, the former readers that go first; see [rollout.CutoverFacts.AwaitedReaders]
-	held      map[string]error    // the stacks that the rollout check holds back while the others are applied
+	refused   map[stack.Key]error // the result of [Driver.Admit]
+	held      map[string]error    // the stacks that a refusal or the rollout check holds back while the others are applied
 	freshness repo.Freshness
 	moves     *repo.Moves
 	moving    *sync.Mutex // makes the stacks of a move run one at a time; see [Rollout.takeMoveTurn]
@@ -217,7 +218,9 @@ func (r *Rollout) openJob(t task, k stack.Key, phase func(string)) (*Job, error)
 	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
 	j.formerDir = r.Repository.FormerDirs[k.Path]
 	j.Stack.Variables.DropUndeclared() // variables that this stack does not declare are meant for other stacks
-	j.warn(j.freshness.Warning(k.String()))
+	if t.mode != settings.Apply {
+		j.warn(j.freshness.Warning(k.String()))
+	}
 	j.reportPhases(phase)
 	r.Observer.Attach(j, &j.output)
 	return j, nil

@@ -3,6 +3,7 @@ package checkout
 import (
 	"cmp"
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -163,6 +164,13 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	if err := rollout.CheckOrder(r.Repository.Graph, &r.record.state, keys...); err != nil {
 		return api.Rollout{}, err
 	}
+	o.refused = r.Driver.Admit(ctx, r.Repository.Config, keys, "")
+	maps.DeleteFunc(o.refused, func(k stack.Key, _ error) bool { return slices.Contains(r.Continuation.Applied, k.String()) })
+	if r.record.isDestroy() {
+		if err := RefuseDestroy(slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !r.Unfinished(k) }), o.refused); err != nil {
+			return api.Rollout{}, err
+		}
+	}
 	kind, start := api.RolloutApply, r.readSavedPlans(keys)
 	if err := cmp.Or(r.refuseFinishedDestroy(keys, start), r.checkAllShown(keys, o, start)); err != nil {
 		return api.Rollout{}, err
@@ -203,7 +211,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		return j.forecastGate(ctx, o)
 	}
 	release := func(results []api.StackResult) error { return r.releaseMoved(ctx, results) }
-	return r.executeTask(ctx, task{kind: kind, mode: settings.Apply, keys: keys, review: release, forecast: forecast, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
+	return r.executeTask(ctx, task{kind: kind, mode: settings.Apply, keys: keys, refused: o.refused, review: release, forecast: forecast, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
 		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
 		before := r.record.findResult(j.Key)
 		result, err := r.applyStack(ctx, j, o, start)

@@ -157,7 +157,10 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 // checkApply returns a result for every stack and leaves the record as it is. Otherwise it adds the waits for
 // former readers and the held stacks to the task, and returns nil.
 func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error) {
-	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
+	pending, err := r.holdRefused(ctx, t)
+	if err != nil {
+		return nil, err
+	}
 	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
 	if len(pending) > 1 { // skip the forecast for a single stack, whose apply starts with the same checks
 		r.addUnready(ctx, s, *t, pending)
@@ -175,6 +178,7 @@ func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error)
 
 	errs := s.explainByStack(violations)
 	first := slices.Min(slices.Collect(maps.Keys(errs)))
+	maps.Copy(errs, t.held)
 	out := r.record.state
 	out.Kind = t.kind
 	scheduler := r.newScheduler(*t, out).unordered()

@@ -64,7 +64,7 @@ func (o ApplyOptions) checkShown(k stack.Key, planDigest string) error {
 func (r *Rollout) checkAllShown(keys []stack.Key, o ApplyOptions, start applyStart) error {
 	for _, k := range keys {
 		w, saved := start.warrants[k]
-		if !saved {
+		if !saved || o.refused[k] != nil {
 			continue
 		}
 		if err := o.checkShown(k, w.Binding.Plan); err != nil && r.Unfinished(k) {

@@ -2,11 +2,13 @@ package ci
 
 import (
 	"context"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/ci/workflow"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -28,7 +30,16 @@ func (j *Job) FindManualApproval(changing []string, changes map[string][]shown.C
 	}
 	code := approvalPrefix + shown.AcceptCode(strings.Join(codes, " "), j.Commit, nil)
 	others := slices.DeleteFunc(slices.Clone(accepted), func(given string) bool { return given == code })
-	return ManualApproval{Given: j.ByHand && (namesStacks || slices.Contains(accepted, code)), Accept: strings.Join(append(others, code), ",")}
+	// Only a reader of the plans has their code, so the code is enough where the service does not say who started the run.
+	hasCode := slices.Contains(accepted, code) && (j.ByHand || j.mayBeByHand)
+	return ManualApproval{Given: hasCode || j.ByHand && namesStacks, Accept: strings.Join(append(others, code), ",")}
+}
+
+// FollowsManualJob reports whether this is an apply job that the generated GitLab pipeline starts only after its manual approval.
+func (j *Job) FollowsManualJob() bool {
+	pipelines, _ := workflow.FindWritten(os.DirFS(j.Top)) // an unreadable pipeline proves no approval
+	waits := func(e workflow.Environment) bool { return j.name == "apply-"+e.Name && !e.Unattended }
+	return slices.ContainsFunc(pipelines, func(p workflow.Written) bool { return p.IsGitLab() && slices.ContainsFunc(p.Environments, waits) })
 }
 
 // approvalFacts are what a forge says about a job that deploys to an environment.

@@ -14,7 +14,9 @@ import (
 type service struct {
 	forge      Forge
 	jobURL     string
+	jobName    string
 	byHand     bool
+	namesCause bool // the service says how the pipeline was started, so byHand can be true
 	disposable bool
 	run        workflowRun
 	// event is set for the services that [git.ReadEvent] does not know. They name no default branch.
@@ -54,7 +56,7 @@ func InKnownService(getenv func(string) string) bool { return detectService(gete
 
 func readActions(getenv func(string) string) service {
 	server, name := getenv("GITHUB_SERVER_URL"), getenv("GITHUB_REPOSITORY")
-	s := service{jobURL: server + "/" + name + "/actions", byHand: getenv("GITHUB_EVENT_NAME") == "workflow_dispatch"}
+	s := service{jobURL: server + "/" + name + "/actions", byHand: getenv("GITHUB_EVENT_NAME") == "workflow_dispatch", namesCause: true}
 	if getenv("GITEA_ACTIONS") == "true" {
 		s.forge = Forge{Kind: forge.Gitea, API: server + "/api/v1", Repository: name}
 		return s
@@ -73,6 +75,8 @@ func readGitLab(getenv func(string) string) service {
 		forge:      Forge{Kind: forge.GitLab, API: getenv("CI_API_V4_URL"), Repository: project},
 		jobURL:     getenv("CI_JOB_URL"),
 		byHand:     getenv("CI_PIPELINE_SOURCE") == "web",
+		namesCause: true,
+		jobName:    getenv("CI_JOB_NAME"),
 		disposable: getenv("CI_DISPOSABLE_ENVIRONMENT") == "true",
 	}
 }
@@ -80,7 +84,7 @@ func readGitLab(getenv func(string) string) service {
 func readAzurePipelines(getenv func(string) string) service {
 	organisation := strings.TrimRight(getenv("SYSTEM_COLLECTIONURI"), "/")
 	project, name := getenv("SYSTEM_TEAMPROJECT"), getenv("BUILD_REPOSITORY_NAME")
-	s := service{byHand: getenv("BUILD_REASON") == "Manual", disposable: getenv("AGENT_ISSELFHOSTED") == "0"}
+	s := service{byHand: getenv("BUILD_REASON") == "Manual", namesCause: true, disposable: getenv("AGENT_ISSELFHOSTED") == "0"}
 	if organisation != "" {
 		s.jobURL = organisation + "/" + url.PathEscape(project) + "/_build/results?buildId=" + getenv("BUILD_BUILDID")
 	}

@@ -59,8 +59,10 @@ type Job struct {
 
 	event         git.Event
 	run           workflowRun
-	awaitsDefault bool // the job's work depends on the default branch, which the service does not name
-	disposable    bool // the runner is known to end with the job
+	name          string // the job's name on GitLab
+	mayBeByHand   bool   // the service does not say how the pipeline was started
+	awaitsDefault bool   // the job's work depends on the default branch, which the service does not name
+	disposable    bool   // the runner is known to end with the job
 	defaultBranch string
 	pushed        string // the pushed branch, which the job applies only if the branches setting lists it
 	branches      []settings.Branch
@@ -82,7 +84,7 @@ func (j *Job) Detect(getenv func(string) string) (err error) {
 	j.PullRequest = cmp.Or(j.PullRequest, j.event.PullRequest)
 	j.Head = j.event.Head
 	j.defaultBranch = j.event.DefaultBranch
-	j.ByHand = s.byHand
+	j.ByHand, j.mayBeByHand, j.name = s.byHand, !s.namesCause, s.jobName
 	j.disposable = s.disposable
 	j.run = s.run
 	j.URL = cmp.Or(j.URL, s.jobURL)

@@ -49,6 +49,9 @@ type Manifest struct {
 
 	Approval ManualApproval `json:"approval,omitzero"`
 	Audience Audience       `json:"audience,omitzero"`
+
+	// StackApproval is Approval for the stacks with apply.require_approvals. Its code stays valid once the others are applied.
+	StackApproval ManualApproval `json:"stack_approval,omitzero"`
 }
 
 // LacksWork reports whether the manifest is in the format of an earlier release, which has no Work field.

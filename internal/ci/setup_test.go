@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -91,6 +93,8 @@ func TestManualRunApprovesOnlyWhatWasRead(t *testing.T) {
 		{name: "no input", job: Job{Commit: "a", ByHand: true}, changes: read},
 		{name: "more changes", job: Job{Commit: "a", ByHand: true}, changes: more, accepted: codes},
 		{name: "another commit", job: Job{Commit: "b", ByHand: true}, changes: read, accepted: codes},
+		{name: "an unknown cause", job: Job{Commit: "a", mayBeByHand: true}, changes: read, accepted: codes, given: true},
+		{name: "an unknown cause and no code", job: Job{Commit: "a", mayBeByHand: true}, changes: read, namesStacks: true},
 		{name: "a push", job: Job{Commit: "a"}, changes: read, accepted: codes, namesStacks: true},
 	} {
 		if got := c.job.FindManualApproval(keys, c.changes, c.namesStacks, c.accepted); got.Given != c.given {
@@ -221,6 +225,19 @@ func TestGuessForge(t *testing.T) {
 	} {
 		if got := GuessForge(workflow.Pipeline{Service: c.service}, c.origin); got.API != c.want || got.Repository != "a/b" {
 			t.Errorf("%s: got %+v", c.origin, got)
+		}
+	}
+}
+
+func TestFollowsManualJob(t *testing.T) {
+	top := t.TempDir()
+	pipeline := "apply-dev:\n  script: [assize ci apply]\napprove-prod:\napply-prod:\n"
+	if err := os.WriteFile(filepath.Join(top, ".gitlab-ci.yml"), []byte(pipeline), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{"apply-prod": true, "apply-dev": false, "deploy": false, "": false} {
+		if got := (&Job{Top: top, name: name}).FollowsManualJob(); got != want {
+			t.Errorf("%q: got %v", name, got)
 		}
 	}
 }

@@ -9,11 +9,10 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// DescribeUnenforced names the settings of the repository and of some stacks that a pipeline ignores, or returns "".
+// DescribeUnenforced names the settings of the repository and of some stacks that a pipeline ignores or cannot meet, or returns "".
 func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
-	root := *cfg.Settings
-	root.Branches = nil
-	names := root.Unenforced()
+	root := cfg.Settings
+	var names, unmet []string
 	add := func(name string, set bool) {
 		if set {
 			names = append(names, name)
@@ -21,17 +20,21 @@ func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
 	}
 	add("apply.mode", root.Apply.Mode.Value == "before_merge" && root.Apply.Mode.At != (settings.Position{}))
 	add("apply.auto_merge", root.Apply.AutoMerge.Value != "off")
-	add("apply.require_up_to_date", root.Apply.RequireUpToDate.Value)
 	add("hooks.source", root.HooksSource.Value == "default_branch")
 	add("drift.schedule", root.Drift.Schedule.Value != "")
 
 	for _, k := range keys {
 		own, _ := cfg.Declared(k) // invalid settings are reported by the stack's plan
-		names = append(names, root.UnenforcedFor(own)...)
+		if slices.ContainsFunc(root.ListWritten(own), settings.Written.NeedsServer) {
+			unmet = append(unmet, k.String())
+		}
 		add("plan.require_approval", own.Requirements.PlanApproval.Value)
 		add("plan.require_comment", own.Requirements.PlanComment.Value)
 	}
 	var parts []string
+	if len(unmet) > 0 {
+		parts = append(parts, "a pipeline cannot meet the requirements of "+stack.Abbreviate(unmet, 10)+", and will not apply them")
+	}
 	if len(root.ApprovalRules.Value) > 0 {
 		parts = append(parts, "a pipeline cannot use approval_rules")
 	}

@@ -36,9 +36,12 @@ After its dependencies are applied, a stack is planned again. If the new plan
 differs, or the stack was deferred, it stops for review; run the same command again
 to apply the new plan.
 
+A stack is refused if it has requirements that a checkout cannot check, if the branch
+is behind its base for it, or if your server has locked or paused it.
+
 Ctrl-C stops the tool gracefully. A second Ctrl-C stops it at once and may lose state.
 
-Exit codes: 3 if an input changed since the plan or a new plan needs review, 5 if a
+Exit codes: 3 if refused, as when an input changed or a new plan needs review, 5 if a
 policy denies the plan or an override is missing, 6 for an invalid specification.`
 
 type applyOptions struct {
@@ -104,6 +107,7 @@ func newApplyCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&c.unnamed, "unnamed", false, "for assize mcp, whose every request has a key: do not take that for naming the stack")
 	cmd.Flag("unnamed").Hidden = true
 	g.addExchangeFlag(cmd)
+	g.addEmergencyFlag(cmd)
 	cmd.Flags().BoolVar(&c.all, "all", false, "apply the whole last rollout, even after a later plan or from a stack's directory")
 	o.policies.AddFlags(cmd)
 	o.from.addFlags(cmd)
@@ -168,7 +172,6 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 	if err != nil {
 		return run.NewResult(), err
 	}
-	g.warnUnenforced(j.Config, j.Key)
 	ctx, printer, stop := g.attachJob(ctx, j, o.json)
 	defer stop()
 	j.Stack.SkipFinalState = !o.json
@@ -271,7 +274,6 @@ func (r *rolloutCommand) applyResumed(ctx context.Context, keys []stack.Key, o a
 }
 
 func (r *rolloutCommand) applyStacks(ctx context.Context, keys []stack.Key, o applyOptions) error {
-	r.g.warnUnenforced(r.Repository.Config, keys...)
 	r.hints = o
 	return r.finishRollout(r.Apply(ctx, keys, o.toLocal()))
 }

@@ -102,13 +102,14 @@ func (g *globals) reviewAssistantPlans(ctx context.Context, o *applyOptions, cfg
 	}
 	var digests []string
 	shown := 0
+	refused := g.newDriver().Admit(ctx, cfg, keys, o.file)
 	for _, k := range keys {
 		j, err := g.newDriver().Open(cfg, k, settings.Plan)
 		if err != nil {
 			return err
 		}
 		digest := j.FindPlanDigest(o.file)
-		if digest == "" { // the apply explains why the stack has no plan
+		if digest == "" || refused[k] != nil && isPending(k) { // the apply explains why the stack cannot be applied
 			continue
 		}
 		digests = append(digests, digest)

@@ -124,6 +124,17 @@ func (c *ciApply) checkApproval(ctx context.Context) error {
 	return err
 }
 
+// describeRequest must be called after checkApproval, which ends a job with changes that --require-approval does not pass.
+func (c *ciApply) describeRequest() rollout.ApplyRequest {
+	m := c.manifest
+	byReviewer := len(m.Work.Changing) > 0 && (c.approvalFor != "" || c.job.FollowsManualJob())
+	return rollout.ApplyRequest{
+		From:       rollout.Pipeline,
+		Approved:   byReviewer || m.Approval.Given || m.StackApproval.Given,
+		AcceptCode: cmp.Or(m.StackApproval.Accept, m.Approval.Accept),
+	}
+}
+
 func (c *ciApply) readPlans(ctx context.Context) (err error) {
 	if err := c.plans.CheckKey(); err != nil {
 		return err
@@ -259,6 +270,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		if _, err := r.Resume(nil); err != nil {
 			return err
 		}
+		r.Driver.Request = c.describeRequest()
 		r.Driver.Named = c.manifest.Named
 		r.Driver.LossesReviewed = true
 		r.Continuation = c.next

@@ -175,7 +175,7 @@ func (c *ciCommand) planDestroy(ctx context.Context, current *repo.Repository, h
 		if err := deletions.CheckDestroyReviewed(ctx, m.Work, c.report.Shown, c.holds.Accepted); err != nil {
 			return err
 		}
-		return c.savePlans(r, m, former.Top, before)
+		return c.savePlans(ctx, r, m, former.Top, before)
 	})
 }
 

@@ -168,7 +168,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	for _, text := range left {
 		m.Left = append(m.Left, c.withheld.ForMessage()(text))
 	}
-	return cmp.Or(c.savePlans(r, m, c.job.Top, before), failure)
+	return cmp.Or(c.savePlans(ctx, r, m, c.job.Top, before), failure)
 }
 
 // onlyStacksFailed reports whether a rollout ran to its end, so that its results hold all errors.
@@ -269,7 +269,7 @@ func listWork(r *repo.Repository, s ciSelection, planned api.Rollout) rollout.Pi
 }
 
 // savePlans writes the plan file from the work tree at top.
-func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, top string, before ci.Stamps) error {
+func (c *ciCommand) savePlans(ctx context.Context, r *rolloutCommand, m ci.Manifest, top string, before ci.Stamps) error {
 	if private, _ := filepath.Rel(top, privatedir.Of(top)); !filepath.IsLocal(private) {
 		return problem.New(api.Invalid, "the plans are outside the checkout, because a stack reads all of its files").WithHint("narrow that stack's pattern")
 	}
@@ -288,6 +288,10 @@ func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, top string, befo
 	}
 	m.Audience = c.report.Audience
 	m.Approval = c.job.FindManualApproval(m.Work.Changing, c.report.Shown, len(splitList(c.stacks)) > 0, c.holds.Accepted)
+	changing := keysNamed(r.Repository, m.Work.Changing)
+	requirements := r.Repository.Config.ReadRequirements(ctx, changing)
+	protected := keysWhere(changing, func(k stack.Key) bool { return requirements[k].NeedsApproval() })
+	m.StackApproval = c.job.FindManualApproval(keyNames(protected), c.report.Shown, false, c.holds.Accepted)
 	if err := c.plans.Write(m, os.DirFS(top), names); err != nil {
 		return err
 	}

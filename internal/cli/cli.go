@@ -32,6 +32,7 @@ type globals struct {
 	tool      tofu.Options      // the tool's options, in the order of the command line
 	selection stackSelection    // the stack selection of a plan, apply or destroy, as the user gave it
 	answers   map[string]string // the answers to prompts, by stack and variable
+	emergency string            // the value of --emergency
 	owner     stack.PlanOwner   // whose saved plans the command works on
 	exchange  *mcp.Exchange     // nil unless assize mcp has started the command
 

@@ -132,14 +132,11 @@ func suspectsMove(r api.Rollout) bool {
 	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return len(s.MayMoveTo) > 0 && rollout.Unfinished(s) })
 }
 
-// chooseNextStep returns the hint that ends a plan's output. It suggests applyCommand only if no stack has a problem to
+// chooseNextStep returns the hint that ends a plan's output. It returns applyStep only if no stack has a problem to
 // resolve first.
-func chooseNextStep(planned api.Rollout, applyCommand string) string {
-	isBehind := func(s api.StackResult) bool { return s.Behind != nil }
+func chooseNextStep(planned api.Rollout, applyStep string) string {
 	hasError := func(s api.StackResult) bool { return !s.Status.Good() && s.Status != api.StackSkipped }
 	switch {
-	case slices.ContainsFunc(planned.Stacks, isBehind):
-		return "Next: merge or rebase onto the base branch, then plan again."
 	case suspectsMove(planned):
 		return declareMoveHint
 	case planned.Incomplete || slices.ContainsFunc(planned.Stacks, hasError):
@@ -147,7 +144,7 @@ func chooseNextStep(planned api.Rollout, applyCommand string) string {
 	case rollout.Exit(planned.Stacks) != 0:
 		return "Next: run this command again, because it did not plan every stack."
 	case slices.ContainsFunc(planned.Stacks, rollout.Unfinished):
-		return "Next: " + applyCommand
+		return applyStep
 	}
 	return "There is nothing to apply."
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -19,8 +20,8 @@ const destroyHelp = `Plan the destruction of stacks, check the plans against pol
 and destroy dependents before their dependencies. If any plan fails or is denied,
 nothing is destroyed. To review in between, use assize plan --destroy and assize apply.
 
-Exit codes: 3 if a dependent that has resources is not included, or confirmation is
-declined, 5 if a policy denies a plan.`
+Exit codes: 3 if a stack is protected, a dependent that has resources is not included,
+or confirmation is declined, 5 if a policy denies a plan.`
 
 type destroyOptions struct {
 	plan planOptions
@@ -49,6 +50,7 @@ func newDestroyCmd(g *globals) *cobra.Command {
 	}
 	c.addFlags(cmd)
 	c.addDependentsFlag(cmd)
+	g.addEmergencyFlag(cmd)
 	o.plan.policies.AddFlags(cmd)
 	o.plan.from.addFlags(cmd)
 	flags := cmd.Flags()
@@ -92,6 +94,9 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	}
 
 	o.plan.flags.Destroy, r.Driver.Destroy = true, true
+	if err := checkout.RefuseDestroy(keys, r.Driver.Admit(ctx, r.Repository.Config, keys, "")); err != nil {
+		return err
+	}
 	err = r.checkDestroy(ctx, keys)
 	// With --target or --exclude, do not suggest naming the dependents, which would destroy them completely.
 	if scope := scopeArgs(o.plan.flags); problem.Code(err) == api.Conflict && scope != "" && len(keys) == 1 {

@@ -109,7 +109,7 @@ func (g *globals) execIn(ctx context.Context, j *checkout.Job, line tofu.Command
 	}
 
 	printer.progress.StartStep("")
-	g.warnJobServerState(ctx, j)
+	g.warnServerState(ctx, j)
 	return j.Stack.RunCommand(ctx, line, g.runInForeground)
 }
 

@@ -76,6 +76,9 @@ func printLog(g *globals, entries []identity.Entry, json bool) error {
 		if reason := e.Detail["reason"]; reason != "" {
 			why = ": " + reason
 		}
+		if reason := e.Detail["emergency"]; reason != "" {
+			why += "  EMERGENCY: " + reason
+		}
 		fmt.Fprintf(g.Out, "%s  %-7s  %s  %s%s\n", e.At.Format(time.RFC3339), describeOutcome(e), page.Visible(describeAction(e)), page.Visible(e.Principal.Name), page.Visible(why))
 	}
 	return nil

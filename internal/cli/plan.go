@@ -172,9 +172,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 		}
 		return asExitCode(err)
 	}
-	if g.warnJobServerState(ctx, j) {
-		o.forecast.NoteOtherState()
-	}
+	refused := admitPlans(ctx, g.newDriver(), j.Config, []stack.Key{j.Key}, o)
 	if r.Refusal != nil {
 		return r.Refusal
 	}
@@ -182,7 +180,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))
 	}
-	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s%s\n", planConclusion(r, file, o), o.describeForecast(), g.addOwnerFlag(nextStepAlone(j, r, o)))
+	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s%s\n", planConclusion(r, file, o), o.describeForecast(), g.addOwnerFlag(nextStepAlone(j, r, o, refused[j.Key])))
 	if o.detailed && r.Changes {
 		return &command.Exit{Code: command.ExitUnknown}
 	}
@@ -212,13 +210,14 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 		}
 		r.printsNext = !o.json
 		planned, err := r.planStacks(ctx, keys, o)
+		refused := admitPlans(ctx, r.Driver, r.Repository.Config, keys, o)
 		if err == nil && o.json {
 			fmt.Fprint(g.Err, o.describeForecast())
 		} else if err == nil {
 			fmt.Fprint(g.Out, o.describeForecast())
 		}
 		if r.printsNext && len(keys) > 0 && onlyStacksFailed(err) {
-			fmt.Fprintln(g.Out, g.addOwnerFlag(chooseNextStep(planned, rolloutApplyCommand(c.dir)+o.apply)))
+			fmt.Fprintln(g.Out, g.addOwnerFlag(chooseNextStep(planned, r.suggestApply(keys, refused, o.apply))))
 		}
 		if err != nil {
 			return err
@@ -262,12 +261,6 @@ func explainNoStacks(r *repo.Repository) string {
 func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o planOptions) (api.Rollout, error) {
 	r.planning = true
 	planned, err := r.Plan(ctx, keys, o.toLocal())
-	resume := r.pauseOutput()
-	if r.g.warnServerState(ctx, r.Repository.Config, withLocalBackend(r.Repository.Graph, keys)...) {
-		o.forecast.NoteOtherState()
-	}
-	resume()
-
 	switch {
 	case err != nil || len(keys) > 0:
 		return planned, r.finishRollout(planned, err)
@@ -343,7 +336,10 @@ func planConclusion(m checkout.PlanResult, file string, o planOptions) string {
 }
 
 // nextStepAlone returns the hint that ends the output of a single stack's plan.
-func nextStepAlone(j *checkout.Job, m checkout.PlanResult, o planOptions) string {
+func nextStepAlone(j *checkout.Job, m checkout.PlanResult, o planOptions, refusal error) string {
+	if refusal != nil && m.NeedsApply() {
+		return describeRefusal(j.Key.String(), refusal) + "Next: " + page.Visible(problem.Hint(refusal))
+	}
 	if advice := j.AdviseAfterSeparatePlan(m); advice != "" {
 		return "Next: " + page.Visible(advice) + inDir(o.at.dir)
 	}

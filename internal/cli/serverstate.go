@@ -5,67 +5,24 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A local command must work offline, so the server gets little time and its errors are ignored.
-const (
-	serverStateTimeout = 2 * time.Second
-	serverStateStacks  = 20
-)
-
-// warnServerState warns, and returns true, if the user's server holds the state of stacks with the local backend.
-// A checkout would create their resources a second time.
-func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...stack.Key) bool {
-	server := command.Connection{Version: g.Version}
-	if len(keys) == 0 || server.Connect() != nil {
-		return false
+// warnServerState warns if a command reads the checkout's own file of a state that the user's server holds.
+func (g *globals) warnServerState(ctx context.Context, j *checkout.Job) {
+	if kind, _, err := j.Stack.Work.Backend(); err != nil || kind != "local" {
+		return
 	}
-	origin := cfg.Origin(ctx)
-	if origin == "" {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, serverStateTimeout)
-	defer cancel()
-	organisation, err := server.ResolveOrganisation(ctx)
-	if err != nil {
-		return false
-	}
-	var held []string
-	for _, key := range keys[:min(len(keys), serverStateStacks)] {
-		key.Repo = repositoryName(origin)
-		if _, err := findServerState(ctx, &server, organisation, key); err == nil {
-			held = append(held, key.String())
-		}
-	}
-	if len(held) > 0 {
+	if server := g.askServer(ctx, j.Config); server.Guards[j.Key].HasState {
 		g.printWarnings(fmt.Sprintf("%s holds the state of %s, but the local backend reads this checkout's own file; "+
-			"apply through a pull request, and read the state with assize state pull", server.Address(), stack.Abbreviate(held, 5)))
+			"read the state with assize state pull", server.Address, j.Key))
 	}
-	return len(held) > 0
-}
-
-// warnJobServerState calls warnServerState for an initialised stack, if the stack uses the local backend.
-func (g *globals) warnJobServerState(ctx context.Context, j *checkout.Job) bool {
-	kind, _, err := j.Stack.Work.Backend()
-	return err == nil && kind == "local" && g.warnServerState(ctx, j.Config, j.Key)
-}
-
-func withLocalBackend(graph stack.Graph, keys []stack.Key) (found []stack.Key) {
-	for _, key := range keys {
-		if s, _ := graph.Stack(key); s.State.Type == "local" {
-			found = append(found, key)
-		}
-	}
-	return found
 }
 
 func repositoryName(origin string) string {

@@ -41,13 +41,7 @@ func TestServerState(t *testing.T) {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
-	var out strings.Builder
-	g := &globals{Globals: &command.Globals{Err: &out}}
-	held := g.warnServerState(t.Context(), repo.Config{Root: dir}, stack.Key{Path: "empty"}, stack.Key{Path: "held"})
-	if want := "holds the state of acme/infra//held, but"; !held || !strings.Contains(out.String(), want) {
-		t.Errorf("got %q, want %q", out.String(), want)
-	}
-
+	g := &globals{Globals: &command.Globals{}}
 	read := func(key string) (stackOutputs, error) {
 		return g.readServerOutputs(t.Context(), &checkout.Job{Config: repo.Config{Root: dir}, Key: stack.Key{Path: key}})
 	}

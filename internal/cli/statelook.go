@@ -159,6 +159,6 @@ func (g *globals) readState(ctx context.Context, at stackRef, do func(*document.
 		return err
 	}
 	w.progress.StartStep("")
-	g.warnJobServerState(ctx, j)
+	g.warnServerState(ctx, j)
 	return do(s)
 }

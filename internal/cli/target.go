@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path"
@@ -181,25 +180,6 @@ func (w stackRef) withArgs(args []string) stackRef {
 		w.key = args[0]
 	}
 	return w
-}
-
-// warnUnenforced warns about the stacks' apply requirements that cannot be checked locally.
-func (g *globals) warnUnenforced(cfg repo.Config, keys ...stack.Key) {
-	var names []string
-	for _, k := range keys {
-		if own, err := cfg.Declared(k); err == nil {
-			names = append(names, cfg.Settings.UnenforcedFor(own)...)
-		} else { // the stack's settings are invalid, which the apply reports; use the repository's requirements
-			names = append(names, cfg.Settings.Unenforced()...)
-		}
-	}
-	if len(names) == 0 {
-		return
-	}
-
-	slices.Sort(names)
-	list := strings.Join(slices.Compact(names), ", ")
-	report.Problem(g.Err, "warning", fmt.Sprintf("a local apply does not enforce %s; that needs a server", list))
 }
 
 // fromHere returns the path of a stack's file relative to the working directory.

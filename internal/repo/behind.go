@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -21,8 +21,10 @@ type Freshness struct {
 	Ref string // the base that was asked for; "" for the default
 
 	Behind   map[string]*api.Behind // by stack key
-	Required bool                   // apply.require_up_to_date is set, in the checkout or on the base branch
+	Required bool                   // a stack that is behind must not be applied
 	Err      error                  // the comparison failed
+
+	insists bool // see [settings.ApplyPolicy.InsistsOnUpdate]
 }
 
 // listedCommits limits [api.Behind.Commits].
@@ -40,7 +42,8 @@ func (c Config) Freshness(ctx context.Context, ref string) Freshness {
 
 func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (f Freshness) {
 	f.Ref = ref
-	f.Required = slices.ContainsFunc(c.governingConfigs(), func(file Config) bool { return file.Settings.Apply.RequireUpToDate.Value })
+	f.insists = slices.ContainsFunc(c.governingConfigs(), func(file Config) bool { return file.Settings.Apply.InsistsOnUpdate() })
+	f.Required = f.insists || c.Settings.Apply.RequireUpToDate.Value
 	event, eventErr := git.ReadEvent(os.Getenv)
 	checkout, err := git.Open(ctx, c.Root)
 	if f.Err = cmp.Or(err, eventErr); f.Err != nil {
@@ -52,22 +55,38 @@ func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (
 		return f
 	}
 	// The branch may predate apply.require_up_to_date, so read that setting from the base too.
-	if data, err := checkout.ReadAt(ctx, missing.Tip, ConfigName); err == nil {
-		if base, err := settings.ParseRoot(ConfigName, data); err == nil && base.Apply.RequireUpToDate.Value {
-			f.Required = true
-		}
-	}
+	tip, tipErr := c.withRootAt(ctx, checkout, missing.Tip)
+	f.Required = f.Required || tipErr == nil && tip.Settings.Apply.InsistsOnUpdate()
 	if r == nil {
 		if r, f.Err = Load(ctx, c); f.Err != nil {
 			return f
 		}
 	}
-	f.Behind, f.Err = r.stacksBehind(missing)
+	reconfigured := r.Keys()
+	if fork, err := c.withRootAt(ctx, checkout, missing.Fork); err == nil && tipErr == nil && slices.Contains(missing.Paths, ConfigName) {
+		before, after := fork.settingsOf(r.Scan.Stacks), tip.settingsOf(r.Scan.Stacks)
+		reconfigured = slices.DeleteFunc(r.Keys(), func(k stack.Key) bool { return reflect.DeepEqual(before[k], after[k]) })
+	}
+	f.Behind, f.Err = r.stacksBehind(missing, reconfigured)
 	return f
 }
 
-func (r *Repository) stacksBehind(missing git.Missing) (map[string]*api.Behind, error) {
-	keys, err := r.touchedBy(missing.Paths)
+// withRootAt returns c with the assize.yaml of a commit.
+func (c Config) withRootAt(ctx context.Context, checkout *git.Checkout, commit string) (Config, error) {
+	files, err := checkout.Tree(ctx, commit)
+	if err != nil {
+		return c, err
+	}
+	defer files.Close()
+	return c.withRootOf(files)
+}
+
+// stacksBehind counts a missing change of assize.yaml only for the reconfigured stacks.
+func (r *Repository) stacksBehind(missing git.Missing, reconfigured []stack.Key) (map[string]*api.Behind, error) {
+	keys, err := r.touchedBy(slices.DeleteFunc(slices.Clone(missing.Paths), func(name string) bool { return name == ConfigName }))
+	if slices.Contains(missing.Paths, ConfigName) {
+		keys = append(keys, reconfigured...)
+	}
 	if err != nil || len(keys) == 0 {
 		return nil, err
 	}
@@ -107,15 +126,12 @@ func (r *Repository) touchedBy(paths []string) ([]stack.Key, error) {
 func (f Freshness) Warning(key string) string {
 	b := f.Behind[key]
 	switch {
-	case b == nil && f.Required && f.Err != nil:
-		return "cannot check whether the branch is up to date (apply.require_up_to_date): " + f.Err.Error()
+	case b == nil && f.insists && f.Err != nil:
+		return problem.Join("cannot check whether the branch is up to date (apply.require_up_to_date): "+f.Err.Error(), problem.Hint(f.Err))
 	case b == nil:
 		return ""
 	}
 	text := "the branch is behind " + b.Base + " for this stack, so its plan may revert newer changes"
-	if f.Required {
-		text += " and cannot be applied (apply.require_up_to_date)"
-	}
 	var commits []string
 	for _, c := range b.Commits {
 		commits = append(commits, fmt.Sprintf("%.8s %.100q", c.SHA, c.Subject))
@@ -124,18 +140,4 @@ func (f Freshness) Warning(key string) string {
 		commits = append(commits, fmt.Sprintf("and %d more", more))
 	}
 	return text + "; missing commits: " + cmp.Or(strings.Join(commits, ", "), "too old to list")
-}
-
-// Refusals returns the reason why a stack must not be applied, if the settings require it to be up to date with the
-// base branch and it may not be.
-func (f Freshness) Refusals(key string) []problem.Notice {
-	message := f.Warning(key)
-	if !f.Required || message == "" {
-		return nil
-	}
-	refusal := problem.Notice{What: "branch", Message: message, Hint: problem.Hint(f.Err)}
-	if refusal.Hint == "" {
-		refusal = refusal.WithAction(problem.Plan.Action().Between("merge or rebase onto the base branch, then run ", ""))
-	}
-	return []problem.Notice{refusal}
 }

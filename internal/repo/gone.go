@@ -143,12 +143,7 @@ func (c Config) droppedInstances(base fs.FS, dir string, here []stack.Key) (gone
 
 // directoryIn reads the .assize.yaml and the matched var files of dir in another tree.
 func (c Config) directoryIn(base fs.FS, dir string) (*settings.Directory, []string, error) {
-	name := path.Join(dir, DirectoryConfigName)
-	data, err := scan.ReadFile(base, name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, readError(name, err)
-	}
-	d, err := settings.ParseDirectory(name, data)
+	d, err := directorySettingsIn(base, dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -186,4 +181,14 @@ func (c Config) Redefined(stacks []stack.Stack, paths []string) (dirs []string) 
 	}
 	slices.Sort(dirs)
 	return slices.Compact(dirs)
+}
+
+// directorySettingsIn reads the .assize.yaml of a directory in another commit.
+func directorySettingsIn(base fs.FS, dir string) (*settings.Directory, error) {
+	name := path.Join(dir, DirectoryConfigName)
+	data, err := scan.ReadFile(base, name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, readError(name, err)
+	}
+	return settings.ParseDirectory(name, data)
 }

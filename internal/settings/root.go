@@ -55,40 +55,10 @@ type ApplyPolicy struct {
 	MaxParallel            Positioned[int] // at least 1
 }
 
-// Unenforced returns the configured keys that only a server can enforce, because it tracks
-// approvals (docs/reference/configuration.md#server-settings).
-func (r *Root) Unenforced() (keys []string) {
-	for _, requirement := range r.Requirements.List() {
-		if requirement.Refuses {
-			keys = append(keys, requirement.Key)
-		}
-	}
-	for _, k := range []struct {
-		name string
-		set  bool
-	}{
-		{"apply.require_codeowner_review", r.Apply.RequireCodeownerReview.Value},
-		{"apply.allowed_teams", len(r.AllowedTeams) > 0},
-		{"apply.four_eyes", r.Apply.FourEyes.Value},
-		{"branches", len(r.Branches) > 0},
-	} {
-		if k.set {
-			keys = append(keys, k.name)
-		}
-	}
-	return keys
-}
-
-// UnenforcedFor is [Root.Unenforced] for a stack, whose own settings may add or lower requirements.
-func (r *Root) UnenforcedFor(e Effective) []string {
-	own := *r
-	own.Requirements = e.Requirements
-	own.AllowedTeams = nil
-	keys := own.Unenforced()
-	if len(e.AllowedTeams) > 0 {
-		keys = append(keys, "apply.allowed_teams")
-	}
-	return keys
+// InsistsOnUpdate reports whether a file turns apply.require_up_to_date on. Its default asks less: a server may plan the
+// merge with the base, and a checkout goes on if the base is unknown.
+func (a ApplyPolicy) InsistsOnUpdate() bool {
+	return a.RequireUpToDate.Value && a.RequireUpToDate.At != Position{}
 }
 
 // Propagate is the propagate section of assize.yaml.
@@ -233,7 +203,7 @@ func (r *reader) readApplyPolicy(layer *Layer) ApplyPolicy {
 		Mode:                   mode,
 		AutoMerge:              a.autoMerge(mode),
 		RequireCodeownerReview: a.readFlag("require_codeowner_review", false),
-		RequireUpToDate:        a.readFlag("require_up_to_date", false),
+		RequireUpToDate:        a.readFlag("require_up_to_date", true),
 		KeepApprovals:          a.readFlag("keep_approvals", false),
 		FourEyes:               a.readFlag("four_eyes", false),
 		FromPlan:               a.readFlag("from_plan", true),

@@ -173,7 +173,7 @@ var meanings = map[string]string{
 	"apply":                             "Requirements for applying plans.",
 	"apply.mode":                        "Whether a pull request is applied before or on merge. Server only.",
 	"apply.require_codeowner_review":    "Require approval by a code owner of each stack. Server only.",
-	"apply.require_up_to_date":          "Refuse to apply a plan when the branch is behind its base for that stack.",
+	"apply.require_up_to_date":          "Refuse to apply a plan when the branch is behind its base for that stack. Unless `true` is written, a server plans the merge with the base instead.",
 	"apply.keep_approvals":              "Keep an approval after a push, for the stacks whose code and planned changes stay the same.",
 	"apply.allowed_teams":               "Teams that may apply, as `team` or `org/team`. Server only.",
 	"apply.four_eyes":                   "Forbid the author of a pull request, and anyone who pushes to it, to approve or apply it. Server only.",

@@ -74,6 +74,7 @@ func TestDefaults(t *testing.T) {
 		HooksSource:  settings.Text{Value: "pull_request"},
 		Apply: settings.ApplyPolicy{
 			Mode: settings.Text{Value: "before_merge"}, AutoMerge: settings.Text{Value: "off"}, FromPlan: settings.Positioned[bool]{Value: true}, MaxParallel: settings.Positioned[int]{Value: 6},
+			RequireUpToDate: settings.Positioned[bool]{Value: true},
 		},
 		Propagate: settings.Propagate{Dependents: settings.Positioned[bool]{Value: true}, CrossRepo: settings.Text{Value: "off"}},
 	}

@@ -75,7 +75,7 @@ func ListEnvironments(r *repo.Repository) (environments []Environment, _ error) 
 		if err := CheckName(e.Name); err != nil {
 			return nil, err
 		}
-		needsReview := s.Requirements.Approvals.Value > 0
+		needsReview := s.Requirements.Approvals.Value > 0 || needsApproval(r, e.Stacks)
 		e.Unattended = i == slices.IndexFunc(stages, isPromoted) && slices.ContainsFunc(stages[i+1:], isPromoted) && !needsReview
 		for _, earlier := range environments {
 			if err := checkSequence(r.Graph, earlier, e); err != nil {
@@ -86,6 +86,14 @@ func ListEnvironments(r *repo.Repository) (environments []Environment, _ error) 
 		environments = append(environments, e)
 	}
 	return environments, nil
+}
+
+// needsApproval reports whether an unattended job would refuse one of the stacks.
+func needsApproval(r *repo.Repository, keys []stack.Key) bool {
+	return slices.ContainsFunc(keys, func(k stack.Key) bool {
+		own, _ := r.Config.Declared(k) // the scan reports invalid settings
+		return own.Requirements.Approvals.Value > 0
+	})
 }
 
 // Patterns returns the patterns that --environment has given for the environment.
@@ -139,6 +147,7 @@ func parseEnvironment(r *repo.Repository, value string, previous Environment, la
 	if e.Stacks, _, err = r.Narrow(r.Keys(), e.only, e.skip); err != nil {
 		return e, err
 	}
+	e.Unattended = e.Unattended && !needsApproval(r, e.Stacks)
 	if len(e.Stacks) == 0 && len(e.only) > 0 {
 		return e, invalid("no stack is left for it")
 	}

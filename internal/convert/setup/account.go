@@ -193,7 +193,7 @@ func (d *draft) loadStacks(rootText []byte, directories map[string][]byte) (map[
 			approvals:    e.Requirements.Approvals.Value,
 			allChecks:    e.Requirements.AllChecks.Value,
 			planApproval: e.Requirements.PlanApproval.Value,
-			upToDate:     root.Apply.RequireUpToDate.Value,
+			upToDate:     root.Apply.InsistsOnUpdate(),
 			afterMerge:   root.Apply.Mode.Value == "on_merge",
 			teams:        e.AllowedTeams,
 		}}

@@ -174,6 +174,14 @@ func (c *Checkout) DefaultBranch(ctx context.Context) string {
 	return strings.TrimPrefix(branchName(ref), "origin/")
 }
 
+// DefaultTip returns the default branch's newest commit and its name. The commit is "" if Git does not know the branch.
+func (c *Checkout) DefaultTip(ctx context.Context, event Event) (commit, name string) {
+	if ref, err := c.defaultBranch(ctx, event); err == nil {
+		commit, name, _ = c.resolveCommit(ctx, ref)
+	}
+	return commit, name
+}
+
 // defaultBranch returns the default branch's full name, because git resolves a short name to a tag
 // first.
 func (c *Checkout) defaultBranch(ctx context.Context, event Event) (string, error) {

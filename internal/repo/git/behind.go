@@ -12,6 +12,7 @@ import (
 // Missing is the work on a base branch that the checkout does not have.
 type Missing struct {
 	Base, Tip string   // the name of the base branch, and its latest commit
+	Fork      string   // the merge base; set if Paths is
 	Paths     []string // changed on the base and different in HEAD
 	Commits   []Commit // newest first, at most [maxMissing]
 }
@@ -24,11 +25,11 @@ type Commit struct {
 
 const maxMissing = 1000
 
-// Missing compares HEAD with the tip of ref. If ref is "", it uses the pull request's
+// Missing compares HEAD with the tip of ref. If ref is "" or only a position in HEAD's own history, it uses the pull request's
 // base branch, the pushed branch or the default branch. It fetches nothing.
 func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Missing, err error) {
 	ctx = withoutMemo(ctx) // the result can refuse an apply, which may have waited for a confirmation
-	if ref == "" {
+	if ref == "" || ref == "HEAD" || strings.HasPrefix(ref, "HEAD~") || strings.HasPrefix(ref, "HEAD^") {
 		if ref, err = c.targetBranch(ctx, event); err != nil {
 			return m, err
 		}
@@ -40,10 +41,11 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 	if err != nil || slices.Contains(base.Commits, m.Tip) {
 		return m, err
 	}
+	m.Fork = base.Commits[0]
 	names := []string{"-z", "--name-only", "--relative", "--no-renames", "--no-ext-diff", "--ignore-submodules=none"}
 	seen := map[string]bool{}
 	// A path must differ from both the merge base and HEAD, so that a cherry-picked change does not count as missing.
-	for _, from := range []string{base.Commits[0], "HEAD"} {
+	for _, from := range []string{m.Fork, "HEAD"} {
 		out, err := c.runGit(ctx, slices.Concat([]string{"diff"}, names, []string{from, m.Tip, "--"})...)
 		if err != nil {
 			return m, err

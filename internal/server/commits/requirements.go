@@ -25,7 +25,7 @@ func rulesOf(s *settings.Root) hosted.Rules {
 		CrossRepo: s.Propagate.CrossRepo.Value == "plan", DriftIssues: s.Drift.OpenIssue.Value, TrustedBots: s.TrustedBots.Value}
 	rules.PolicyOwners = hosted.PolicyOwners{Users: s.PolicyOwners.Users.Value, Teams: s.PolicyOwners.Teams.Value}
 	rules.Approval = s.ApprovalRules.Value
-	rules.UpToDate = a.RequireUpToDate.Value
+	rules.UpToDate = a.InsistsOnUpdate()
 	rules.KeepApprovals = a.KeepApprovals.Value
 	rules.Root = require.From(s, settings.Effective{Requirements: s.Requirements})
 	rules.AutoMerge, rules.MergeWhenReady = a.MergeMethod()

@@ -38,9 +38,7 @@ func (s *server) rolloutEndpoints() []endpoint {
 		newEndpoint("Check a repository for drift", identity.RunPlan, func(ctx context.Context, who identity.Principal, in v1.StartDrift) (nothing, error) {
 			return nothing{}, c.StartDrift(ctx, who, in.Repository)
 		}),
-		newEndpoint("Get a repository's graph and stacks", identity.RunRead, func(ctx context.Context, who identity.Principal, in v1.ShowRepositoryGraph) (v1.RepositoryGraph, error) {
-			return c.RepositoryGraph(ctx, who, in.Repository, in.Ref)
-		}),
+		newEndpoint("Get a repository's graph and stacks", identity.RunRead, s.showRepositoryGraph),
 		newEndpoint("List modules and their consumers", identity.RunRead, s.listModules),
 	}
 }
@@ -81,4 +79,16 @@ func (s *server) listModules(ctx context.Context, who identity.Principal, in v1.
 	all, err := s.control.Modules(ctx, who, organisation, in.Search)
 	key := func(m v1.Module) string { return m.Key }
 	return buildPage(c, itemsAfter(c, all, key), key, func(m v1.Module) v1.Module { return m }), err
+}
+
+func (s *server) showRepositoryGraph(ctx context.Context, who identity.Principal, in v1.ShowRepositoryGraph) (v1.RepositoryGraph, error) {
+	g, err := s.control.RepositoryGraph(ctx, who, in.Repository, in.Ref)
+	if err != nil || !in.Guards {
+		return g, err
+	}
+	err = s.control.View(ctx, func(v *postgres.View) error {
+		g.Guards, err = v.RepositoryGuards(ctx, who, in.Repository)
+		return err
+	})
+	return g, err
 }

@@ -29,6 +29,7 @@ func rolloutCalls(ctx context.Context, who identity.Principal, r *hosted.Rollout
 		"RolloutDocument":   func(u *postgres.Update) error { _, err := u.RolloutDocument(ctx, who, r.ID); return err },
 		"RepositoryGraphAt": func(u *postgres.Update) error { _, err := u.RepositoryGraphAt(ctx, who, r.Repository, ""); return err },
 		"RepositoryGraph":   func(u *postgres.Update) error { _, err := u.RepositoryGraph(ctx, who, r.Repository); return err },
+		"RepositoryGuards":  func(u *postgres.Update) error { _, err := u.RepositoryGuards(ctx, who, r.Repository); return err },
 		"RepositoryEdges":   func(u *postgres.Update) error { _, err := u.RepositoryEdges(ctx, who, r.Repository, "app"); return err },
 		"CommandRollout": func(u *postgres.Update) error {
 			return u.CommandRollout(ctx, who, r.ID, hosted.Command{Verb: "plan"}, "")
@@ -145,4 +146,51 @@ func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
 	if err := cmp.Or(errRename, errUnlock, err); err != nil || after["new"].LockedBy != 0 || after["new"].Unlocks != 1 {
 		t.Errorf("unlocking a renamed stack: %+v, %v", after["new"], err)
 	}
+}
+
+func TestRepositoryGuards(t *testing.T) {
+	t.Parallel()
+	store, _ := openStore(t)
+	w, ctx := newWorld(t, store), t.Context()
+	_, repository, subject := newRollout(t, store, w)
+	stacks, err := store.EnsureRepositoryStacks(ctx, repository, map[string]string{"applied": "", "free": "", "locked": "", "paused": ""})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &hosted.Rollout{Rollout: v1.Rollout{PullRequest: &v1.PullRequest{Number: 7}}, Members: []*hosted.Member{{RolloutStack: v1.RolloutStack{Key: "applied"}}}}
+	if _, err := store.LockStacks(ctx, repository, subject, r, nil); err != nil {
+		t.Fatal(err)
+	}
+	reader := registerUser(t, store, "reader")
+	pause := v1.CreatePause{LaunchControls: v1.LaunchControls{PauseApplies: true}}
+	pause.Selection = &v1.PauseSelection{Organisation: w.org.Organisation, StackSelection: v1.StackSelection{Pattern: "paused"}}
+	mustUpdate(t, store, func(u *postgres.Update) error {
+		_, errLock := u.LockStack(ctx, w.owner, stacks["locked"].Stack, postgres.LockRequest{})
+		_, errPause := u.CreatePause(ctx, w.owner, pause)
+		return cmp.Or(errLock, errPause, u.Grant(ctx, w.owner, reader.ID, identity.Grant{Role: identity.Reader, Scope: w.org}))
+	})
+	expect := func(who identity.Principal, want string) {
+		t.Helper()
+		var got []string
+		mustUpdate(t, store, func(u *postgres.Update) error {
+			guards, err := u.RepositoryGuards(ctx, who, repository.ID)
+			for _, g := range guards {
+				for _, refusal := range []*api.Refusal{g.Lock, g.Pause} {
+					if refusal != nil {
+						got = append(got, g.Key+":"+refusal.What)
+					}
+				}
+			}
+			return err
+		})
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %q, want %q", who.Name, got, want)
+		}
+	}
+	expect(reader, "applied:lock locked:lock paused:runs_paused")
+	expect(w.owner, "applied:lock paused:runs_paused")
+
+	pause.Selection = nil
+	mustUpdate(t, store, func(u *postgres.Update) error { _, err := u.CreatePause(ctx, w.owner, pause); return err })
+	expect(w.owner, "applied:lock applied:runs_paused free:runs_paused locked:runs_paused paused:runs_paused :runs_paused")
 }

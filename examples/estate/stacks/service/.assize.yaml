@@ -6,5 +6,3 @@ instances:
   prod:
     env:
       TF_VAR_size: medium
-    apply:
-      allowed_teams: [teahouse/shop]
