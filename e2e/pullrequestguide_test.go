@@ -54,9 +54,10 @@ func savePicture(t *testing.T) {
 	j.check(cloud.CreateBucket("assize-example-state"))
 	g := j.hostExample("aws", cloud.URL())
 	j.run("/bin/bash", "-ec", `cd estate
-		printf 'tool: tofu\napply:\n  require_approvals: 1\n' >>assize.yaml
+		printf 'tool: tofu\n' >>assize.yaml
 		assize plan --all --quiet
 		assize apply --quiet
+		printf 'apply:\n  require_approvals: 1\n' >>assize.yaml
 		git add -A
 		git add -f stacks/*/.terraform.lock.hcl
 		git commit -qm "Deploy the shop"
