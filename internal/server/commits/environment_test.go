@@ -24,7 +24,7 @@ save
 git worktree add -q --detach ../head; cd ../head
 `
 
-// Only dev requires a mergeable pull request, and only prod requires approvals.
+// Only dev requires all checks, and only prod requires approvals.
 func TestStackThatChangesItsEnvironmentMeetsBothRequirements(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -32,21 +32,21 @@ func TestStackThatChangesItsEnvironmentMeetsBothRequirements(t *testing.T) {
 
 		environment string
 		approvals   int
-		mergeable   bool
+		allChecks   bool
 	}{
-		{name: "it stays in dev", key: "dev/app", environment: "dev", mergeable: true},
+		{name: "it stays in dev", key: "dev/app", environment: "dev", allChecks: true},
 		{name: "it stays in prod", key: "prod/db", environment: "prod", approvals: 2},
 		{name: "its own file leaves prod", key: "prod/db", change: "echo 'environment: dev' >prod/db/.assize.yaml",
-			environment: "prod", approvals: 2, mergeable: true},
+			environment: "prod", approvals: 2, allChecks: true},
 		{name: "its own file enters prod", key: "dev/app", change: "echo 'environment: prod' >dev/app/.assize.yaml",
-			environment: "dev", approvals: 2, mergeable: true},
+			environment: "dev", approvals: 2, allChecks: true},
 		{name: "the list takes it out of prod", key: "prod/db", change: "list 'dev, prod/db' prod/app",
-			environment: "prod", approvals: 2, mergeable: true},
+			environment: "prod", approvals: 2, allChecks: true},
 		{name: "its directory leaves prod", key: "dev/db", change: "git mv prod/db dev/db",
-			environment: "dev", approvals: 2, mergeable: true},
+			environment: "dev", approvals: 2, allChecks: true},
 		{name: "a new folder joins prod", key: "eu/app", change: "stack eu/app; list dev 'prod, eu'", environment: "prod", approvals: 2},
 		{name: "a new stack in prod's folder claims dev", key: "prod/web", change: "stack prod/web; echo 'environment: dev' >prod/web/.assize.yaml",
-			environment: "prod", approvals: 2, mergeable: true},
+			environment: "prod", approvals: 2, allChecks: true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -56,7 +56,7 @@ func TestStackThatChangesItsEnvironmentMeetsBothRequirements(t *testing.T) {
 				t.Fatalf("got %q and the error %v", describeMembers(found), found.Error)
 			}
 			m := found.Members[i]
-			if m.Environment != tc.environment || m.Requires.Approvals != tc.approvals || m.Requires.AllChecks != tc.mergeable {
+			if m.Environment != tc.environment || m.Requires.Approvals != tc.approvals || m.Requires.AllChecks != tc.allChecks {
 				t.Errorf("got the environment %s, which requires %+v", m.Environment, m.Requires)
 			}
 		})

@@ -43,7 +43,7 @@ func (w *world) askOnIssue(issue githubtest.Issue, user, command, answer string)
 
 // The simulation has the variants. The server does not poll here, so each answer needs its webhook.
 func TestRepairByComments(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": "apply: {require_approvals: 1, require_mergeable: true, require_checks: [ci]}\ndrift: {open_issue: true}\n"})
+	w := newWorld(t, files{"assize.yaml": "apply: {require_approvals: 1, require_checks: [ci]}\ndrift: {open_issue: true}\n"})
 	w.ReportStatus(w.Commit("main", setDNS("hotfix")), "ci", "success")
 	pending := w.awaitIssue("Unapplied changes on `main`", false)
 	if !containsAll(pending.Body, []string{"hotfix", "`assize approve`"}) {

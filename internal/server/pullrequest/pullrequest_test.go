@@ -188,8 +188,10 @@ func TestDeletedStackAmongManyFiles(t *testing.T) {
 	p := w.openPull("change", changes)
 	p.awaitComment("Ready to apply 1", "`dns` is removed")
 	p.postComment("ann", "assize apply")
-	p.awaitComment("Applied")
+	p.awaitComment("would abandon the resources of: dns")
 	w.expectApplied("zone=z1n1")
+	p.postComment("ann", "assize skip dns --reason 'another team takes them'", "The resources of `dns` stay")
+	p.awaitComment("Applied 1", "another team takes them")
 }
 
 func TestSettingsOfTheApply(t *testing.T) {

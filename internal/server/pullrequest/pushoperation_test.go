@@ -11,7 +11,7 @@ import (
 
 // newTofuWorld requires an approval and a mergeable pull request, as assize init does.
 func newTofuWorld(t *testing.T) *world {
-	return newWorld(t, files{"assize.yaml": "tool: tofu\napply: {require_approvals: 1, require_mergeable: true}\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	return newWorld(t, files{"assize.yaml": "tool: tofu\napply: {require_approvals: 1}\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 }
 
 // approvePlans approves as bob once the comment has all parts.
@@ -110,13 +110,5 @@ func TestApprovalsOfMergedOptions(t *testing.T) {
 			_, id := p.mergeUnapplied()
 			w.rolloutCommand(w.server.Token, "apply "+id, c.code, c.want)
 		})
-	}
-}
-
-func TestDirectPushNeedsAPullRequestToBeMergeable(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": oneApproval + "  require_mergeable: true\n"})
-	r := w.awaitPushRollout(w.Commit("main", setDNS("d2")), forge.Pending, "Unapplied")
-	if len(r.Blockers) != 2 || r.Blockers[0].Hint != r.Blockers[1].Hint || r.Blockers[0].Message != "these plans need 1 approval and have 0: dns" {
-		t.Errorf("got %+v", r.Blockers)
 	}
 }

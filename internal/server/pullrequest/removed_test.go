@@ -15,7 +15,7 @@ func TestStackReplacedByInstancesIsRemoved(t *testing.T) {
 	p := w.openPull("instances", files{"dns/.assize.yaml": "workspace: '{{ .Instance }}'\ninstances: {prod: {}}\n"})
 	p.awaitComment("Ready to apply 1 stack", "`dns` is removed", "assize destroy dns`")
 	p.postComment("ann", "assize apply")
-	p.expectReply("Apply succeeded", "would abandon the resources of: dns")
+	p.awaitNotification("Apply succeeded", "would abandon the resources of: dns")
 
 	p.postComment("ann", "assize destroy dns", "Planning `dns` with")
 	if body := p.awaitComment("Ready to apply 1 stack", "Destroys every resource"); strings.Contains(body, "is removed") {

@@ -27,7 +27,7 @@ func (p *pull) mergedBy(method string) {
 }
 
 func TestAutoMerge(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: squash}\n"})
+	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: squash, require_mergeable: false}\n"})
 	w.gh.SetPermission("contents", "read")
 	w.Protect("assize/apply")
 	p := w.openPull("change", setNet("n2"))
@@ -79,7 +79,7 @@ func TestPullRequestCannotNarrowItsOwnPlan(t *testing.T) {
 }
 
 func TestOtherChecksAndBranchProtection(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": "apply: {require_mergeable: true}\n", "dns/.assize.yaml": "apply: {require_checks: ['*', lint]}\n"}, enablePolling)
+	w := newWorld(t, files{"dns/.assize.yaml": "apply: {require_checks: ['*', lint]}\n"}, enablePolling)
 	w.gh.SetPermission("statuses", "")
 	w.Protect("assize/plan", "assize/apply", "build")
 	w.SetRuleset("assize/apply", "ci/scan")
