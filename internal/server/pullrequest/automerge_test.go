@@ -10,9 +10,9 @@ import (
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 )
 
-func newProtectedWorld(t *testing.T, ruleKeys string) *world {
+func newProtectedWorld(t *testing.T, ruleKeys, applyKeys string) *world {
 	rule := strings.Replace(annsRule, "auto_apply: true", "auto_apply: true"+ruleKeys, 1)
-	w := newWorld(t, files{"assize.yaml": oneApproval + "  auto_merge: squash\n" + rule}, enablePolling)
+	w := newWorld(t, files{"assize.yaml": oneApproval + "  auto_merge: squash\n" + applyKeys + rule}, enablePolling)
 	w.Protect("assize/apply", "test")
 	return w
 }
@@ -29,7 +29,7 @@ func (w *world) countRequests(route string) int {
 }
 
 func TestRuleSuppliesTheForgesReview(t *testing.T) {
-	w := newProtectedWorld(t, ", forge_review: true")
+	w := newProtectedWorld(t, ", forge_review: true", "")
 	p := w.openPull("bump", setDNS("traced"))
 	p.awaitComment("which waits", "no ruleset dismisses stale approvals")
 
@@ -47,7 +47,7 @@ func TestRuleSuppliesTheForgesReview(t *testing.T) {
 }
 
 func TestExemptionFromReviewsKeepsTheChecks(t *testing.T) {
-	w := newProtectedWorld(t, "")
+	w := newProtectedWorld(t, "", "  require_mergeable: false\n")
 	p := w.openPull("bump", setDNS("traced"))
 	w.ReportCheck(p.head, "test", "success")
 	p.awaitComment("the merge could not follow", "more approving reviews")
@@ -64,7 +64,7 @@ func TestExemptionFromReviewsKeepsTheChecks(t *testing.T) {
 }
 
 func TestRuleWaitsForSignedCommits(t *testing.T) {
-	w := newProtectedWorld(t, ", forge_review: true")
+	w := newProtectedWorld(t, ", forge_review: true", "")
 	w.AddReviewRule(map[string]any{"dismiss_stale_reviews_on_push": true})
 	w.RequireSignatures()
 	p := w.openPull("bump", setDNS("traced"))
