@@ -123,3 +123,21 @@ func (rd *reader) Settings(ctx context.Context, commit string, directories ...st
 	})
 	return all, err
 }
+
+func (rd *reader) LinkObstacle(ctx context.Context, commit, dir string) (obstacle string, err error) {
+	err = rd.withMirror(ctx, func(m *mirror) error {
+		if _, err := rd.checkoutTrusted(ctx, m, hosted.Selection{Trusted: commit, Diff: true}); err != nil {
+			return err
+		}
+		written, err := m.base.ListProtections(dir)
+		if err != nil {
+			return onDefaultBranch(err)
+		}
+		if len(written) > 0 {
+			obstacle = "a link cannot enforce " + settings.DescribeWritten(written) +
+				"; unlink the stack, or protect it on the server and list " + dir + " in stacks.exclude"
+		}
+		return nil
+	})
+	return obstacle, err
+}

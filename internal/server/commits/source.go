@@ -49,6 +49,8 @@ type Source interface {
 	FindAlias(ctx context.Context, commit, alias string, keys []string) ([]string, error)
 	// Settings returns the settings of each directory. It fails if the commit's assize.yaml is broken.
 	Settings(ctx context.Context, commit string, directories ...string) ([]settings.Effective, error)
+	// LinkObstacle says why the settings of a commit of the default branch rule out a linked stack in dir, or returns "".
+	LinkObstacle(ctx context.Context, commit, dir string) (string, error)
 
 	// ScanBranch scans a commit of the default branch.
 	ScanBranch(ctx context.Context, commit string, claims Claims) (Branch, error)

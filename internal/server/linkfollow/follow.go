@@ -277,6 +277,9 @@ func (f *Follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag 
 
 // storeCommit makes a ref's commit the stack's configuration or the policy set's next version.
 func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, ref string, pushed bool) error {
+	if err := f.checkRequirements(ctx, l, ref); err != nil {
+		return err
+	}
 	commit, archive, err := f.archiveRef(ctx, l.Spec, ref)
 	if err != nil {
 		return err
@@ -296,6 +299,23 @@ func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 		next.Skip(fmt.Sprintf("commit %.8s started no run, because queue-all-runs is false; start the first one with: assize run start %s", commit, l.Name))
 	}
 	return f.Control.StoreLinkedConfiguration(ctx, l, next, archive)
+}
+
+// checkRequirements refuses a ref's commit for a linked stack whose directory has requirements on the default branch.
+// The link's progress stays as it is, so the commit is taken up once that is corrected.
+func (f *Follower) checkRequirements(ctx context.Context, l *postgres.VCSLink, ref string) error {
+	if l.Kind() != vcslink.Stack {
+		return nil
+	}
+	trusted, err := f.fetchRef(ctx, "refs/heads/"+f.defaultBranch)
+	if err != nil {
+		return err
+	}
+	obstacle, err := f.Source.LinkObstacle(ctx, trusted, l.Spec.Directory)
+	if err != nil || obstacle == "" {
+		return err
+	}
+	return problem.New(api.Refused, "commit %.8s is not used, because %s", f.refs.Commits[ref], obstacle)
 }
 
 // startPendingRun starts the run for a link's pending push. While runs are paused, the push stays pending and is tried

@@ -23,6 +23,9 @@ const (
 	infraRepo = `"vcs-repo":{"identifier":"acme/infra","oauth-token-id":"ot-any"}`
 )
 
+// withoutPolicies replaces the usual assize.yaml, whose mandatory policy a link cannot enforce.
+func withoutPolicies() files { return files{"assize.yaml": ""} }
+
 type response struct{ id, body, warning string }
 
 // adminRequest calls the server as its administrator, and checks the status.
@@ -161,7 +164,7 @@ func TestMigratedWorkspaces(t *testing.T) {
 }
 
 func TestLinkedAndOwnStacks(t *testing.T) {
-	w := newWorld(t, nil)
+	w := newWorld(t, withoutPolicies())
 	w.setCloud("dns-ws", "d1")
 	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "app/main.tf": stackFile("a2", "net")})
 	p.awaitComment("Ready to apply 2 stacks")
@@ -265,8 +268,27 @@ func TestLinkTriggers(t *testing.T) {
 	w.runCommand("repo unlink --stack prod", 1, "follows no repository")
 }
 
+func TestLinkCannotEnforceRequirements(t *testing.T) {
+	const settings = "apply: {require_approvals: 1}\npolicies: [{path: deny.rego, stacks: [web]}]\n"
+	w := newWorld(t, files{"assize.yaml": "apply: {require_approvals: 0}\n", "deny.rego": "package main\n\ndeny contains \"no\" if input.never\n",
+		"web/main.tf": `resource "terraform_data" "x" { input = "w1" }`})
+	w.createWorkspace("web", `"working-directory":"web","auto-apply":false,`+infraRepo)
+	first := w.Tip()
+	w.awaitLink("web", first, "")
+
+	refused := w.Commit("main", files{"assize.yaml": settings, "web/extra.tf": "# text\n"})
+	w.linkedRuns(refused, forge.Failure, "1 run did not succeed")
+	w.awaitLink("web", first, "apply.require_approvals (assize.yaml:1), the policy deny.rego (assize.yaml:2)")
+	w.openPull("change", files{"web/more.tf": "# text\n"}).awaitComment("web is not planned: a link cannot enforce")
+	w.pushRuns()
+
+	excluded := w.Commit("main", files{"assize.yaml": "apply: {require_approvals: 1}\nstacks: {exclude: [web]}\n"})
+	w.linkedRuns(excluded, forge.Pending, "1 run to confirm")
+	w.pushRuns("web@" + excluded)
+}
+
 func TestLinkOfEarlierRelease(t *testing.T) {
-	w := newWorld(t, files{"web/main.tf": `resource "terraform_data" "x" { input = "w1" }`})
+	w := newWorld(t, files{"assize.yaml": "", "web/main.tf": `resource "terraform_data" "x" { input = "w1" }`})
 	w.createWorkspace("old", `"working-directory":"web","trigger-prefixes":["shared"]`)
 	w.queryCount(`UPDATE stacks SET settings = settings || '{` + infraRepo + `}' WHERE name = 'old' RETURNING 1`)
 	w.createWorkspace("witness", `"working-directory":"web",`+infraRepo)
@@ -293,7 +315,7 @@ func TestLinkOfEarlierRelease(t *testing.T) {
 
 // An administrator of one project must not get the code of another project's repository.
 func TestLinkNeedsAccessToRepository(t *testing.T) {
-	w := newWorld(t, nil)
+	w := newWorld(t, withoutPolicies())
 	project := mustCall[v1.Project](w, v1.CreateProject{Organisation: "default", Name: "other"})
 	mustCall[v1.Stack](w, v1.CreateStack{Organisation: "default", Name: "mine", Project: project.ID})
 	m := mustCall[v1.Member](w, v1.CreateMember{Organisation: "default", Name: "carl"})
@@ -305,7 +327,7 @@ func TestLinkNeedsAccessToRepository(t *testing.T) {
 }
 
 func TestLinkedRunWaitsForAgent(t *testing.T) {
-	w := newWorld(t, nil)
+	w := newWorld(t, withoutPolicies())
 	pool := mustCall[v1.AgentPool](w, v1.CreateAgentPool{Organisation: "default", Name: "private", AgentPoolScope: v1.AgentPoolScope{AllStacks: true}})
 	w.createWorkspace("dns-ws", `"working-directory":"dns",`+infraRepo)
 	w.editWorkspace("dns-ws", `"execution-mode":"agent","agent-pool-id":"`+pool.ID+`"`)

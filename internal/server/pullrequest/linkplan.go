@@ -46,7 +46,11 @@ func (p *pass) selectLinks(ctx context.Context, r *hosted.Rollout) ([]flow.Linke
 	var links []flow.LinkedStack
 	for _, l := range p.linkedStacks() {
 		if p.state.TargetsLink(l.Spec) {
-			links = append(links, flow.LinkedStack{ID: l.Target, Name: l.Name, Spec: l.Spec, Obstacle: l.Obstacle(),
+			unenforceable, err := p.source.LinkObstacle(ctx, r.BaseCommit, l.Spec.Directory)
+			if err != nil {
+				return nil, err
+			}
+			links = append(links, flow.LinkedStack{ID: l.Target, Name: l.Name, Spec: l.Spec, Obstacle: cmp.Or(l.Obstacle(), unenforceable),
 				Speculative: l.Speculative, AutoApply: l.AutoApply, TakesRuns: l.TakesRuns})
 		}
 	}

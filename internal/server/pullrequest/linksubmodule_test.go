@@ -11,7 +11,7 @@ import (
 )
 
 func TestLinkWithoutSubmodules(t *testing.T) {
-	w := newWorld(t, nil, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	w := newWorld(t, withoutPolicies(), func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 	module := w.gh.Repository("acme/modules").Commit("main", files{"file": "text"})
 	tip := w.Commit("main", files{"vendor": githubtest.Submodule(module), ".gitmodules": gitmodulesEntry("vendor", "../modules.git"), "site/main.tf": "# no resources\n"})
 	w.createWorkspace("with", `"working-directory":"site","vcs-repo":{"identifier":"acme/infra","ingress-submodules":true}`)

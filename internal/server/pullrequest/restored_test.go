@@ -86,7 +86,7 @@ func TestRestoreRepeatsNoCommand(t *testing.T) {
 }
 
 func TestRestoreRepeatsNoAutoApply(t *testing.T) {
-	w := newWorld(t, nil)
+	w := newWorld(t, withoutPolicies())
 	tip := w.Commit("main", files{"README.md": "hello"})
 	tags := `"vcs-repo":{"identifier":"acme/infra","tags-regex":"^v"},"file-triggers-enabled":false`
 	for name, source := range map[string]string{"dns": infraRepo, "app": infraRepo, "net": tags} {

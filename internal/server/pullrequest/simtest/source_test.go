@@ -35,6 +35,8 @@ func (source) DescribeFault(err error) string                            { retur
 
 func (source) FindAlias(context.Context, string, string, []string) ([]string, error) { return nil, nil }
 
+func (source) LinkObstacle(context.Context, string, string) (string, error) { return "", nil }
+
 func (source) Settings(_ context.Context, _ string, directories ...string) ([]settings.Effective, error) {
 	return make([]settings.Effective, len(directories)), nil
 }
