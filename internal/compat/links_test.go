@@ -28,6 +28,7 @@ func continueLinks(s forgeSession) {
 	s.expectOutput(0, "state pull linked", `"two"`)
 
 	commit := s.repository.Commit("main", map[string]string{
+		"assize.yaml":    repositorySettings, // earlier releases accepted the link without the exclusion
 		"linked/main.tf": resourceWith("three"), "policies/p.rego": strings.Replace(policyText, "bad input", "reworded", 1),
 	})
 	s.repository.Tag("v1.1.0", commit)

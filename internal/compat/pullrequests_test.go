@@ -32,6 +32,7 @@ const (
 
 const repositorySettings = `tool: tofu
 apply: {require_approvals: 1}
+stacks: {exclude: [linked]} # a link cannot enforce the approval
 checks:
   - {name: lint, command: cat findings, format: sarif, stacks: [dns, web]}
 `

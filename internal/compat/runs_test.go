@@ -123,7 +123,7 @@ func (s *session) packServer(database, archive string) {
 
 func recordFinishedRuns(s *session) {
 	s.runAssize("stack create app")
-	s.runAssize("stack set app --execution-mode remote --approvals 1")
+	s.runAssize("stack set app --execution-mode remote --approvals 1 --no-self-approval=false")
 	s.startRun("applied", "app", resourceWith("bad"), "--commit "+releasedCommit+" --repository-id acme/app")
 	s.awaitRun("applied", "needs_override")
 	s.runAssize("run override " + s.run("applied") + " --justification released")
@@ -269,6 +269,8 @@ func checkEvidence(s *session) {
 
 // applyWaitingRun approves the released plan, and verifies the new evidence with the released key.
 func applyWaitingRun(s *session) {
+	s.expectOutput(3, "run approve "+s.run("waiting"), "your own run") // the stored rule has the safe default
+	s.runAssize("stack set net --no-self-approval=false")
 	s.runAssize("run approve " + s.run("waiting"))
 	s.awaitRun("waiting", "applied")
 	s.writeFile("net.tfstate", s.runAssize("state pull net"))
