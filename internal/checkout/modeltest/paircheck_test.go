@@ -141,10 +141,12 @@ func (t *pair) runCommand(verb, selection string) (exit int) {
 	ignoresWarning := t.warned && verb == "apply" && selection == "--all"
 	t.warned = verb == "plan" && strings.Contains(t.output, "Next: declare the move")
 	t.planned = ""
+	// A clone that lacks a fetched commit could undo it.
+	isOutdated := verb == "apply" && exit == 3 && t.here.fetched > t.here.base && strings.Contains(t.output, "the branch is behind")
 	switch {
 	case ignoresWarning && exit == 0:
 		t.violate("ownership: suspected move applied", "the apply names no stack")
-	case t.excused:
+	case t.excused, isOutdated:
 	case harmless && exit != 0:
 		t.violate("progress: harmless "+verb+" refused", "it exited with %d", exit)
 	case suggestedEntry.MatchString(t.output) && strings.Contains(t.output, "Next: assize apply"):
