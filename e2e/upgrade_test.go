@@ -17,7 +17,7 @@ import (
 )
 
 // previousRelease is the commit that servers are upgraded from.
-const previousRelease = "7eac51cc"
+const previousRelease = "3812c3fb"
 
 // TestRollingUpgrade replaces two replicas, one at a time, while each of them runs an apply.
 func TestRollingUpgrade(t *testing.T) {

@@ -36,6 +36,9 @@ const fourthRelease = "82f10cc"
 // neither variables nor deleted stacks.
 const fifthRelease = "0a42e7d"
 
+// sixthRelease has no listed environments, causes of changes or issues that take commands.
+const sixthRelease = "7eac51c"
+
 // binary is the assize built from -source.
 var binary string
 

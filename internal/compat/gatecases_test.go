@@ -123,10 +123,7 @@ func approveLoweringPush(s gateSession) {
 	later := s.awaitPush(s.shop, s.shop.Commit("main", files{"lowered/main.tf": stackWith("two")}))
 	s.exec(3, binary, "rollout", "apply", later.ID)
 
-	s.writeFile("approver-token", s.runAssize("member create approver --team owners"))
-	s.setenv("ASSIZE_API_KEY=" + s.readToken("approver-token"))
-	s.runAssize("rollout approve " + later.ID)
-	s.setenv("ASSIZE_API_KEY=" + s.readToken("data/admin-token"))
+	s.approveAs("approver", "rollout approve "+later.ID)
 	s.runAssize("rollout apply " + later.ID)
 	s.expectOutput(0, "state pull "+findStack(later, "lowered").StackName, `"two"`)
 }

@@ -67,7 +67,7 @@ func recordDeleted(t *testing.T, release string) {
 	s.git("commit", "-m", "Delete two stacks")
 	s.runJob(0, "plan", "main", "deleted")
 	code := 0
-	if filepath.Base(release) == "7eac51c" { // its apply job fails while a deleted stack has resources
+	if filepath.Base(release) == sixthRelease { // its apply job fails while a deleted stack has resources
 		code = 1
 	}
 	_, log := s.runLoggedJob(code, "apply", "main", "deleted")

@@ -67,11 +67,18 @@ func (p pull) branch() string { return fmt.Sprint("change-", p.number) }
 
 func (p pull) open(changes files) {
 	p.t.Helper()
+	p.awaitPlans(p.submit(changes))
+}
+
+// submit opens the pull request, waits for its rollout to exist, and returns its head.
+func (p pull) submit(changes files) string {
+	p.t.Helper()
 	head := p.repository.Commit(p.branch(), changes)
 	if number := p.repository.Open(author, p.branch()); number != p.number {
 		p.t.Fatalf("%s got the number %d", p, number)
 	}
-	p.awaitPlans(head)
+	p.awaitOutput("rollout list --json "+p.repository.fullName(), head)
+	return head
 }
 
 func (p pull) awaitPlans(head string) {

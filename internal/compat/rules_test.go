@@ -70,7 +70,7 @@ func recordRules(t *testing.T, release string) {
 	must(t, s.infra.Merge(first.number, applier))
 
 	s.runAssize("run pause --applies --pattern routine --reason freeze")
-	s.routinePull().open(files{"routine/main.tf": sizedStack("large", "a")})
+	s.routinePull().submit(files{"routine/main.tf": sizedStack("large", "a")}) // the rule applies too soon to see it planned
 	s.routinePull().awaitRollout("the rule's apply", func(r v1.Rollout) bool { return r.Status == v1.RolloutApplying })
 	s.unusualPull().open(files{"unusual/main.tf": sizedStack("small", "released-zone")})
 	s.unusualPull().awaitRollout("the rule's decision", func(r v1.Rollout) bool { return r.ApprovalRule != nil })

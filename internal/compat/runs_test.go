@@ -123,11 +123,11 @@ func (s *session) packServer(database, archive string) {
 
 func recordFinishedRuns(s *session) {
 	s.runAssize("stack create app")
-	s.runAssize("stack set app --execution-mode remote --approvals 1 --no-self-approval=false")
+	s.runAssize("stack set app --execution-mode remote --approvals 1")
 	s.startRun("applied", "app", resourceWith("bad"), "--commit "+releasedCommit+" --repository-id acme/app")
 	s.awaitRun("applied", "needs_override")
 	s.runAssize("run override " + s.run("applied") + " --justification released")
-	s.runAssize("run approve " + s.run("applied") + " -m approved")
+	s.approveAs("reviewer", "run approve "+s.run("applied")+" -m approved")
 	s.awaitRun("applied", "applied")
 	s.writeFile("evidence.json", s.runAssize("run evidence "+s.run("applied")))
 	s.writeFile("evidence.pub", s.runAssize("run public-key"))
@@ -270,8 +270,7 @@ func checkEvidence(s *session) {
 // applyWaitingRun approves the released plan, and verifies the new evidence with the released key.
 func applyWaitingRun(s *session) {
 	s.expectOutput(3, "run approve "+s.run("waiting"), "your own run") // the stored rule has the safe default
-	s.runAssize("stack set net --no-self-approval=false")
-	s.runAssize("run approve " + s.run("waiting"))
+	s.approveAs("approver", "run approve "+s.run("waiting"))
 	s.awaitRun("waiting", "applied")
 	s.writeFile("net.tfstate", s.runAssize("state pull net"))
 	if state := s.readFile("net.tfstate"); !strings.Contains(state, `"module-s-e-`+secretValue+`"`) {

@@ -167,6 +167,14 @@ func (s *session) wrapTool() {
 
 func (s *session) readToken(file string) string { return strings.TrimSpace(s.readFile(file)) }
 
+// approveAs runs a command line as a new owner, because the administrator's approval of its own work does not count.
+func (s *session) approveAs(user, line string) {
+	s.t.Helper()
+	s.setenv("ASSIZE_API_KEY=" + strings.TrimSpace(s.runAssize("member create "+user+" --team owners")))
+	s.runAssize(line)
+	s.setenv("ASSIZE_API_KEY=" + s.readToken("data/admin-token"))
+}
+
 // adminRequest sends a request as the administrator, requires a status and returns the body.
 func (s *session) adminRequest(status int, method, path, body string) string {
 	s.t.Helper()

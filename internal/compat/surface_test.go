@@ -14,18 +14,16 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// verifySurface checks that observe still finds every fact in each release's file.
+// verifySurface checks that observe still finds every fact in a file of the latest release. With -record it first replaces the file.
 func verifySurface(t *testing.T, file string, observe func(*session, facts)) {
+	t.Parallel()
+	path := filepath.Join("testdata/interfaces", file)
 	f := facts{}
-	observed := func(t *testing.T) facts {
-		if len(f) == 0 {
-			observe(newSession(t), f)
-		}
-		return f
+	observe(newSession(t), f)
+	if *record != "" {
+		f.save(t, path)
 	}
-	eachRelease(t,
-		func(t *testing.T, release string) { observed(t).save(t, filepath.Join(release, file)) },
-		func(t *testing.T, release string) { observed(t).verify(t, filepath.Join(release, file)) })
+	f.verify(t, path)
 }
 
 func TestCommands(t *testing.T) {
@@ -130,6 +128,7 @@ func addOperation(f facts, route string, operation map[string]any) {
 }
 
 // addSchema records a JSON Schema. An input may not gain required fields; an output may not lose them.
+// Defaults are left out, because a release may make one safe.
 func addSchema(f facts, path string, v any, input bool) {
 	schema := objectAt(v)
 	if schema == nil {
@@ -138,7 +137,7 @@ func addSchema(f facts, path string, v any, input bool) {
 	if input && schema["properties"] != nil || schema["type"] == nil && schema["oneOf"] == nil && schema["anyOf"] == nil {
 		f.add("%s", path)
 	}
-	for _, keyword := range []string{"type", "format", "$ref", "enum", "const", "default"} {
+	for _, keyword := range []string{"type", "format", "$ref", "enum", "const"} {
 		for _, value := range asList(schema[keyword]) {
 			f.add("%s %s %v", path, keyword, value)
 		}

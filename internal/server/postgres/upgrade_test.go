@@ -66,7 +66,7 @@ func TestUpgrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, number := range []uint{1, 10, 25, 46, 55, 60, 63, latest - 1} {
+	for _, number := range []uint{1, 10, 25, 46, 55, 60, 63, 64, latest - 1} {
 		url := postgrestest.Empty(t)
 		token := identity.NewToken(identity.UserToken, [32]byte{1: byte(number)})
 		if err := postgres.MigrateWith(t.Context(), url, upTo(t, 1)); err != nil {
