@@ -181,7 +181,7 @@ func TestApplyOnMerge(t *testing.T) {
 
 func TestDeletedStackAmongManyFiles(t *testing.T) {
 	w := newWorld(t, nil)
-	w.setCloud("dns", "edited") // the fake runner only updates
+	w.setCloud("dns", "edited")                                                 // the fake runner only updates
 	changes := files{"dns/main.tf": "", "zone/main.tf": stackFile("z1", "net")} // zone sorts after GitHub's first 3,000 files
 	for i := range 4000 {
 		changes[fmt.Sprintf("data/%d.txt", i)] = "x"
