@@ -32,8 +32,13 @@ func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, f
 	if d.AskServer != nil {
 		server = d.AskServer(ctx, cfg)
 	}
+	base := findBaseRef(cfg, keys...)
+	// A colleague's new resource shows as a destroy in a clone that has not fetched it.
+	if d.Request.From != rollout.Pipeline && d.plansLoss(cfg, keys, file) {
+		cfg.RefreshBase(ctx, base)
+	}
 	requirements := cfg.ReadRequirements(ctx, keys)
-	freshness := cfg.Freshness(ctx, findBaseRef(cfg, keys...))
+	freshness := cfg.Freshness(ctx, base)
 
 	refused := map[stack.Key]error{}
 	for _, k := range keys {
@@ -68,6 +73,25 @@ func findBaseRef(cfg repo.Config, keys ...stack.Key) string {
 		return last.BaseRef
 	}
 	return ""
+}
+
+// plansLoss reports whether a plan or a preview of one of the stacks destroys or replaces an object.
+func (d *Driver) plansLoss(cfg repo.Config, keys []stack.Key, file string) bool {
+	last, _ := LastRollout(cfg) // without a last rollout, only saved plans count
+	return slices.ContainsFunc(keys, func(k stack.Key) bool {
+		if result := rollout.Find(&last, k); len(keys) > 1 && result.Summary != nil && rollout.Unfinished(result) {
+			return result.Summary.Destroy > 0
+		}
+		if file == "" && !hasPlanFile(cfg, k) {
+			return false
+		}
+		j, err := d.Open(cfg, k, settings.Plan)
+		if err != nil {
+			return false
+		}
+		saved, err := j.SavedRun(file)
+		return err == nil && saved.Warrant.Summary.Destroy > 0
+	})
 }
 
 // destroys reports whether the command, or the stack's saved plan, is a destroy.

@@ -40,6 +40,14 @@ func (c Config) Freshness(ctx context.Context, ref string) Freshness {
 	return c.checkFreshness(ctx, ref, nil)
 }
 
+// RefreshBase tries to fetch the branch that [Config.Freshness] compares with.
+func (c Config) RefreshBase(ctx context.Context, ref string) {
+	event, _ := git.ReadEvent(os.Getenv) // the comparison reports both errors
+	if checkout, err := git.Open(ctx, c.Root); err == nil && c.Settings.Apply.RequireUpToDate.Value {
+		checkout.RefreshBase(ctx, ref, event)
+	}
+}
+
 func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (f Freshness) {
 	f.Ref = ref
 	f.insists = slices.ContainsFunc(c.governingConfigs(), func(file Config) bool { return file.Settings.Apply.InsistsOnUpdate() })

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 )
@@ -29,12 +30,7 @@ const maxMissing = 1000
 // base branch, the pushed branch or the default branch. It fetches nothing.
 func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Missing, err error) {
 	ctx = withoutMemo(ctx) // the result can refuse an apply, which may have waited for a confirmation
-	if ref == "" || ref == "HEAD" || strings.HasPrefix(ref, "HEAD~") || strings.HasPrefix(ref, "HEAD^") {
-		if ref, err = c.targetBranch(ctx, event); err != nil {
-			return m, err
-		}
-	}
-	if m.Tip, m.Base, err = c.resolveCommit(ctx, ref); err != nil {
+	if m.Tip, m.Base, err = c.resolveBase(ctx, ref, event); err != nil {
 		return m, err
 	}
 	base, err := c.mergeBaseWith(ctx, "HEAD", m.Tip, m.Base)
@@ -72,6 +68,33 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 		}
 	}
 	return m, err
+}
+
+// fetchTimeout is short, because a checkout must work offline.
+const fetchTimeout = 10 * time.Second
+
+// RefreshBase fetches the branch that [Checkout.Missing] compares with, if that is a branch of origin. It asks for no
+// credentials, and leaves the branch as it is after any failure.
+func (c *Checkout) RefreshBase(ctx context.Context, ref string, event Event) {
+	_, name, _ := c.resolveBase(ctx, ref, event)
+	branch, isRemote := strings.CutPrefix(name, "origin/")
+	if !isRemote {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	silent := c.withEnviron("SSH_ASKPASS_REQUIRE=force", "SSH_ASKPASS=false", "GCM_INTERACTIVE=never")
+	// Without pipes for its output, a killed git cannot keep the caller waiting for its ssh.
+	_ = silent.gitCommand(ctx, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "origin", "+refs/heads/"+branch+":refs/remotes/"+name).Run()
+}
+
+func (c *Checkout) resolveBase(ctx context.Context, ref string, event Event) (commit, name string, err error) {
+	if ref == "" || ref == "HEAD" || strings.HasPrefix(ref, "HEAD~") || strings.HasPrefix(ref, "HEAD^") {
+		if ref, err = c.targetBranch(ctx, event); err != nil {
+			return "", "", err
+		}
+	}
+	return c.resolveCommit(ctx, ref)
 }
 
 func (c *Checkout) targetBranch(ctx context.Context, event Event) (string, error) {
