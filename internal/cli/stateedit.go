@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/document"
 )
 
@@ -135,6 +136,7 @@ func (e *stateEdit) addFlags(g *globals, cmd *cobra.Command) {
 	g.addToolFlags(cmd, "var", "var-file", "lock", "lock-timeout", "input", "no-color")
 	cmd.Flags().StringVarP(&e.at.dir, "chdir", "C", ".", "work in `DIR`")
 	registerLabels(cmd, &e.labels)
+	g.addEmergencyFlag(cmd)
 }
 
 // run edits a stack's state. prepare builds the edit, and printResult reports the result and
@@ -145,6 +147,9 @@ func (e *stateEdit) run(ctx context.Context, g *globals, prepare func(*document.
 	}
 	j, err := e.at.openJob(g, settings.Apply)
 	if err != nil {
+		return err
+	}
+	if err := g.newDriver().Admit(ctx, j.Config, []stack.Key{j.Key}, "")[j.Key]; err != nil {
 		return err
 	}
 	e.stack = j.Stack
