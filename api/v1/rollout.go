@@ -249,6 +249,9 @@ type StackGuard struct {
 	HasState bool         `json:"has_state,omitempty" doc:"the server holds its state"`
 	Lock     *api.Refusal `json:"lock,omitempty" doc:"set if a pull request, a run or another user holds it"`
 	Pause    *api.Refusal `json:"pause,omitempty" doc:"set if its applies are paused"`
+
+	PolicySet     string `json:"policy_set,omitempty" doc:"one of the mandatory policy sets that cover it"`
+	NeedsApproval bool   `json:"needs_approval,omitempty" doc:"its runs need approvals"`
 }
 
 // A RepositoryStack links a stack key to a stack on the server.

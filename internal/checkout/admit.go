@@ -55,7 +55,11 @@ func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, f
 		}
 		// These facts need a scan, so they are read only where they matter.
 		f.Retired = f.Outdated != "" && d.destroys(cfg, k, file) && cfg.IsDeleted(ctx, k)
-		f.LocalBackend = guard.HasState && d.mayUseLocalBackend(cfg, k)
+		if guard.HasState || guard.PolicySet != "" || guard.NeedsApproval {
+			s, found := d.graph.get(cfg).Stack(k)
+			f.LocalBackend = !found || s.State.Type == "local"
+			f.RemoteRuns = s.State.Type == "cloud" || s.State.Type == "remote"
+		}
 		if err := rollout.NotAdmitted(rollout.Admit(d.Request, f)); err != nil {
 			refused[k] = err
 		}
@@ -102,12 +106,6 @@ func (d *Driver) destroys(cfg repo.Config, k stack.Key, file string) bool {
 	}
 	saved, err := j.SavedRun(file)
 	return err == nil && rollout.Destroys(saved.Warrant)
-}
-
-// mayUseLocalBackend is also true for a stack that the scan cannot read.
-func (d *Driver) mayUseLocalBackend(cfg repo.Config, k stack.Key) bool {
-	s, found := d.graph.get(cfg).Stack(k)
-	return !found || s.State.Type == "local"
 }
 
 // SplitAtRefused returns the error of each unfinished stack that its refusal, or another's, holds back. free has the

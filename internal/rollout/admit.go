@@ -47,6 +47,7 @@ type AdmissionFacts struct {
 	ServerErr    error         // why Guard is unknown
 	Guard        v1.StackGuard // what that server says about the stack
 	LocalBackend bool
+	RemoteRuns   bool // the stack has a cloud block, so that the server itself checks the run
 }
 
 // Admit returns the reasons against applying a stack from a checkout.
@@ -74,6 +75,10 @@ func (f AdmissionFacts) listFirmRefusals() (refusals []problem.Notice) {
 		message := f.Server + " holds the stack's state, but the local backend reads this checkout's own file"
 		refusals = append(refusals, problem.Notice{What: "server_state", Message: message, Hint: throughPullRequest})
 	}
+	if f.Guard.PolicySet != "" && !f.RemoteRuns {
+		message := "on " + f.Server + ", the mandatory policy set " + f.Guard.PolicySet + " covers the stack, and only that server evaluates it"
+		refusals = append(refusals, problem.Notice{What: "server_policy", Message: message, Hint: throughPullRequest})
+	}
 	return refusals
 }
 
@@ -84,6 +89,9 @@ func (f AdmissionFacts) listLiftableRefusals(r ApplyRequest) (refusals []problem
 	if unmet := slices.DeleteFunc(slices.Clone(f.Requirements), r.meets); len(unmet) > 0 {
 		message := "a checkout cannot check the stack's requirements: " + settings.DescribeWritten(unmet)
 		refusals = append(refusals, problem.Notice{What: "requirement", Message: message, Hint: r.adviseOnUnmet(unmet)})
+	}
+	if f.Guard.NeedsApproval && !f.RemoteRuns {
+		refusals = append(refusals, problem.Notice{What: "requirement", Message: "on " + f.Server + ", the stack's runs need approvals", Hint: throughPullRequest})
 	}
 	if f.Unreadable != nil {
 		refusals = append(refusals, problem.Notice{What: "unknown_requirements", Message: f.Unreadable.Error(), Hint: "merge a fix for those settings, and fetch it"})

@@ -45,6 +45,14 @@ var protections = []struct {
 		name: "a silent server", code: "server_unknown", refuses: "x.xxxx",
 		with: AdmissionFacts{Server: "s", ServerErr: errors.New("down")}, without: AdmissionFacts{Server: "s"},
 	},
+	{
+		name: "a server's policy", code: "server_policy", refuses: "xxxxxx",
+		with: AdmissionFacts{Guard: v1.StackGuard{PolicySet: "base"}}, without: AdmissionFacts{Guard: v1.StackGuard{PolicySet: "base"}, RemoteRuns: true},
+	},
+	{
+		name: "a server's approvals", code: "requirement", refuses: "x.xxxx",
+		with: AdmissionFacts{Guard: v1.StackGuard{NeedsApproval: true}}, without: AdmissionFacts{Guard: v1.StackGuard{NeedsApproval: true}, RemoteRuns: true},
+	},
 	{name: "a pause", code: "runs_paused", with: AdmissionFacts{Guard: v1.StackGuard{Pause: &api.Refusal{Hint: "wait"}}}, refuses: "xxxxxx"},
 	{name: "a lock", code: "lock", with: AdmissionFacts{Guard: v1.StackGuard{Lock: &api.Refusal{Hint: "wait"}}}, refuses: "xxxxxx"},
 	{

@@ -11,23 +11,28 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// sqlLocalStacks selects the stacks in local mode, each with one protection that a remote run would have. The sets of
-// /api/v2 cover a stack as in sqlUploadedPolicies. The default of a project or organisation is always someone's choice.
+// sqlMandatorySet names one mandatory policy set of the stack s in the project p and the organisation o, or is NULL.
+// The sets of /api/v2 cover a stack as in sqlUploadedPolicies.
+const sqlMandatorySet = `
+	(SELECT min(name) FROM (
+		SELECT x.name FROM policy_attachments a JOIN policy_sets x ON x.id = a.policy_set
+		WHERE a.organisation = o.id AND a.target IN (o.id, p.id, s.id) AND a.enforcement <> 'advisory'
+		UNION ALL SELECT d.name FROM deposits d,
+			LATERAL (SELECT ARRAY(SELECT relation FROM deposit_links WHERE deposit = d.id AND leads_to IN (p.id, s.id)) AS links) l
+		WHERE d.place = o.id AND d.kind = 'pset'
+			AND (d.settings->>'global' = 'true' OR links && '{projects,stacks}') AND NOT links && '{project_exclusions,stack_exclusions}'
+			AND (jsonb_typeof(d.settings->'vcs-repo') = 'object'
+				OR (SELECT true FROM deposits WHERE place = d.id AND kind = 'psv' AND digest IS NOT NULL LIMIT 1)
+				OR (SELECT true FROM deposit_links k JOIN deposits x ON x.id = k.other
+					WHERE k.deposit = d.id AND k.relation = 'policies' AND x.settings->>'enforcement-level' IS DISTINCT FROM 'advisory' LIMIT 1))) sets)`
+
+// sqlLocalStacks selects the stacks in local mode, each with one protection that a remote run would have.
+// The default of a project or organisation is always someone's choice.
 const sqlLocalStacks = `
 	SELECT s.id, s.project, s.name,
 		s.settings ? 'local-chosen' OR coalesce(nullif(p.settings->>'default-execution-mode', ''), o.settings->>'default-execution-mode', '') = 'local',
 		coalesce(
-			(SELECT 'the mandatory policy set ' || min(name) FROM (
-				SELECT x.name FROM policy_attachments a JOIN policy_sets x ON x.id = a.policy_set
-				WHERE a.organisation = o.id AND a.target IN (o.id, p.id, s.id) AND a.enforcement <> 'advisory'
-				UNION ALL SELECT d.name FROM deposits d,
-					LATERAL (SELECT ARRAY(SELECT relation FROM deposit_links WHERE deposit = d.id AND leads_to IN (p.id, s.id)) AS links) l
-				WHERE d.place = o.id AND d.kind = 'pset'
-					AND (d.settings->>'global' = 'true' OR links && '{projects,stacks}') AND NOT links && '{project_exclusions,stack_exclusions}'
-					AND (jsonb_typeof(d.settings->'vcs-repo') = 'object'
-						OR (SELECT true FROM deposits WHERE place = d.id AND kind = 'psv' AND digest IS NOT NULL LIMIT 1)
-						OR (SELECT true FROM deposit_links k JOIN deposits x ON x.id = k.other
-							WHERE k.deposit = d.id AND k.relation = 'policies' AND x.settings->>'enforcement-level' IS DISTINCT FROM 'advisory' LIMIT 1))) sets),
+			'the mandatory policy set ' || ` + sqlMandatorySet + `,
 			(SELECT 'its required approvals' FROM approval_rules WHERE stack = s.id AND (rule->>'required')::int > 0), '')
 	FROM stacks s JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = s.organisation JOIN stack_modes m ON m.stack = s.id
 	WHERE m.mode = 'local' AND s.id = ANY (CASE WHEN @stack <> '' THEN ARRAY[@stack]

@@ -14,8 +14,12 @@ import (
 
 const sqlStackGuards = `
 	SELECT EXISTS (SELECT FROM state_history WHERE stack = s.id AND sequence > 0),
-		array(SELECT to_jsonb(p) FROM blocking_pauses(@organisation, s.id, 'apply') p ORDER BY set_at)
-	FROM unnest(@stacks::text[]) WITH ORDINALITY AS s (id, n) ORDER BY n`
+		array(SELECT to_jsonb(p) FROM blocking_pauses(@organisation, s.id, 'apply') p ORDER BY set_at),
+		coalesce(` + sqlMandatorySet + `, ''),
+		EXISTS (SELECT FROM approval_rules WHERE stack = s.id AND (rule->>'required')::int > 0)
+	FROM unnest(@stacks::text[]) WITH ORDINALITY AS s (id, n),
+		LATERAL (SELECT coalesce((SELECT project FROM stacks WHERE id = s.id), @project) AS id) p, (SELECT @organisation::text AS id) o
+	ORDER BY n`
 
 // RepositoryGuards returns what the caller's checkout must respect before it applies a repository's stacks.
 func (v *View) RepositoryGuards(ctx context.Context, who identity.Principal, repository string) (guards []v1.StackGuard, err error) {
@@ -36,15 +40,19 @@ func (v *View) RepositoryGuards(ctx context.Context, who identity.Principal, rep
 	if err != nil {
 		return nil, err
 	}
-	rows, err := v.tx.Query(ctx, sqlStackGuards, pgx.NamedArgs{"organisation": connected.Organisation, "stacks": ids})
+	rows, err := v.tx.Query(ctx, sqlStackGuards, pgx.NamedArgs{"organisation": connected.Organisation, "project": connected.Project, "stacks": ids})
 	if err != nil {
 		return nil, err
 	}
-	var hasState bool
+	var hasState, needsApproval bool
+	var policySet string
 	var pauses []v1.Pause
-	_, err = pgx.ForEachRow(rows, []any{&hasState, &pauses}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&hasState, &pauses, &policySet, &needsApproval}, func() error {
 		s := stacks[len(guards)]
 		guard := v1.StackGuard{Key: s.Key, HasState: hasState, Lock: describeForeignLock(who, connected.Name, s, locks[s.Stack])}
+		if !connected.PlanOnly { // during a trial, no pull request could apply the stack
+			guard.PolicySet, guard.NeedsApproval = policySet, needsApproval
+		}
 		if len(pauses) > 0 {
 			w := wait.Explain(wait.Facts{Pauses: pauses})
 			guard.Pause = &api.Refusal{What: "runs_paused", Message: w.Message, Hint: w.Hint}
