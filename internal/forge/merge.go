@@ -16,6 +16,8 @@ type MergeStatus struct {
 	// Unmet lists the other rules of branch protection that forbid the merge, and the review rules
 	// that cannot be evaluated, in phrases without text from the pull request.
 	Unmet []string
+	// MayNeedApprovals is false only if branch protection is known to require no approving review.
+	MayNeedApprovals bool
 }
 
 // The entries of [MergeStatus.Unmet] for the reviews that Assize's own settings can require too.

@@ -70,6 +70,7 @@ func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status f
 	if err != nil || rule == nil {
 		return status, err
 	}
+	status.MayNeedApprovals = rule.Approvals > 0
 	if rule.RequireChecks {
 		if len(rule.Checks) == 0 {
 			rule.Checks = []string{"*"}

@@ -38,6 +38,7 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 	if err != nil {
 		return status, err
 	}
+	status.MayNeedApprovals = rules.classic || rules.approvals > 0
 	for _, required := range rules.checks {
 		status.Require(required.name, func(i int) bool {
 			return i < len(apps) && status.Checks[i].Name == required.name && (required.app <= 0 || apps[i] == 0 || apps[i] == required.app)
@@ -111,6 +112,7 @@ type requiredCheck struct {
 
 // protection combines a branch's protection rule and its rulesets.
 type protection struct {
+	classic   bool // the branch has a protection rule, whose number of approvals only an administrator can read
 	checks    []requiredCheck
 	allRuns   bool // workflows or code scanning are required
 	approvals int  // the approvals that rulesets require, which GitHub's review decision can leave out
@@ -126,7 +128,7 @@ func (c *Client) readProtection(ctx context.Context, client *gh.Client, name str
 	if err := c.getJSON(ctx, client, "branches/"+url.PathEscape(name), &branch); err != nil {
 		return p, describeError(err)
 	}
-	if branch.GetProtected() {
+	if p.classic = branch.GetProtected(); p.classic {
 		required := branch.GetProtection().GetRequiredStatusChecks()
 		for _, check := range required.GetChecks() {
 			p.checks = append(p.checks, requiredCheck{name: check.Context, app: check.GetAppID()})

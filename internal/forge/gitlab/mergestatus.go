@@ -59,6 +59,7 @@ func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status f
 		return status, err
 	}
 
+	status.MayNeedApprovals = true // GitLab names its approval rules only while they are unmet
 	allRequired := m.DetailedMergeStatus == allPipelinesRule
 	for _, s := range selectLatest(statuses, listRefs(m)) {
 		required := allRequired || project.OnlyAllowMergeIfPipelineSucceeds && s.Ref == p.Ref

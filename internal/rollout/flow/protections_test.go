@@ -122,6 +122,9 @@ var protections = []protection{
 	// Branch protection and checks. Code that is on the branch counts as mergeable.
 	{name: "a rule of branch protection", given: func(c *gateCase) { c.forge.Status.Unmet = []string{forge.ApprovalsRule} },
 		answers: answers{pullRequest: "branch protection requires more approving reviews"}, met: ignoresProtection},
+	{name: "a protected branch's approval of other plans", given: func(c *gateCase) {
+		dbOf(c.State).Summary, c.forge.Status.MayNeedApprovals, c.forge.Reviews = &api.Summary{Destroy: 1}, true, approvalsOf("earlier")
+	}, answers: answers{"CLM": "no approval was given after the comment showed the destroys and replacements of"}, met: approvedOnForge},
 	{name: "a protected check", given: checkIs(forge.Failure, true),
 		answers: answers{"CR": "required checks failed", "LM": "branch protection requires checks that have not passed"}, met: checkIs(forge.Success, true)},
 	{name: "unreadable protection", given: func(c *gateCase) { c.forge.Status, c.forge.StatusError = nil, errForge },

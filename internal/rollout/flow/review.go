@@ -104,6 +104,9 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 		}
 		refusals = append(refusals, r.MergeStatusRefusals(status, selected)...)
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Reviews.mergeConsent(), facts.approvers, selected)...)
+		if status.MayNeedApprovals && len(facts.standing) > 0 {
+			refusals = append(refusals, r.UnseenDestroyRefusals(facts.approvers, selected)...)
+		}
 	}
 	if facts.PushersError != nil {
 		refusals = append(refusals, problem.Notice{What: hosted.LayerReview,

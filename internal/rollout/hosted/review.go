@@ -106,6 +106,20 @@ func (r *Rollout) ObserveObjections(people require.People, reviews []forge.Revie
 	r.ChangesRequestedBy = Objectors(people, reviews)
 }
 
+// UnseenDestroyRefusals keeps an approval that meets branch protection from covering a destroy or a replacement that
+// its reviewer was not shown. The forge counts an approval whenever it was given.
+func (r *Rollout) UnseenDestroyRefusals(approvers Approvers, selected []string) []problem.Notice {
+	var out refusals
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool {
+		reliesOnForge := m.Requires.Mergeable && m.Requires.Approvals == 0 && approvers.Rule == nil
+		return reliesOnForge && m.selectedBy(selected) && m.HasPlan() && m.PlansDestroy() && len(approvers.Of(m.Key)) == 0
+	}), LayerReview, "no approval was given after the comment showed the destroys and replacements of", r.ReviewHint())
+	for i := range out {
+		out[i].Code = ApprovalsMissing
+	}
+	return out
+}
+
 // ObjectionRefusals refuses an apply while a reviewer requests changes, whether or not the branch is protected. A merged
 // pull request takes no more reviews, so an approval by comment ends the refusal.
 func (r *Rollout) ObjectionRefusals(c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
