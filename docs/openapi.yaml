@@ -10128,9 +10128,15 @@ components:
         lock:
           $ref: '#/components/schemas/Refusal'
           description: set if a pull request, a run or another user holds it
+        needs_approval:
+          description: its runs need approvals
+          type: boolean
         pause:
           $ref: '#/components/schemas/Refusal'
           description: set if its applies are paused
+        policy_set:
+          description: one of the mandatory policy sets that cover it
+          type: string
       required:
         - key
       type: object

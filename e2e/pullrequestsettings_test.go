@@ -167,7 +167,7 @@ func TestMergeTrafficOnFakeGitHub(t *testing.T) {
 	c := app.Client(all[0])
 	pr, err := c.PullRequest(ctx, r.Open("author", "change"))
 	d.check(err)
-	if status, err := c.MergeStatus(ctx, pr); fmt.Sprint(status) != "{[{build success true} {scan success true}] [more approving reviews]}" {
+	if status, err := c.MergeStatus(ctx, pr); fmt.Sprint(status) != "{[{build success true} {scan success true}] [more approving reviews] true}" {
 		t.Errorf("got %v, %v", status, err)
 	}
 	r.Review(pr.Number, "reviewer", "APPROVED")

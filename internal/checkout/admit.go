@@ -58,7 +58,7 @@ func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, f
 		if guard.HasState || guard.PolicySet != "" || guard.NeedsApproval {
 			s, found := d.graph.get(cfg).Stack(k)
 			f.LocalBackend = !found || s.State.Type == "local"
-			f.RemoteRuns = s.State.Type == "cloud" || s.State.Type == "remote"
+			f.RemoteRuns = s.State.Type == "remote"
 		}
 		if err := rollout.NotAdmitted(rollout.Admit(d.Request, f)); err != nil {
 			refused[k] = err

@@ -344,7 +344,6 @@ func (a *attempt) Prepare(ctx context.Context) error {
 func (a *attempt) Execute(ctx context.Context) error {
 	w := a.current.Warrant
 	detail := map[string]string{"plan": w.Binding.Plan, "warrant": w.Seal, "command": a.options.Command, "commit": w.Binding.Commit, "policies": describeVerdicts(a.result.Policies)}
-	detail["emergency"] = a.driver.Request.Emergency
 	err := a.Audit(identity.Entry{Action: "apply", Object: w.Run, Detail: detail}, a.options.Labels, func() (err error) {
 		a.notify(Applying{})
 		a.result.State, err = a.Stack.Apply(ctx, a.saved, a.decision)

@@ -19,6 +19,7 @@ func (j *Job) Audit(e identity.Entry, labels plan.Labels, change func() error) e
 		e.Principal.Name = u.Username
 	}
 	e.Detail["reason"], e.Detail["trace"] = labels.Reason, labels.TraceID
+	e.Detail["emergency"] = j.driver.Request.Emergency
 	maps.DeleteFunc(e.Detail, func(_, value string) bool { return value == "" })
 	e.Outcome = "begun"
 	if err := j.Stack.Log(e); err != nil {

@@ -150,8 +150,8 @@ func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
 
 func TestRepositoryGuards(t *testing.T) {
 	t.Parallel()
-	store, _ := openStore(t)
-	w, ctx := newWorld(t, store), t.Context()
+	store, w := policyWorld(t)
+	ctx := t.Context()
 	_, repository, subject := newRollout(t, store, w)
 	stacks, err := store.EnsureRepositoryStacks(ctx, repository, map[string]string{"applied": "", "free": "", "locked": "", "paused": ""})
 	if err != nil {
@@ -180,6 +180,9 @@ func TestRepositoryGuards(t *testing.T) {
 						got = append(got, g.Key+":"+refusal.What)
 					}
 				}
+				if g.PolicySet != "" {
+					got = append(got, g.Key+":policy")
+				}
 			}
 			return err
 		})
@@ -190,7 +193,13 @@ func TestRepositoryGuards(t *testing.T) {
 	expect(reader, "applied:lock locked:lock paused:runs_paused")
 	expect(w.owner, "applied:lock paused:runs_paused")
 
+	options := v1.AttachmentOptions{Version: newPolicyParts(t, store, w).version, Enforcement: api.HardMandatory}
+	mustUpdate(t, store, func(u *postgres.Update) error {
+		return errOf(u.AttachPolicy(ctx, w.owner, "", stacks["free"].Stack, options))
+	})
+	expect(w.owner, "applied:lock free:policy paused:runs_paused")
+
 	pause.Selection = nil
 	mustUpdate(t, store, func(u *postgres.Update) error { _, err := u.CreatePause(ctx, w.owner, pause); return err })
-	expect(w.owner, "applied:lock applied:runs_paused free:runs_paused locked:runs_paused paused:runs_paused :runs_paused")
+	expect(w.owner, "applied:lock applied:runs_paused free:runs_paused free:policy locked:runs_paused paused:runs_paused :runs_paused")
 }
