@@ -91,7 +91,7 @@ func (f AdmissionFacts) listLiftableRefusals(r ApplyRequest) (refusals []problem
 		refusals = append(refusals, problem.Notice{What: "requirement", Message: message, Hint: r.adviseOnUnmet(unmet)})
 	}
 	if f.Guard.NeedsApproval && !f.RemoteRuns {
-		refusals = append(refusals, problem.Notice{What: "requirement", Message: "on " + f.Server + ", the stack's runs need approvals", Hint: throughPullRequest})
+		refusals = append(refusals, problem.Notice{What: "server_approval", Message: "on " + f.Server + ", the stack's runs need approvals", Hint: throughPullRequest})
 	}
 	if f.Unreadable != nil {
 		refusals = append(refusals, problem.Notice{What: "unknown_requirements", Message: f.Unreadable.Error(), Hint: "merge a fix for those settings, and fetch it"})

@@ -50,7 +50,7 @@ var protections = []struct {
 		with: AdmissionFacts{Guard: v1.StackGuard{PolicySet: "base"}}, without: AdmissionFacts{Guard: v1.StackGuard{PolicySet: "base"}, RemoteRuns: true},
 	},
 	{
-		name: "a server's approvals", code: "requirement", refuses: "x.xxxx",
+		name: "a server's approvals", code: "server_approval", refuses: "x.xxxx",
 		with: AdmissionFacts{Guard: v1.StackGuard{NeedsApproval: true}}, without: AdmissionFacts{Guard: v1.StackGuard{NeedsApproval: true}, RemoteRuns: true},
 	},
 	{name: "a pause", code: "runs_paused", with: AdmissionFacts{Guard: v1.StackGuard{Pause: &api.Refusal{Hint: "wait"}}}, refuses: "xxxxxx"},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -116,6 +117,7 @@ func (c *gateCase) askForBranch(request *hosted.PushRequest) string {
 
 func askOnNotice(_ *testing.T, c *gateCase) string {
 	c.Push.Notices[5].Keys = c.Rollout.Members.ApplicableKeys()
+	c.Push.observeDestroys(c.Push.Notices[5], digestDestroys(c.Rollout.Members), time.Time{})
 	if c.shownLate {
 		dbOf(c.State).PlanRead = c.Now
 	}

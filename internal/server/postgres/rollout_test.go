@@ -195,7 +195,8 @@ func TestRepositoryGuards(t *testing.T) {
 
 	options := v1.AttachmentOptions{Version: newPolicyParts(t, store, w).version, Enforcement: api.HardMandatory}
 	mustUpdate(t, store, func(u *postgres.Update) error {
-		return errOf(u.AttachPolicy(ctx, w.owner, "", stacks["free"].Stack, options))
+		_, err := u.AttachPolicy(ctx, w.owner, "", stacks["free"].Stack, options)
+		return err
 	})
 	expect(w.owner, "applied:lock free:policy paused:runs_paused")
 

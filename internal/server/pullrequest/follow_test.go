@@ -121,7 +121,10 @@ func TestUnknownStateKeepsRequirements(t *testing.T) {
 	w.openPull("rename", files{"db": "", "orders/main.tf": code}).awaitComment("these plans need 2 approvals")
 	w.openPull("delete", files{"db": ""}).awaitComment("the merge needs 2 approvals")
 	w.openPull("add", files{"queue/main.tf": code}).awaitComment("Ready to apply")
-	w.openPull("delete-others", files{"cache": "", "dns": ""}).awaitChecks(forge.Success, forge.Success)
+	p := w.openPull("delete-others", files{"cache": "", "dns": ""})
+	p.awaitComment("would abandon the resources of: cache")
+	p.postComment("ann", "assize skip cache --reason unused", "Skipped")
+	p.awaitChecks(forge.Success, forge.Success)
 }
 
 func TestRenameOfLocalStateKeepsRequirements(t *testing.T) {
