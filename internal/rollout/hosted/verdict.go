@@ -290,7 +290,7 @@ func (r *Rollout) finishedVerdict() (verdict, next string) {
 	case r.Repair && r.mergeAdvice() != "":
 		return "Repairs the default branch", r.mergeAdvice()
 	case r.showsOnlyRemoval():
-		return r.removalVerdict(), ""
+		return r.removalVerdict(), r.mergeAdvice()
 	case len(r.Members) == 0:
 		return "No stacks to plan", ""
 	case len(r.Members.SkippedKeys()) > 0:
