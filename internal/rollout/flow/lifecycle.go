@@ -18,6 +18,9 @@ func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 	for _, m := range r.Members {
 		m.Begin(st.startersOf(m), st.Stacks, aliases.countUnlocks(m))
 	}
+	for _, m := range r.DestroyPreview.Members {
+		m.Begin(m.Starters, st.Stacks, 0)
+	}
 
 	st.Rollout = r
 	st.SavedStatus = ""
