@@ -141,12 +141,10 @@ func (t *pair) runCommand(verb, selection string) (exit int) {
 	ignoresWarning := t.warned && verb == "apply" && selection == "--all"
 	t.warned = verb == "plan" && strings.Contains(t.output, "Next: declare the move")
 	t.planned = ""
-	// A clone that lacks a fetched commit could undo it.
-	isOutdated := verb == "apply" && exit == 3 && t.here.fetched > t.here.base && strings.Contains(t.output, "the branch is behind")
 	switch {
 	case ignoresWarning && exit == 0:
 		t.violate("ownership: suspected move applied", "the apply names no stack")
-	case t.excused, isOutdated:
+	case t.excused, verb == "apply" && t.isOutdated(exit):
 	case harmless && exit != 0:
 		t.violate("progress: harmless "+verb+" refused", "it exited with %d", exit)
 	case suggestedEntry.MatchString(t.output) && strings.Contains(t.output, "Next: assize apply"):
@@ -157,6 +155,11 @@ func (t *pair) runCommand(verb, selection string) (exit int) {
 		t.checkFinished()
 	}
 	return exit
+}
+
+// isOutdated reports whether the last command was refused because the clone lacks a fetched commit, which it could undo.
+func (t *pair) isOutdated(exit int) bool {
+	return exit == 3 && t.here.fetched > t.here.base && strings.Contains(t.output, "the branch is behind")
 }
 
 func (t *pair) checkFinished() {
@@ -179,7 +182,15 @@ func (t *pair) checkConvergence() {
 	if t.followHints() {
 		exit = t.runCommand("plan", "--all")
 	}
-	if exit != 0 || t.runCommand("apply", "--all") != 0 && !t.excused {
+	planned := exit == 0
+	if planned {
+		exit = t.runCommand("apply", "--all")
+	}
+	switch {
+	case planned && t.isOutdated(exit): // the hint says to update the branch
+		t.pull()
+		t.checkConvergence()
+	case !planned || exit != 0 && !t.excused:
 		t.violate("progress: no convergence", "a command failed after its hints were followed")
 	}
 }
