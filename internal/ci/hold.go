@@ -121,7 +121,9 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 		cause, alternative = "without "+TokenVariable+" there is no review of", "give all jobs that token for future changes"
 	}
 	losses, others := shown.Unreviewed(reviewed, changes)
-	h.noteUnreviewed(k, cause, reviewed, others)
+	if h.Job.Forge.Token != "" { // without a token, no change has a review
+		h.noteUnreviewed(k, cause, reviewed, others)
+	}
 	if len(losses) == 0 {
 		return nil
 	}
