@@ -80,6 +80,7 @@ async function createProjectAndStack() {
 async function changeSettings() {
   const colleague = await signIn(await newPage(), `${stack}/settings`);
   await colleague.getByLabel("Required approvals").fill("1");
+  await colleague.getByLabel("author cannot give a required approval").uncheck();
   await press(colleague, "Save settings");
   await see(colleague, ".alert.good", "Settings saved");
   await colleague.close();
