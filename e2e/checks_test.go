@@ -69,6 +69,7 @@ func TestScannersOnGitea(t *testing.T) {
 	g.git("checkout", "--detach", base)
 	g.Commit("main", map[string]string{"exceptions.yaml": scannerExceptions})
 	j.expectCheck(head, "assize/plan", "success")
+	g.Review(1, "reviewer", "APPROVED") // the pull request still removes the checks
 	g.Comment(1, "author", "assize apply")
 	j.expectCheck(head, "assize/apply", "success")
 }

@@ -40,6 +40,7 @@ func TestFirstPullRequest(t *testing.T) {
 	}
 	g := startGitea(j.deployment, forgeAddress, j.writeFile("no-authority.pem", "")) // as for a new user, it rejects the server's certificate
 	j.prepareGuide(g, cloud.URL())
+	g.callApi("admin", "DELETE "+giteaRepository+"/branch_protections/main", nil, nil) // the reader works alone
 	start := regexp.MustCompile(`assize server .*\\\n.*`).FindString(page)
 	j.startGuideServer(start + " --allow-network " + strings.TrimPrefix(cloud.URL(), "http://"))
 
@@ -48,7 +49,6 @@ func TestFirstPullRequest(t *testing.T) {
 	comments := blockQuote.FindAllString(page, -1)
 	g.Open("author", "app")
 	j.expectComment(comments[0])
-	g.Review(1, "reviewer", "APPROVED")
 	g.Comment(1, "author", "assize apply")
 	j.expectComment(comments[1])
 	j.expectCheck(head, "assize/apply", "success")
@@ -60,7 +60,6 @@ func TestFirstPullRequest(t *testing.T) {
 	head = strings.TrimSpace(j.run("/usr/bin/env", "git", "-C", "estate", "rev-parse", "HEAD"))
 	second := g.Open("author", "release")
 	j.expectCheck(head, "assize/plan", "success")
-	g.Review(second, "reviewer", "APPROVED")
 	g.Comment(second, "author", "assize apply")
 	j.expectCheck(head, "assize/apply", "success")
 	j.check(g.Merge(second, "author"))

@@ -173,6 +173,8 @@ func newJourney(t *testing.T) *journey {
 		// The journeys are about the forge, and these settings make their many small plans cheaper.
 		j.files["assize.yaml"] = strings.Replace(j.files["assize.yaml"], "\nenv:\n", "\nenv:\n  GOGC: '400'\n  TF_DISABLE_PLUGIN_TLS: '1'\n", 1)
 	}
+	// A link cannot enforce the requirements below, so its directory must be none of the repository's stacks.
+	j.files["assize.yaml"] = strings.Replace(j.files["assize.yaml"], "\nstacks:\n", "\nstacks:\n  exclude: [linked]\n", 1)
 	j.files["assize.yaml"] += "\napply: { require_approvals: 1, allowed_teams: [teahouse/shop] }\ndrift: { open_issue: true }\n"
 	return j
 }
