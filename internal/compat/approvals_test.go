@@ -26,12 +26,6 @@ type approvalSession struct {
 func (s approvalSession) coveredPull() pull  { return pull{s.session, s.infra, 2} }
 func (s approvalSession) exceededPull() pull { return pull{s.session, s.infra, 3} }
 
-func (s approvalSession) startWithForge(database string, github *githubtest.Server) (stop func()) {
-	stop = s.startRunServer(database, "--poll-interval", "3s", "--allow-network", github.Host)
-	github.SendWebhooks(s.http, s.url)
-	return stop
-}
-
 func recordApprovals(t *testing.T, release string) {
 	database, github := postgrestest.Empty(t), githubtest.Start(t)
 	s := approvalSession{newSession(t), gitHubRepository{github.Repository("acme/infra")}}

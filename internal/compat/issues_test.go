@@ -37,12 +37,6 @@ type issueSession struct {
 // inheritingPull adds a resource to the stack that has the unapplied hotfix.
 func (s issueSession) inheritingPull() pull { return pull{s.session, s.infra, 3} }
 
-func (s issueSession) startWithForge(database string, github *githubtest.Server) (stop func()) {
-	stop = s.startRunServer(database, "--poll-interval", "3s", "--allow-network", github.Host)
-	github.SendWebhooks(s.http, s.url)
-	return stop
-}
-
 func recordIssues(t *testing.T, release string) {
 	database, github := postgrestest.Empty(t), githubtest.Start(t)
 	s := issueSession{newSession(t), gitHubRepository{github.Repository("acme/infra")}}

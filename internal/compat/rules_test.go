@@ -46,17 +46,11 @@ type ruleSession struct {
 func (s ruleSession) routinePull() pull { return pull{s.session, s.infra, 2} }
 func (s ruleSession) unusualPull() pull { return pull{s.session, s.infra, 3} }
 
-func (s ruleSession) startWithForge(database string, github *githubtest.Server) (stop func()) {
-	stop = s.startRunServer(database, "--poll-interval", "3s", "--review-links", "1h", "--allow-network", github.Host)
-	github.SendWebhooks(s.http, s.url)
-	return stop
-}
-
 func recordRules(t *testing.T, release string) {
 	database := postgrestest.Empty(t)
 	github := githubtest.Start(t)
 	s := ruleSession{newSession(t), gitHubRepository{github.Repository("acme/infra")}}
-	stop := s.startWithForge(database, github)
+	stop := s.startWithForge(database, github, "--review-links", "1h")
 	for _, login := range []string{author, applier, reviewer} {
 		s.infra.SetRole(login, "write")
 	}
@@ -141,7 +135,7 @@ func verifyRules(t *testing.T, release string) {
 	forgetWebhookAddress(t, database)
 	s := ruleSession{loaded, gitHubRepository{repositories[0]}}
 	github.SetDeliveries(0) // a webhook would change the released status
-	s.startWithForge(database, github)
+	s.startWithForge(database, github, "--review-links", "1h")
 
 	ruleValues(s).verify(t, filepath.Join(release, "rules.txt"))
 	github.SetDeliveries(1)

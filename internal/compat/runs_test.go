@@ -38,6 +38,13 @@ func (s *session) startRunServer(database string, flags ...string) (stop func())
 	return s.startServer(database, append(flags, executorFlags...)...)
 }
 
+// startWithForge starts a run server that polls github and receives its webhooks.
+func (s *session) startWithForge(database string, github *githubtest.Server, flags ...string) (stop func()) {
+	stop = s.startRunServer(database, append(flags, "--poll-interval", "3s", "--allow-network", github.Host)...)
+	github.SendWebhooks(s.http, s.url)
+	return stop
+}
+
 func (s *session) startAgent() (stop func()) {
 	cmd := s.newCommand(binary, append([]string{"agent", "--name", "worker", "--data", s.t.TempDir()}, executorFlags...)...)
 	cmd.Env = append([]string{"ASSIZE_AGENT_TOKEN=" + s.readToken("agent-token")}, s.env...)
