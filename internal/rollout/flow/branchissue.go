@@ -209,7 +209,7 @@ func (is *Issues) reportApply(selected []string, text string) {
 }
 
 func (x *branchIssue) hasAny(keys []string) bool {
-	return slices.ContainsFunc(x.Keys, func(key string) bool { return slices.Contains(keys, key) })
+	return overlaps(x.Keys, keys)
 }
 
 func (x *branchIssue) hasWrites() bool {
