@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// sqlMandatorySet names one mandatory policy set of the stack s in the project p and the organisation o, or is NULL.
+// mandatorySetName names one mandatory policy set of the stack s in the project p and the organisation o, or is NULL.
 // The sets of /api/v2 cover a stack as in sqlUploadedPolicies.
-const sqlMandatorySet = `
+const mandatorySetName = `
 	(SELECT min(name) FROM (
 		SELECT x.name FROM policy_attachments a JOIN policy_sets x ON x.id = a.policy_set
 		WHERE a.organisation = o.id AND a.target IN (o.id, p.id, s.id) AND a.enforcement <> 'advisory'
@@ -32,7 +32,7 @@ const sqlLocalStacks = `
 	SELECT s.id, s.project, s.name,
 		s.settings ? 'local-chosen' OR coalesce(nullif(p.settings->>'default-execution-mode', ''), o.settings->>'default-execution-mode', '') = 'local',
 		coalesce(
-			'the mandatory policy set ' || ` + sqlMandatorySet + `,
+			'the mandatory policy set ' || ` + mandatorySetName + `,
 			(SELECT 'its required approvals' FROM approval_rules WHERE stack = s.id AND (rule->>'required')::int > 0), '')
 	FROM stacks s JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = s.organisation JOIN stack_modes m ON m.stack = s.id
 	WHERE m.mode = 'local' AND s.id = ANY (CASE WHEN @stack <> '' THEN ARRAY[@stack]

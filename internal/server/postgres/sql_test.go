@@ -17,23 +17,39 @@ import (
 	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
-// sqlStatements returns the sql constants of the package by name.
+// sqlStatements returns the sql constants of the package by name. A statement may include other constants.
 func sqlStatements(t *testing.T) map[string]string {
 	t.Helper()
-	all := map[string]string{}
+	values := map[string]ast.Expr{}
 	for _, f := range parseSources(t) {
 		ast.Inspect(f, func(n ast.Node) bool {
-			v, ok := n.(*ast.ValueSpec)
-			if !ok || !strings.HasPrefix(v.Names[0].Name, "sql") {
-				return true
+			if v, ok := n.(*ast.ValueSpec); ok && len(v.Values) > 0 {
+				values[v.Names[0].Name] = v.Values[0]
 			}
-			text, err := strconv.Unquote(v.Values[0].(*ast.BasicLit).Value)
-			if err != nil {
-				t.Fatalf("%s: %v", v.Names[0].Name, err)
-			}
-			all[v.Names[0].Name] = text
 			return true
 		})
+	}
+	var evaluate func(name string, e ast.Expr) string
+	evaluate = func(name string, e ast.Expr) string {
+		switch e := e.(type) {
+		case *ast.BinaryExpr:
+			return evaluate(name, e.X) + evaluate(name, e.Y)
+		case *ast.Ident:
+			return evaluate(name, values[e.Name])
+		case *ast.BasicLit:
+			if text, err := strconv.Unquote(e.Value); err == nil {
+				return text
+			}
+		}
+		t.Fatalf("%s is not a string constant", name)
+		return ""
+	}
+
+	all := map[string]string{}
+	for name, value := range values {
+		if strings.HasPrefix(name, "sql") {
+			all[name] = evaluate(name, value)
+		}
 	}
 	return all
 }

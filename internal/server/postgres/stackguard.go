@@ -15,7 +15,7 @@ import (
 const sqlStackGuards = `
 	SELECT EXISTS (SELECT FROM state_history WHERE stack = s.id AND sequence > 0),
 		array(SELECT to_jsonb(p) FROM blocking_pauses(@organisation, s.id, 'apply') p ORDER BY set_at),
-		coalesce(` + sqlMandatorySet + `, ''),
+		coalesce(` + mandatorySetName + `, ''),
 		EXISTS (SELECT FROM approval_rules WHERE stack = s.id AND (rule->>'required')::int > 0)
 	FROM unnest(@stacks::text[]) WITH ORDINALITY AS s (id, n),
 		LATERAL (SELECT coalesce((SELECT project FROM stacks WHERE id = s.id), @project) AS id) p, (SELECT @organisation::text AS id) o
