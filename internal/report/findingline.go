@@ -104,23 +104,27 @@ func StoreFindings(s *v1.RolloutStack, lines []FindingLine) {
 	s.Findings = nil
 	s.FindingLayout = nil
 	for _, l := range lines {
-		s.Findings = append(s.Findings, l.Text)
-		s.FindingLayout = append(s.FindingLayout,
-			v1.FindingLayout{Label: l.label, Rule: len(l.rule), Source: len(l.source), Address: len(l.address), Overridable: l.overridable})
+		s.Findings = append(s.Findings, storable(l.Text))
+		s.FindingLayout = append(s.FindingLayout, v1.FindingLayout{Label: l.label, Overridable: l.overridable,
+			Rule: len(storable(l.rule)), Source: len(storable(l.source)), Address: len(storable(l.address))})
 	}
 }
 
+// storable replaces invalid UTF-8 and NUL. JSON and the database would otherwise do so later, and shift the layout.
+func storable(text string) string {
+	return strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\x00", "\ufffd")
+}
+
 // StoredFindings returns the lines that [StoreFindings] has stored, with invisible characters escaped.
+// A line without a fitting layout has only its label and its text.
 func StoredFindings(s *v1.RolloutStack) (lines []FindingLine) {
 	for i, text := range s.Findings {
-		// JSON and the database replace invalid UTF-8 and NUL with the longer U+FFFD, after which the stored layout no
-		// longer fits the text.
-		isShifted := strings.ContainsRune(text, unicode.ReplacementChar)
-		if len(s.FindingLayout) == len(s.Findings) && !isShifted {
-			lines = append(lines, restoreFinding(text, s.FindingLayout[i]))
-		} else {
-			lines = append(lines, decodeLegacyFinding(page.Visible(text)))
+		label, _, _ := strings.Cut(text, " ")
+		layout := v1.FindingLayout{Label: label}
+		if len(s.FindingLayout) == len(s.Findings) {
+			layout = s.FindingLayout[i]
 		}
+		lines = append(lines, restoreFinding(text, layout))
 	}
 	return lines
 }
@@ -158,11 +162,10 @@ func restoreFinding(text string, layout v1.FindingLayout) FindingLine {
 // MarkOverridden labels a stack's stored denials OVERRIDDEN if their soft-mandatory policy is among
 // the given policies. It restores the label DENY once the policy is no longer among them.
 func MarkOverridden(s *v1.RolloutStack, policies []string) {
+	if len(s.FindingLayout) != len(s.Findings) {
+		return
+	}
 	for i, text := range s.Findings {
-		if len(s.FindingLayout) != len(s.Findings) {
-			s.Findings[i] = markLegacyOverridden(text, policies)
-			continue
-		}
 		layout := &s.FindingLayout[i]
 		if layout.Overridable == "" {
 			continue

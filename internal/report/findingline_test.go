@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/api"
@@ -12,30 +11,28 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-// storeBothWays returns a stack with the verdicts' findings as this release stores them, and as earlier releases did.
-func storeBothWays(verdicts ...api.Verdict) map[string]*v1.RolloutStack {
-	var typed v1.RolloutStack
-	report.StoreFindings(&typed, report.FindingLines(verdicts))
-	return map[string]*v1.RolloutStack{"typed": &typed, "legacy": {Findings: slices.Clone(typed.Findings)}}
+func storeFindings(verdicts ...api.Verdict) *v1.RolloutStack {
+	var s v1.RolloutStack
+	report.StoreFindings(&s, report.FindingLines(verdicts))
+	return &s
 }
 
 func TestMarkOverridden(t *testing.T) {
 	findings := []api.Finding{{Rule: "r", Level: api.Deny, Message: "see (a.yaml, " + string(api.SoftMandatory) + ")"}}
-	for form, s := range storeBothWays(
+	s := storeFindings(
 		api.Verdict{Path: "./a.yaml", Enforcement: api.SoftMandatory, Findings: findings},
 		api.Verdict{Path: "a.yaml", Enforcement: api.HardMandatory, Findings: findings},
 		api.Verdict{Path: "b.yaml", Enforcement: api.SoftMandatory, Findings: findings},
-	) {
-		denied, want := slices.Clone(s.Findings), slices.Clone(s.Findings)
-		want[0] = "OVERRIDDEN" + want[0][len("DENY"):]
-		report.MarkOverridden(s, []string{"./a.yaml"})
-		if !slices.Equal(s.Findings, want) {
-			t.Errorf("%s: got %q, want %q", form, s.Findings, want)
-		}
-		report.MarkOverridden(s, nil)
-		if !slices.Equal(s.Findings, denied) {
-			t.Errorf("%s, after the expiry: got %q, want %q", form, s.Findings, denied)
-		}
+	)
+	denied, want := slices.Clone(s.Findings), slices.Clone(s.Findings)
+	want[0] = "OVERRIDDEN" + want[0][len("DENY"):]
+	report.MarkOverridden(s, []string{"./a.yaml"})
+	if !slices.Equal(s.Findings, want) {
+		t.Errorf("got %q, want %q", s.Findings, want)
+	}
+	report.MarkOverridden(s, nil)
+	if !slices.Equal(s.Findings, denied) {
+		t.Errorf("after the expiry: got %q, want %q", s.Findings, denied)
 	}
 }
 
@@ -48,21 +45,12 @@ func TestAdvisoryFindingsFollowThoseThatBlock(t *testing.T) {
 	}
 }
 
-func TestStoredFindingsHaveTheSamePartsInBothForms(t *testing.T) {
-	verdict := api.Verdict{Path: "p.yaml", Enforcement: api.SoftMandatory, Notes: []string{"skipped a rule"}, Findings: []api.Finding{
-		{Rule: "tag", Level: api.Deny, Address: "t.a[\"é\u200b\"]", Message: "two\nlines"},
-		{Rule: "tag", Level: api.Warn, Message: strings.Repeat("long ", 400)},
-	}}
-	stacks := storeBothWays(verdict)
-	for _, s := range stacks {
-		report.MarkOverridden(s, []string{"p.yaml"})
-	}
-	typed, legacy := report.StoredFindings(stacks["typed"]), report.StoredFindings(stacks["legacy"])
-	if !slices.Equal(typed, legacy) {
-		t.Errorf("typed %q, legacy %q", typed, legacy)
-	}
-	if len(typed) != 3 || typed[0].IsNote() || !typed[2].IsNote() {
-		t.Errorf("got %q", typed)
+func TestFindingsWithoutLayoutKeepTextAndLabel(t *testing.T) {
+	s := &v1.RolloutStack{Findings: []string{"DENY tag (p.yaml, soft_mandatory) t.a: add it", "NOTE skipped a rule"}}
+	report.MarkOverridden(s, []string{"p.yaml"})
+	lines := report.StoredFindings(s)
+	if len(lines) != 2 || lines[0].Text != s.Findings[0] || !lines[0].Blocks() || !lines[1].IsNote() {
+		t.Errorf("got %q", lines)
 	}
 }
 
@@ -82,7 +70,7 @@ func TestFindingsStayGroupedIfStorageReplacesBytes(t *testing.T) {
 		for _, address := range []string{"t.a", "t.b", "t.c"} {
 			verdict.Findings = append(verdict.Findings, api.Finding{Rule: rule, Level: api.Deny, Address: address, Message: "m"})
 		}
-		record, err := json.Marshal(storeBothWays(verdict)["typed"])
+		record, err := json.Marshal(storeFindings(verdict))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -42,14 +42,13 @@ func TestGroupLines(t *testing.T) {
 		"unnamed Rego rules": {findingsOf("warn", "t.a has no owner", "t.b is public", "t.c has no owner", "t.d has no owner"),
 			[]string{"WARN (p.yaml) 3 findings: … has no owner|t.a|t.c|t.d", "WARN warn (p.yaml) t.b: t.b is public"}},
 	} {
-		for form, s := range storeBothWays(api.Verdict{Path: "p.yaml", Enforcement: api.HardMandatory, Findings: tt.findings}) {
-			var got []string
-			for _, g := range report.GroupLines(report.StoredFindings(s)) {
-				got = append(got, strings.Join(g.Rows, "|"))
-			}
-			if diff := cmp.Diff(tt.want, got); diff != "" {
-				t.Errorf("%s, %s (-want +got):\n%s", name, form, diff)
-			}
+		s := storeFindings(api.Verdict{Path: "p.yaml", Enforcement: api.HardMandatory, Findings: tt.findings})
+		var got []string
+		for _, g := range report.GroupLines(report.StoredFindings(s)) {
+			got = append(got, strings.Join(g.Rows, "|"))
+		}
+		if diff := cmp.Diff(tt.want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
 }

@@ -27,7 +27,6 @@ func Decode(data []byte) (api.Rollout, error) {
 	}
 	for i := range r.Stacks { // records from older releases lack the version numbers of applies, so assign them now
 		assignVersion(&r, &r.Stacks[i])
-		decodeLegacyResult(&r.Stacks[i])
 	}
 	return r, nil
 }

@@ -25,7 +25,7 @@ func addStack(r *v1.Rollout, key string, changes ...change) *v1.RolloutStack {
 	}
 	var list v1.ChangeList
 	for _, c := range changes {
-		r.Diffs[c.id] = v1.Diff{Kinds: []string{c.kind}, Rows: c.rows}
+		r.Diffs[c.id] = v1.Diff{Kinds: []string{c.kind}, Rows: c.rows, Layout: layOut(c.rows)}
 		list.Listed = append(list.Listed, v1.DiffUse{Diff: c.id, Addresses: []string{c.address}})
 	}
 	r.Stacks = append(r.Stacks, v1.RolloutStack{Key: key, Status: api.StackPlanned, Summary: &api.Summary{},
@@ -159,4 +159,14 @@ func TestToolText(t *testing.T) {
 	addStack(&r, "a").Review.ToolText = plan
 	addStack(&r, "b")
 	inOrder(t, comment.PullRequest(r), "Plan text of 1 stack", "\n!   resource", "\n            - item", "\n+           - added", "\n-       old = 1", "\n+   url")
+}
+
+// layOut marks the indentation and the key of rows such as "+   name = 1".
+func layOut(rows []string) (layouts []v1.RowLayout) {
+	for _, row := range rows {
+		text := row[min(len(row), len("+   ")):]
+		unindented := strings.TrimLeft(text, " ")
+		layouts = append(layouts, v1.RowLayout{Indent: len(text) - len(unindented), Key: max(strings.Index(unindented, " = "), 0)})
+	}
+	return layouts
 }

@@ -5,18 +5,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 )
 
 func TestFindingsOfOneRuleAreFolded(t *testing.T) {
 	r, s := oneStack()
+	v := api.Verdict{Path: "policy", Enforcement: api.HardMandatory}
 	for i := range 3 {
-		s.Findings = append(s.Findings, fmt.Sprintf("DENY private (policy) a.bucket[%d]: make it private", i))
+		v.Findings = append(v.Findings, api.Finding{Level: api.Deny, Rule: "private", Address: fmt.Sprintf("a.bucket[%d]", i), Message: "make it private"})
 	}
 	for i := range 68 {
-		s.Findings = append(s.Findings, fmt.Sprintf("WARN owner (policy) a.queue[%d]: add an owner", i))
+		v.Findings = append(v.Findings, api.Finding{Level: api.Warn, Rule: "owner", Address: fmt.Sprintf("a.queue[%d]", i), Message: "add an owner"})
 	}
-	s.Findings = append(s.Findings, "WARN rotate (policy) a.key: rotate it")
+	v.Findings = append(v.Findings, api.Finding{Level: api.Warn, Rule: "rotate", Address: "a.key", Message: "rotate it"})
+	report.StoreFindings(s, report.FindingLines([]api.Verdict{v}))
 
 	text := comment.PullRequest(r)
 	inOrder(t, text,

@@ -26,16 +26,18 @@ func StoreRows(diff *v1.Diff, rows ...Row) {
 	}
 }
 
-// StoredRows returns the rows that [StoreRows] has put into a diff. A row without a fitting layout, as earlier releases
-// stored it, is parsed from its text.
+// StoredRows returns the rows that [StoreRows] has put into a diff. A row without a fitting layout is plain text.
 func StoredRows(diff v1.Diff) []Row {
 	const textStart = 1 + len(afterOp)
 	rows := make([]Row, len(diff.Rows))
 	for i, stored := range diff.Rows {
-		if i < len(diff.Layout) && hasRoomFor(diff.Layout[i], len(stored)-textStart) {
-			rows[i] = Row{Op: stored[0], Text: stored[textStart:], Layout: diff.Layout[i]}
-		} else {
-			rows[i] = decodeLegacyRow(stored)
+		if len(stored) < textStart || stored[1:textStart] != afterOp {
+			rows[i] = Row{Text: stored}
+			continue
+		}
+		rows[i] = Row{Op: stored[0], Text: stored[textStart:]}
+		if i < len(diff.Layout) && hasRoomFor(diff.Layout[i], len(rows[i].Text)) {
+			rows[i].Layout = diff.Layout[i]
 		}
 	}
 	return rows

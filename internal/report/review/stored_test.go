@@ -8,11 +8,9 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 )
 
-// storeBothWays returns a line as this release stores it, and as earlier releases did.
-func storeBothWays(l Line) map[string]v1.Diff {
-	var diff v1.Diff
+func storeLine(l Line) (diff v1.Diff) {
 	StoreRows(&diff, l.toRows()...)
-	return map[string]v1.Diff{"typed": diff, "legacy": {Rows: diff.Rows}}
+	return diff
 }
 
 func TestStoredLinesReverseRows(t *testing.T) {
@@ -24,10 +22,8 @@ func TestStoredLinesReverseRows(t *testing.T) {
 		{Op: OpChange, Key: "name", Old: sensitiveValue, New: unknownValue},
 		{Indent: "    ", New: Value{Text: "}"}},
 	} {
-		for form, diff := range storeBothWays(want) {
-			if got := StoredLines(diff); !reflect.DeepEqual(got, []Line{want}) {
-				t.Errorf("%s: got %+v, want %+v", form, got, want)
-			}
+		if got := StoredLines(storeLine(want)); !reflect.DeepEqual(got, []Line{want}) {
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 }
@@ -35,7 +31,7 @@ func TestStoredLinesReverseRows(t *testing.T) {
 func TestStoredLinesDoNotReadWordsInValues(t *testing.T) {
 	for _, text := range []string{"a = b", "(known after apply)", "x # forces replacement"} {
 		want := Line{Op: OpAdd, New: Value{Text: text}}
-		if got := StoredLines(storeBothWays(want)["typed"]); !reflect.DeepEqual(got, []Line{want}) {
+		if got := StoredLines(storeLine(want)); !reflect.DeepEqual(got, []Line{want}) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
@@ -58,10 +54,8 @@ func TestHidesValues(t *testing.T) {
 		diff v1.Diff
 		want bool
 	}{
-		"typed":             {v1.Diff{Rows: []string{"#   reworded"}, Layout: []v1.RowLayout{{ValuesHidden: true}}}, true},
-		"only the words":    {v1.Diff{Rows: []string{released}, Layout: []v1.RowLayout{{}}}, false},
-		"legacy":            {v1.Diff{Rows: []string{released}}, true},
-		"legacy with value": {v1.Diff{Rows: []string{"+   a = 1"}}, false},
+		"typed":          {v1.Diff{Rows: []string{"#   reworded"}, Layout: []v1.RowLayout{{ValuesHidden: true}}}, true},
+		"only the words": {v1.Diff{Rows: []string{released}, Layout: []v1.RowLayout{{}}}, false},
 	} {
 		if got := HidesValues(c.diff); got != c.want {
 			t.Errorf("%s: got %t", name, got)
@@ -86,12 +80,9 @@ func TestMergeRows(t *testing.T) {
 		{removed("", "1"), removed("", "2"), ""},
 		{removed("id", "1"), Line{Op: OpAdd, Indent: "  ", Key: "id", New: Value{Text: "1"}}, ""},
 	} {
-		second := StoredRows(storeBothWays(c.second)["typed"])[0]
-		for form, diff := range storeBothWays(c.first) {
-			merged, ok := MergeRows(StoredRows(diff)[0], second, "(differs)")
-			if merged.String() != c.want || ok != (c.want != "") {
-				t.Errorf("%s %q: got %q, %t", form, diff.Rows, merged, ok)
-			}
+		merged, ok := MergeRows(StoredRows(storeLine(c.first))[0], StoredRows(storeLine(c.second))[0], "(differs)")
+		if merged.String() != c.want || ok != (c.want != "") {
+			t.Errorf("%+v: got %q, %t", c.first, merged, ok)
 		}
 	}
 }

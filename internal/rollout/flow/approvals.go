@@ -126,7 +126,6 @@ func (rv *Reviews) recordApprovals(r *hosted.Rollout, head string, reviews []for
 			rv.Approved = e.Rollout
 		}
 	}
-	rv.SeenReviews = len(reviews)
 }
 
 // recordComment records a user's assize approve comment as an approval of the rollout's plans.

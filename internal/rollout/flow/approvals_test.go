@@ -236,7 +236,6 @@ func TestObserveReviews(t *testing.T) {
 		reviews := approvalsOf(strings.Fields(tc.commits)...)
 		st.ObserveReviews(reviews, staff{})
 		expectEqual(t, tc.name, st.Approved, tc.approved)
-		expectEqual(t, tc.name+": seen", st.SeenReviews, len(reviews))
 	}
 }
 

@@ -42,8 +42,6 @@ type gist struct {
 
 	Automatic bool `json:"automatic,omitempty"` // an approval rule applies the plans, unless someone prevents it
 	Trial     bool `json:"trial,omitempty"`     // another tool applies the pull request
-	// Adopted means that an older release wrote the last comment. It told fewer kinds of needs apart, so only their number is known.
-	Adopted bool `json:"adopted,omitempty"`
 }
 
 // unsettled is the status of the gist of work in progress. Every result is news after it.
@@ -205,7 +203,7 @@ func (g gist) isNewsAfter(known gist) bool {
 	sameResult := g.Status == known.Status && g.Stacks == known.Stacks && g.Destroys == known.Destroys && sameErrors
 	sameWaits := slices.Equal(g.Waits, known.Waits) && slices.Equal(g.Holders, known.Holders)
 	isReleased := (known.Queued && !g.Queued) || (known.Paused && !g.Paused)
-	isRepaired := g.Faults < known.Faults && !known.Adopted
+	isRepaired := g.Faults < known.Faults
 	sameApplier := g.Automatic == known.Automatic && g.Trial == known.Trial
 	return !sameResult || !sameWaits || !sameApplier || isReleased || isRepaired || g.needsMoreThan(known)
 }
@@ -217,22 +215,12 @@ func (g gist) onlyAddsOverrides(known gist) bool {
 }
 
 func (g gist) needsMoreThan(known gist) bool {
-	if known.Adopted {
-		return g.countNeeds() > known.countNeeds()
-	}
 	for kind, count := range g.Needs {
 		if count > known.Needs[kind] {
 			return true
 		}
 	}
 	return false
-}
-
-func (g gist) countNeeds() (total int) {
-	for _, count := range g.Needs {
-		total += count
-	}
-	return total
 }
 
 // needsNotification reports whether a pull request whose rollout has settled with the gist g gets a new comment.
@@ -260,16 +248,6 @@ func (st *State) awaitsOwnApply() bool {
 	return (st.MergeApply || awaitsPlans) && !st.Rollout.Busy()
 }
 
-// adoptGist takes the sticky comment as known on a pull request that an older release has stored. Call it before the
-// pass changes the rollout, so that the pass's own changes are still news.
-func (st *State) adoptGist() {
-	if st.Published.Known.Status == "" && st.Published.Comment != 0 {
-		g := findGist(st.Rollout)
-		g.Adopted = true
-		st.Published.observeNotified(g)
-	}
-}
-
 // observeNotified notes that a new comment gives the gist g, which also answers a request for new plans.
 func (pub *Publisher) observeNotified(g gist) {
 	pub.Known = g
@@ -280,7 +258,6 @@ func (pub *Publisher) observeNotified(g gist) {
 func (pub *Publisher) observeForetold(g gist) {
 	g.Queued = g.Queued && pub.Known.Queued
 	g.Paused = g.Paused && pub.Known.Paused
-	g.Adopted = pub.Known.Adopted
 	pub.Known = g
 }
 

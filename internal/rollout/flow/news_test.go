@@ -125,10 +125,7 @@ func TestOnlyNewsGetsAComment(t *testing.T) {
 		{name: "the pass after the first result", given: setup{withoutComment, notified, func(st *State) { st.Published.Comment = 1 }}},
 		{name: "a fork", given: setup{notified, failed, func(st *State) { st.PullRequest.Fork = true }}},
 
-		{name: "plans from before an upgrade", given: setup{unapproved, withDestroy("a.old"), upgraded}},
-		{name: "a draft from before an upgrade", given: setup{withBlocker(""), upgraded, notified, unblocked, withBlocker(hosted.Draft)}},
-		{name: "a failure from before an upgrade", given: setup{failed, upgraded}},
-		{name: "an apply from before an upgrade", given: setup{succeeded, upgraded}},
+		{name: "plans from before an upgrade", given: setup{unapproved, withDestroy("a.old"), upgraded}, want: "ready for review"},
 		{name: "plans that outlast an upgrade", given: setup{running, upgraded, withStatus(api.StackPlanned)}, want: "Ready to apply"},
 		{name: "a destroy in the first pass after an upgrade", given: setup{upgraded, withDestroy("a.old")}, want: "- destroy a.old"},
 		{name: "a comment that a restore has forgotten", given: setup{notified, func(st *State) {

@@ -42,16 +42,6 @@ func (n *notice) lacksDestroy(digests []string) bool {
 	})
 }
 
-// adoptNotices takes the destroys of the stored rollout as shown by the notices that an older release has written.
-// Call it before the pass changes the rollout.
-func (b *Branch) adoptNotices(r *hosted.Rollout) {
-	for _, n := range b.Notices {
-		if n.Comment != 0 && n.Destroys == nil && r != nil {
-			b.observeDestroys(n, digestDestroys(r.Members), time.Time{})
-		}
-	}
-}
-
 // predatesDestroys reports whether a command on a merged pull request was written before the notice there showed
 // all destroys of the selected stacks. The notice is then brought up to date, however old it is.
 func (b *Branch) predatesDestroys(r *hosted.Rollout, request *hosted.PushRequest, selected []string) bool {

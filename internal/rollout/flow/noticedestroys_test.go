@@ -20,7 +20,6 @@ func TestMergedPullRequestAppliesOnlyShownDestroys(t *testing.T) {
 	before := writtenAfter(-time.Minute)
 	after := writtenAfter(time.Second)
 	fromOlderRelease := func(st *State) { st.Push.Notices[1].Comment = 5 }
-	nextPass := func(st *State) { st.Push.adoptNotices(st.Rollout) }
 
 	for _, c := range []struct {
 		name          string
@@ -31,11 +30,10 @@ func TestMergedPullRequestAppliesOnlyShownDestroys(t *testing.T) {
 		{name: "shown before", given: setup{destroys(1), before}},
 		{name: "shown before and after", given: setup{destroys(1), before, after}},
 		{name: "shown after", given: setup{destroys(1), after}, early: true},
-		{name: "not created yet", given: setup{destroys(1), nextPass}, early: true, urgent: true},
-		{name: "added since", given: setup{before, destroys(1), nextPass}, early: true, urgent: true},
+		{name: "not created yet", given: setup{destroys(1)}, early: true, urgent: true},
+		{name: "added since", given: setup{before, destroys(1)}, early: true, urgent: true},
 		{name: "another since", given: setup{destroys(1), before, destroys(2)}, early: true, urgent: true},
-		{name: "shown by an older release", given: setup{destroys(1), fromOlderRelease, nextPass}},
-		{name: "added since an older release", given: setup{fromOlderRelease, nextPass, destroys(1), nextPass}, early: true, urgent: true},
+		{name: "stored without its destroys", given: setup{destroys(1), fromOlderRelease}, early: true, urgent: true},
 	} {
 		st := c.given.build(onBranch, func(st *State) { st.Push.Notices = map[int]*notice{1: {Keys: []string{"db"}}} })
 		request := &hosted.PushRequest{PullRequest: 1, Written: hosted.CommentTime{Created: st.Now, After: st.Now.Add(-time.Hour)}}

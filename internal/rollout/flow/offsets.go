@@ -4,22 +4,18 @@ import (
 	"math"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
-
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // Older releases have no ledger of approvals, and store offsets into the forge's list of reviews
-// instead. This file converts those offsets into a ledger once. It also keeps writing them, for the
-// older replicas during a rolling upgrade. Once the ledger exists, no decision reads the offsets.
+// instead. This file converts those offsets into a ledger once. After that, no decision reads them.
 
 // allReviews is an offset beyond any number of reviews that a pull request can have.
 const allReviews = math.MaxInt32
 
 type reviewOffsets struct {
-	SeenReviews int `json:"seen_reviews,omitempty"` // the number of reviews that have been read, counted from the oldest
 	VoidReviews int `json:"void_reviews,omitempty"` // the number of reviews that do not count as approvals, counted from the oldest
 	// An older release was planning the pull request again; that release counts no review as an approval until the new
 	// plans are complete.
@@ -64,8 +60,7 @@ func (rv *Reviews) OpenLedger(r *hosted.Rollout, mergeSeen bool, shown *hosted.R
 		}
 	}
 	rv.Ledger = l
-	rv.Replanning = false
-	rv.LostPlans = false
+	rv.reviewOffsets = reviewOffsets{}
 }
 
 // openLedger returns a copy of a merged pull request's ledger of approvals for the stack m. If an older
@@ -82,40 +77,4 @@ func (s *mergedSource) openLedger(m *hosted.Member) *approval.Ledger {
 		shown.Operations = map[string][]string{m.Key: digestOperation(m.Operation)}
 	}
 	return &approval.Ledger{Shown: shown, VoidFirst: s.VoidReviews}
-}
-
-// writeOffsets stores the approvals in the form that older releases without a ledger read.
-// It voids every review up to and including the last review that does not cover all plans.
-func (rv *Reviews) writeOffsets(r *hosted.Rollout, head string, mergeSeen bool) {
-	// Lower the number of voided reviews only when all plans are ready. While a stack's plan is missing, nothing proves
-	// that an approval covers that stack.
-	if r.Status == v1.RolloutPlanned && !r.Stale {
-		rv.VoidReviews = rv.Ledger.VoidFirst
-	}
-	rv.LostPlans = rv.Ledger.Read.Lost
-	rv.Consent.Approvers = nil
-	for _, e := range rv.Ledger.Entries {
-		if !rv.countsForRelease(r, head, e) {
-			rv.VoidReviews = max(rv.VoidReviews, e.Position)
-		} else if e.Review == "" {
-			rv.Consent.Approvers = append(rv.Consent.Approvers, e.Reviewer)
-		}
-	}
-	if v := rv.Ledger.Shown; !mergeSeen && !v.Unfinished {
-		rv.Shown = v.Rollout
-		rv.ShownHead = v.Head
-	}
-}
-
-// countsForRelease reports whether an older release without a ledger may count an approval for the
-// whole rollout. It may not if the approval did not see a plan that policy denies, or if a failed
-// apply has used up part of the approval, because such a release cannot track either case.
-func (rv *Reviews) countsForRelease(r *hosted.Rollout, head string, e approval.Entry) bool {
-	return rv.coversAll(r, head, e) && !slices.ContainsFunc(r.Members, func(m *hosted.Member) bool {
-		_, spent := e.Spent[m.Key]
-		if spent {
-			return !m.Is(api.StackApplied, api.StackUnchanged)
-		}
-		return m.Is(api.StackRefused) && e.Runs[m.Key] != m.Run
-	})
 }

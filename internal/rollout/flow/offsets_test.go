@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
@@ -68,34 +67,4 @@ func TestOpenLedger(t *testing.T) {
 	st := setup{noRollout}.build()
 	st.Reviews.OpenLedger(st.Rollout, st.MergeSeen, &hosted.Rollout{})
 	expectEqual(t, "a new pull request", st.Ledger, &approval.Ledger{})
-}
-
-func TestWriteOffsets(t *testing.T) {
-	for _, tc := range []struct {
-		name            string
-		given           setup
-		void            int
-		lost            bool
-		shown, comments string
-	}{
-		{name: "a covering approval counts", given: setup{bobApproved}, shown: "current"},
-		{name: "one uncovered stack voids it", given: setup{bobApproved, withDNS}, void: 1, shown: "current"},
-		{name: "a denied plan that it saw does not", given: setup{bobApproved, withStatus(api.StackRefused)}, shown: "current"},
-		{name: "a later denied plan does", given: setup{bobApproved, plannedWithin, withStatus(api.StackRefused)}, void: 1, shown: "current"},
-		{name: "it counts without stacks", given: setup{withoutDB, bobApproved}, shown: "current"},
-		{name: "a push voids it even then", given: setup{withoutDB, bobApproved, pushedTo}, void: 1, shown: "current"},
-		{name: "unread reviews stay void", given: setup{firstVoid}, void: 1},
-		{name: "a restore is passed on", given: setup{bobApproved, afterRestore}, void: 1, lost: true},
-		{name: "a covering comment counts", given: setup{bobCommented}, comments: "bob"},
-		{name: "an exceeded one does not", given: setup{bobCommented, plannedBeyond}},
-		{name: "unfinished plans were not shown", given: setup{running, shown}},
-		{name: "nor were those after the merge", given: setup{shown, func(st *State) { st.MergeSeen = true }}},
-	} {
-		st := tc.given.build()
-		st.Settle()
-		expectEqual(t, tc.name+": void", st.VoidReviews, tc.void)
-		expectEqual(t, tc.name+": lost", st.LostPlans, tc.lost)
-		expectEqual(t, tc.name+": shown", st.Shown, tc.shown)
-		expectEqual(t, tc.name+": comments", st.Consent.Approvers, strings.Fields(tc.comments))
-	}
 }

@@ -17,7 +17,6 @@ type Poller struct {
 	Tip       string    `json:"tip,omitempty"`       // the default branch's commit at the last poll
 	FirstTip  string    `json:"first_tip,omitempty"` // the first commit of the default branch that the server saw; only later commits count as pushes
 	OnTrial   bool      `json:"on_trial,omitempty"`  // at the last poll, the repository was connected for plans only
-	Guarded   bool      `json:"guarded,omitempty"`   // see [Poller.GuardsUnconverted]
 	Schedule  string    `json:"schedule,omitempty"`
 	NextDrift time.Time `json:"next_drift,omitzero"`
 
@@ -73,15 +72,10 @@ func (c Contributor) DependsOnlyOnFootprint() bool {
 
 // ObservePoll records the default branch's tip and the trial mode, so that the next poll can detect a change.
 func (p *Poller) ObservePoll(f Facts) {
-	p.Guarded = p.GuardsUnconverted()
 	p.FirstTip = cmp.Or(p.FirstTip, p.Tip, f.FetchedTip)
 	p.Tip = f.FetchedTip
 	p.OnTrial = f.Repository.PlanOnly
 }
-
-// GuardsUnconverted reports whether another tool's ignored requirements must stop the repository's applies. They need
-// not if a release without that rule has already been able to apply it.
-func (p *Poller) GuardsUnconverted() bool { return p.Guarded || p.OnTrial || p.Tip == "" }
 
 // ObserveBranchTips records the tips of the environment branches, so that the next poll can detect a change.
 func (p *Poller) ObserveBranchTips(f Facts, tips map[string]string) {

@@ -70,7 +70,6 @@ func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 		Author:      pr.Author,
 		Head:        pr.Head,
 		Run:         m.Run,
-		VoidReviews: c.countVoid(),
 		Pushers:     c.Pushers,
 		Edits:       digestEdits(m.Operation),
 		Deletes:     m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0),
@@ -82,6 +81,8 @@ func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
 		s.SameCode = c.listHeads(pr.Head, m.Key)
+	} else {
+		s.VoidReviews = c.countVoid()
 	}
 	return s
 }

@@ -29,7 +29,7 @@ type notice struct {
 	Comment int64    `json:"comment,omitempty"`
 	Body    string   `json:"body,omitempty"` // the digest of the comment's text
 
-	// Destroys has, by digest, the time since which the comment shows each destroy. It is nil in older releases.
+	// Destroys has, by digest, the time since which the comment shows each destroy.
 	Destroys map[string]time.Time `json:"destroys,omitzero"`
 	urgent   bool                 // this pass edits the comment even if it is beyond noticesMax; not stored
 }

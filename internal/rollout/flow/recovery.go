@@ -19,8 +19,6 @@ const VerbRewrite = "rewrite"
 // without saving its record, Recover causes the checks and comments to be written again.
 func (st *State) Recover(resumed *time.Time, abandoned bool) {
 	st.adoptApply()
-	st.adoptGist()
-	st.Push.adoptNotices(st.Rollout)
 	st.dropRestoredRequests(resumed)
 	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c hosted.Command) bool { return c.Verb == VerbRewrite }) {
 		st.forgetPublished()

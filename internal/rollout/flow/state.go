@@ -105,7 +105,6 @@ func (st *State) Settle() {
 		r.Settle()
 	}
 	if st.Rollout != nil && st.Ledger != nil {
-		st.Reviews.writeOffsets(st.Rollout, st.PullRequest.Head, st.MergeSeen)
 		st.noteIntent()
 	}
 }

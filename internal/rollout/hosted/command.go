@@ -48,8 +48,7 @@ type Command struct {
 	Push *PushRequest `json:"push,omitempty"`
 	By   *run.Actor   `json:"by,omitempty"` // the user of the server who asked for a plan
 
-	// Cancel takes the place of Push in a cancel command for a branch. During an upgrade, an older replica would take any
-	// unknown command with Push for an apply.
+	// Cancel takes the place of Push in a cancel command for a branch.
 	Cancel *PushRequest `json:"cancel,omitempty"`
 
 	Project      Project       `json:"-"`

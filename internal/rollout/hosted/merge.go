@@ -18,7 +18,7 @@ const approveMergeHint = "have a reviewer comment `assize approve` here, then co
 type MergeConsent struct {
 	Stacks map[string]require.Set `json:"stacks,omitzero"` // the requirements by stack key; nil until a merge is recorded
 
-	// Approvers are the users who have commented assize approve, which replaces reviews once a pull request is merged.
+	// Approvers are the users whose comment assize approve was stored by a release without a ledger of approvals.
 	Approvers []string `json:"approvers,omitempty"`
 	// Mixed means that the plans may include changes from other commits, whose authors are unknown.
 	Mixed bool `json:"mixed,omitempty"`

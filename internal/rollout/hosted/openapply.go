@@ -64,7 +64,4 @@ func (r *Rollout) HaltApply(refusals []problem.Notice) {
 }
 
 // CloseApply notes that the tracked apply gets its closing comment.
-func (r *Rollout) CloseApply() {
-	r.OpenApply = nil
-	r.Recorded = true
-}
+func (r *Rollout) CloseApply() { r.OpenApply = nil }

@@ -31,9 +31,6 @@ type ScanResult struct {
 // ObserveRules records the default branch's settings. They are read before the scan, so a failed rollout may have them too.
 func (r *Rollout) ObserveRules(rules Rules) { r.Rules = rules }
 
-// AllowUnconverted lets the rollout be applied although another tool's requirements are ignored.
-func (r *Rollout) AllowUnconverted() { r.Rules.Unconverted = "" }
-
 // ObserveConversion notes that the commit has an assize.yaml, which the default branch lacks.
 func (r *Rollout) ObserveConversion() { r.Converts = true }
 

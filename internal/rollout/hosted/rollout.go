@@ -56,8 +56,6 @@ type Rollout struct {
 	RuleUnmet int `json:"rule_unmet,omitempty"`
 	// OpenApply is the apply whose closing comment is still to be written, or nil.
 	OpenApply *OpenApply `json:"open_apply,omitempty"`
-	// Recorded means that an apply has got its closing comment. It keeps a replica of an older release from reporting the apply again.
-	Recorded bool `json:"recorded,omitempty"`
 
 	// Paused describes the pauses that an apply of the plans would wait for, as last read.
 	Paused string `json:"paused,omitempty"`

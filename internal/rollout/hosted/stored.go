@@ -6,8 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// Older releases store a stack's requirements in several JSON fields of the stack and of its rollout. This
-// file reads those fields, and still writes them for the older replicas during a rolling upgrade.
+// The stored form has a stack's requirements in several JSON fields of the stack and of its rollout.
 
 type plainMember Member // a Member without its JSON methods, so that encoding does not recurse
 

@@ -50,9 +50,6 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 		return r, nil
 	}
 
-	if err := p.excuseUnconverted(ctx, r); err != nil {
-		return nil, err
-	}
 	if renamed, err := p.stacks.completeLateRenames(ctx, r.Commit, r.Members); err != nil {
 		return nil, err
 	} else if renamed {
@@ -72,18 +69,6 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 	withState, err := p.Store.KeysWithState(ctx, p.state.Repository.ID)
 	p.state.FailUnmovedStacks(r, withState)
 	return r, err
-}
-
-// excuseUnconverted keeps the applies working in a repository that an older release has connected.
-func (p *pass) excuseUnconverted(ctx context.Context, r *hosted.Rollout) error {
-	if r.Rules.Unconverted == "" {
-		return nil
-	}
-	repository, err := p.subjects.readRecord(ctx, "")
-	if err == nil && !repository.GuardsUnconverted() {
-		r.AllowUnconverted()
-	}
-	return err
 }
 
 // linkStacks finds or creates a server stack for each stack of the rollout and for their dependencies.

@@ -15,17 +15,6 @@ func TestUnconvertedRequirementsStopApplies(t *testing.T) {
 	p.awaitChecks(forge.Success, forge.Pending)
 	p.postComment("ann", "assize apply", "Apply refused", "has requirements that Assize would ignore", "assize init")
 	w.expectApplied()
-
-	// A release without the rule stored no such field.
-	w.waitUntil("an older record", func() (any, bool) {
-		return nil, w.queryCount(`WITH s AS (UPDATE rollout_subjects SET record = record - 'guarded'
-			WHERE lease IS NULL AND record->>'guarded' = 'true' RETURNING 1) SELECT count(*) FROM s`) == 1
-	})
-	p.pushChanges(setDNS("d3"))
-	p.awaitComment("d3", "Ready to apply")
-	p.postComment("ann", "assize apply")
-	p.awaitComment("Applied 1")
-	w.expectApplied("dns=d3")
 }
 
 func TestConvertingPullRequestCanBeMerged(t *testing.T) {
