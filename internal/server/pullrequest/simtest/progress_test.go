@@ -42,6 +42,10 @@ func (w *world) correct(t tree) (tree, bool) {
 		if files := &t.stacks[slot]; !files.main.is(harmless) && !files.main.is(adapted) {
 			files.main = w.newValue(slot, harmless)
 		}
+		// The code of a deleted upstream cannot bring its output back.
+		if up := w.upstreamOf(slot); up != noSlot && !t.has(up) && w.resources[up].main.breaks(t.stacks[slot]) {
+			t.stacks[slot].main = w.newValue(slot, adapted)
+		}
 	}
 	return t, t != faulty
 }
