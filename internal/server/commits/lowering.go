@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/repo"
@@ -175,6 +176,30 @@ func (r *selector) noteEscapedPolicies() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(escaped)) {
 		r.out.Warnings = append(r.out.Warnings, "the merge needs an approval, because it lifts or weakens the mandatory "+name+" for "+stack.Abbreviate(escaped[name], 10))
+	}
+}
+
+// noteEditedPolicies makes an edit of a mandatory policy, its data or the exceptions need the approvals of the stacks
+// that it covers, because any such edit may let more through. Every change of policies meets the root's requirements anyway.
+func (r *selector) noteEditedPolicies() {
+	if !r.Open || r.EnvBranch.Name != "" || !r.out.ChangesPolicies {
+		return
+	}
+	root := rulesOf(r.base.Config.Settings).Root
+	for _, p := range r.base.Config.ListEditedPolicies(r.head.ChangedPaths()) {
+		var guarded []string
+		for _, k := range r.base.Keys() {
+			if p.Enforcement == api.Advisory || !p.Binds(k.Path) {
+				continue
+			}
+			if need := r.findRequirements(k, nil); need.Approvals > root.Approvals {
+				guarded = append(guarded, k.String())
+				r.out.Lowered[k.String()] = r.out.Lowered[k.String()].Strictest(require.Set{Approvals: need.Approvals})
+			}
+		}
+		if len(guarded) > 0 {
+			r.out.Warnings = append(r.out.Warnings, "the merge needs the approvals of "+stack.Abbreviate(guarded, 10)+", because it edits their mandatory policy "+p.Path+" or its exceptions")
+		}
 	}
 }
 

@@ -95,6 +95,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 	r.noteRootLowering()
 	r.noteNewRules()
 	r.noteEscapedPolicies()
+	r.noteEditedPolicies()
 	r.noteReplacedOwners()
 	return nil
 }

@@ -183,6 +183,7 @@ func TestLeavingAMandatoryPolicyLowersRequirements(t *testing.T) {
 	settings := func(text string) string { return "echo '" + text + "' >assize.yaml\n" }
 	policy := func(entry string) string { return settings("policies: [{path: rules.json, " + entry + "}]") }
 	const check = "checks: [{name: scan, command: x, stacks: [prod/*]}]"
+	const guardDB = "echo 'apply: {require_approvals: 1}' >prod/db/.assize.yaml\n"
 	base := policy("stacks: [prod/*]")
 	for _, tc := range []struct{ name, base, change, lowered string }{
 		{name: "an edit", base: base, change: "echo 'locals {}' >prod/db/more.tf"},
@@ -197,6 +198,10 @@ func TestLeavingAMandatoryPolicyLowersRequirements(t *testing.T) {
 		{name: "a stricter enforcement", base: policy("stacks: [prod/*], enforcement: soft_mandatory"), change: base},
 		{name: "a removed check", base: settings(check), change: settings("{}"), lowered: "prod/db prod/web"},
 		{name: "the last stacks with their pattern", base: base, change: "git rm -qr prod\n" + settings("{}")},
+		{name: "an emptied policy", base: base + guardDB, change: ": >rules.json", lowered: "prod/db"},
+		{name: "an exception", base: settings("{policies: [{path: rules.json}], exceptions: waived.yaml}") + guardDB, change: ": >waived.yaml", lowered: "dns prod/db"},
+		{name: "an edited policy of stacks that need no approval", base: base, change: ": >rules.json"},
+		{name: "an edited advisory policy", base: policy("enforcement: advisory") + guardDB, change: ": >rules.json"},
 		{name: "a pattern's first stack", base: policy("stacks: [live/*]"), change: "stack live/db"},
 		{name: "a repaired pattern", base: policy("stacks: [live/*]"), change: base},
 	} {
