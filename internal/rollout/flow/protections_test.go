@@ -26,8 +26,9 @@ const (
 	pullRequest = "CLMR"
 	people      = "CLMNI" // the entry points whose requester is a user of the forge
 
-	ruleEnds    = "the rule r no longer applies these plans"
-	issueUnseen = "before the current plans were shown here"
+	ruleEnds        = "the rule r no longer applies these plans"
+	unplannedReader = "db removes an output, and these stacks that may read it have no plan: dns"
+	issueUnseen     = "before the current plans were shown here"
 )
 
 func with(steps ...func(*State)) func(*gateCase) {
@@ -183,6 +184,9 @@ var protections = []protection{
 		answers: answers{everyEntry: "db shares its state with dns"}, met: onDB(func(m *hosted.Member) { m.Summary, m.Ties.StateSharers = nil, nil })},
 	{name: "a broken reader", given: with(withSkippedReader), answers: answers{everyEntry: "db changes its outputs, and the preview of dns with them did not pass"},
 		met: names("db"), answersOnceMet: answers{"MR": "db changes its outputs"}},
+	{name: "a reader outside the rollout", given: onDB(func(m *hosted.Member) {
+		m.Reasons, m.Ties.RemovesOutputs, m.Ties.Dependents = []api.Reason{api.ReasonRequested}, true, []hosted.Dependent{{Key: "dns"}}
+	}), answers: answers{pullRequest: unplannedReader}, met: names("db"), answersOnceMet: answers{"MR": unplannedReader}},
 	{name: "an unselected dependency", given: func(c *gateCase) {
 		c.Rollout.Members = hosted.Members{newMember("net"), dbOf(c.State)}
 		dbOf(c.State).After, c.stacks = []string{"net"}, []string{"db"}

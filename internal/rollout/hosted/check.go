@@ -164,7 +164,8 @@ func (r *Rollout) ViolationRefusals(selected []string) (out []problem.Notice) {
 // ReaderRefusals refuses to apply a stack whose planned outputs have left a reading stack without a successful preview. A
 // request that names the stack in its arguments overrides this, so these refusals are checked when the apply starts.
 func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.Notice) {
-	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return len(r.Members.previewedUpstreams(m)) > 0 }) {
+	hasReaders := func(m *Member) bool { return len(r.Members.previewedUpstreams(m))+len(r.unplannedReaders(m)) > 0 }
+	if !slices.ContainsFunc(r.Members, hasReaders) {
 		return nil
 	}
 
@@ -172,6 +173,11 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 	for i, m := range r.Members {
 		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }
 		facts[i] = rollout.StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
+		if readers := r.unplannedReaders(m); len(readers) > 0 && facts[i].Applies && !facts[i].Named {
+			out = append(out, problem.Notice{Code: rollout.BrokenReader, What: LayerPlan, Stacks: append([]string{m.Key}, readers...),
+				Message: m.Key + " removes an output, and these stacks that may read it have no plan: " + stack.Abbreviate(readers, rollout.NamesMax),
+				Hint:    "to preview them, comment: assize plan " + hintKey(readers[0]) + "; to remove it regardless, comment: assize apply " + hintKey(m.Key)})
+		}
 		for _, upstream := range r.Members.previewedUpstreams(m) {
 			// Ignore a reading stack that is selected and still being planned, because the apply is already refused for
 			// its missing plan.
@@ -188,6 +194,21 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 		out = append(out, r.wordViolation(v))
 	}
 	return out
+}
+
+// unplannedReaders returns the dependents that the rollout lacks, if m removes an output. A change brings its stacks'
+// dependents into the rollout, but a stack that a pull request only names comes alone.
+func (r *Rollout) unplannedReaders(m *Member) (keys []string) {
+	isOnlyNamed := r.Kind == v1.RolloutPullRequest && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
+	if !isOnlyNamed || !m.Ties.RemovesOutputs || m.Destroys() {
+		return nil
+	}
+	for _, d := range m.Ties.Dependents {
+		if r.Member(d.Key) == nil {
+			keys = append(keys, d.Key)
+		}
+	}
+	return rollout.Union(keys, nil)
 }
 
 // previewedUpstreams returns the members whose planned outputs m reads.

@@ -84,9 +84,8 @@ type cloud struct {
 	applies      []apply
 	holds        [slots]bool // the states that have the moving object
 
-	plans       []*savedPlan
-	failedPlans []*savedPlan
-	running     map[string]run.Outcome // of the granted applies, by run
+	plans   []*savedPlan
+	running map[string]run.Outcome // of the granted applies, by run
 }
 
 func (c *cloud) planOf(x *postgres.Run) *savedPlan {
@@ -163,7 +162,6 @@ func (w *world) planRun(x *postgres.Run) {
 	w.checkNotCancelled(p)
 	if failure.Summary != "" {
 		w.count("outcome", "plan failed")
-		w.failedPlans = append(w.failedPlans, p)
 		w.db.changeRun(x.ID, func(x *postgres.Run, by run.Actor) {
 			x.Report.Diagnostics = []api.Diagnostic{failure}
 			x.EndAttempt(by, run.OutcomeFailed, problem.Notice{Message: "the plan failed"})

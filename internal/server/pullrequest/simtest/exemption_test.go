@@ -27,7 +27,6 @@ const (
 	baseJustChanged
 	upstreamMoves
 	readerIsDestroyed
-	readerNotPlanned
 
 	// These excuse a refusal.
 	underFault
@@ -60,7 +59,6 @@ var exemptions = []string{
 	baseJustChanged:           "a cause is unknown while the server may not have read the base",
 	upstreamMoves:             "a cause is unknown while an object moves into or out of the upstream",
 	readerIsDestroyed:         "the pull request destroys the reader of a removed output",
-	readerNotPlanned:          "a rollout that inherits the removal of an output lacks its reader",
 
 	underFault:       "may refuse: a fault, a pause or a manual lock may interfere",
 	hasOperation:     "may refuse: the pull request has an operation, a skip or a move",

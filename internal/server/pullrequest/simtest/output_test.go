@@ -77,21 +77,10 @@ func (w *world) checkReaders(a apply) {
 		case slices.ContainsFunc(w.requests, consents):
 			w.count("outcome", "reader broken by name")
 		case w.exempt(readerIsDestroyed, a.pull != nil && w.wasRequested("destroy", a.pull, reader, 0)):
-		case w.exempt(readerNotPlanned, w.inheritsUnseenBreak(a, reader)):
 		default:
 			w.violate("order: broken reader", "%s removes an output that %s reads, and no request names it", a.key, slotNames[reader])
 		}
 	}
-}
-
-// inheritsUnseenBreak reports whether an apply has the removal of an output from its branch, and no preview of the reader has failed for it.
-func (w *world) inheritsUnseenBreak(a apply, reader int) bool {
-	if a.pull != nil && a.head.stacks[a.slot] != w.mergeBase(a.head, w.baseOf(a.pull)).stacks[a.slot] {
-		return false
-	}
-	return !slices.ContainsFunc(w.failedPlans, func(p *savedPlan) bool {
-		return p.slot == reader && p.pull == a.pull && p.finished > a.finished && p.after.upstream == a.after.main
-	})
 }
 
 // lacksOutput reports whether a pull request's code of a stack reads an output that its code of the upstream lacks.
@@ -112,6 +101,7 @@ func TestOnlyANamedApplyBreaksAReader(t *testing.T) {
 		{steps: "drop-output; merge; apply"},
 		{steps: "push-drop; apply-branch"},
 		{steps: "push-drop; apply-issue"},
+		{steps: "push-drop; push stack=dns; plan variant=1; apply"},
 		{steps: "drop-output; apply variant=1", removed: true},
 		{steps: "drop-output; merge; apply variant=1", removed: true},
 		{steps: "drop-output; skip stack=app; merge; apply variant=1", onMerge: true, removed: true},
