@@ -61,8 +61,8 @@ type Binding struct {
 	Watched []FileRead `json:"watched,omitempty"`
 	Written []string   `json:"written,omitempty"` // by plans and applies; relative to the stack
 
-	// Values describes each declared variable that was set, by name. It is nil in the
-	// warrants of earlier releases, where Variables covers whole files and all of TF_VAR_*.
+	// Values describes each declared variable that was set, by name. It is nil in a
+	// remote run's warrant.
 	Values map[string]BoundVariable `json:"values,omitzero"`
 	// Options are those that do not change what is planned, such as -lock=false.
 	Options []string `json:"options,omitempty"`

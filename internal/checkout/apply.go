@@ -295,7 +295,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 // verifyWarrant refuses a warrant that is outdated or whose inputs have changed. The argument apply is true if
 // the warrant's own plan is about to be applied, and false if the plan is only read or compared.
 func (j *Job) verifyWarrant(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance, stored rootmodule.Values, apply bool) (api.Binding, error) {
-	if err := run.Refuse(gate.CheckFormat(w)); err != nil {
+	if err := run.Refuse(gate.CheckSaved(w.Binding)); err != nil {
 		return api.Binding{}, err
 	}
 	j.Stack.Spec.RestoreTags(stored)

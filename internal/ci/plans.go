@@ -54,19 +54,6 @@ type Manifest struct {
 	StackApproval ManualApproval `json:"stack_approval,omitzero"`
 }
 
-// LacksWork reports whether the manifest is in the format of an earlier release, which has no Work field.
-func (m Manifest) LacksWork() bool { return m.Format == 1 }
-
-// InferWork fills in Work for a manifest that an earlier release wrote. The job of such a manifest selected all stacks,
-// and all its plans succeeded.
-func (m *Manifest) InferWork(all []string) {
-	var planned []string
-	for _, s := range m.Rollout.Stacks {
-		planned = append(planned, s.Key)
-	}
-	m.Work = rollout.PipelineWork{Branch: all, Selected: all, Planned: planned, Ready: planned, Changing: planned}
-}
-
 // A PlanFile carries plans between jobs. It is a tar.gz archive, encrypted with age, whose first entry is the manifest.
 type PlanFile struct{ Path, Key string }
 
@@ -154,10 +141,10 @@ func (f PlanFile) Verify(j *Job) (Manifest, error) {
 		return m, problem.New(api.Refused, "%s is damaged: %w", f.Path, err).
 			WithRefusal("plan_artifact").
 			WithHint(again)
-	case m.Format != plansFormat && !m.LacksWork():
-		return m, problem.New(api.Refused, "%s has the unknown format %d", f.Path, m.Format).
+	case m.Format != plansFormat:
+		return m, problem.New(api.Refused, "%s has format %d, but this version of Assize reads format %d", f.Path, m.Format, plansFormat).
 			WithRefusal("plan_artifact").
-			WithHint("use one version of Assize in both jobs")
+			WithHint(again + ", with the version of this job")
 	case m.Rollout.Commit != j.Commit || m.Branch != j.Branch || m.Dir != j.Dir:
 		return m, problem.New(api.Stale, "the plans are for commit %.8s of %s in %q, but this job has commit %.8s of %s in %q",
 			m.Rollout.Commit, m.Branch, m.Dir, j.Commit, j.Branch, j.Dir).

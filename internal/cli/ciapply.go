@@ -157,13 +157,6 @@ func (c *ciApply) readPlans(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if c.manifest.LacksWork() {
-		r, err := repo.Open(ctx, c.choice.dir)
-		if err != nil {
-			return err
-		}
-		c.manifest.InferWork(keyNames(r.Keys()))
-	}
 	if others := slices.DeleteFunc(slices.Clone(c.manifest.Work.Changing), c.selects); len(others) > 0 {
 		return problem.New(api.Refused, "the plans include %s, which this job does not select", stack.Abbreviate(others, 10)).
 			WithRefusal("plan_artifact").

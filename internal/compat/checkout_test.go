@@ -75,8 +75,8 @@ func verifyCheckout(t *testing.T, release string) {
 	s.expectOutput(0, "show --show a/.assize/plan.tfplan", "terraform_data.r")
 	s.expectOutput(0, "override b --justification upgraded -o upgraded.json", "bundle.tar.gz")
 
-	// Warrant 3 does not bind every input, so it opens but cannot be applied. TestSavedPlans applies later ones.
-	if warrantFormat(s) == 3 {
+	// These warrants do not bind every input, so they open but cannot be applied. TestSavedPlans applies later ones.
+	if refusesPlans(release) {
 		s.expectOutput(3, "apply -C a", "assize plan")
 		s.expectOutput(3, "apply", "assize plan")
 		if strings.Contains(s.readFile("a/terraform.tfstate"), `"two"`) {
@@ -98,10 +98,6 @@ func verifyCheckout(t *testing.T, release string) {
 	if added, ok := strings.CutPrefix(s.runAssize("log -C a --json"), log); !ok || added == "" {
 		t.Error("the local log does not continue the released one")
 	}
-}
-
-func warrantFormat(s *session) float64 {
-	return decodeAll(s.t, s.readFile("a/.assize/plan.warrant.json"))[0].(map[string]any)["format"].(float64)
 }
 
 // TestOutput covers the exit codes and JSON fields of local commands, and the variables that hooks receive.

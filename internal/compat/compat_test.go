@@ -20,7 +20,7 @@ var (
 	built  = flag.String("binary", "", "the absolute `PATH` of an existing build of -source")
 )
 
-// firstRelease has no remote runs or backups, and its saved plans cannot be applied.
+// firstRelease has no remote runs or backups.
 const firstRelease = "8b3c132"
 
 // secondRelease has no links, checks, Terragrunt units or Explorer.
@@ -38,6 +38,11 @@ const fifthRelease = "0a42e7d"
 
 // sixthRelease has no listed environments, causes of changes or issues that take commands.
 const sixthRelease = "7eac51c"
+
+// refusesPlans reports whether the plans that a release saved are refused, with the advice to plan again.
+func refusesPlans(release string) bool {
+	return slices.Contains([]string{firstRelease, secondRelease, thirdRelease, fourthRelease}, filepath.Base(release))
+}
 
 // binary is the assize built from -source.
 var binary string

@@ -109,13 +109,20 @@ func verifyPipeline(t *testing.T, release string) {
 	// The record refuses an older pipeline. A second attempt of the failed apply skips net, and fails in app again.
 	s.runJob(3, "plan", "main~2", "older")
 	before := s.readFile("net.tfstate")
-	s.runJob(1, "apply", "main~1", "failed")
+	applied := "planned"
+	if !refusesPlans(release) {
+		s.runJob(1, "apply", "main~1", "failed")
+	} else if _, log := s.runLoggedJob(3, "apply", "main", "planned"); strings.Contains(log, "run the plan job of this pipeline again") {
+		applied = "replanned"
+	} else {
+		t.Fatalf("the refusal does not say to plan again:\n%s", log)
+	}
 	s.expectFile("net.tfstate", before)
 	if got := s.runJob(0, "plan", "main", "replanned"); !slices.Equal(got, []string{"app", "net"}) {
 		t.Errorf("planned %q, want the changed stack app and the reverted stack net", got)
 	}
 
-	s.runJob(0, "apply", "main", "planned")
+	s.runJob(0, "apply", "main", applied)
 	s.expectFile("net.tfstate", `"one"`)
 	s.expectFile("app.tfstate", `"three"`)
 

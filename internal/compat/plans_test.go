@@ -61,6 +61,13 @@ func verifyPlans(t *testing.T, release string) {
 	s := newPlanSession(t)
 	s.unpackDirectory(filepath.Join(release, "plans.zip"))
 
+	if refusesPlans(release) {
+		s.expectOutput(3, "apply -C flags", "earlier release")
+		s.expectOutput(3, "apply", "earlier release")
+		s.expectFile("flags/terraform.tfstate", `"e-t-a-s-f-old-flags"`)
+		return
+	}
+
 	// The released warrant still binds its inputs.
 	s.setenv("TF_VAR_environment=changed")
 	s.expectOutput(3, "apply -C flags", "variable")

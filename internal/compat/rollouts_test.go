@@ -55,13 +55,20 @@ func verifyRollouts(t *testing.T, release string) {
 	rolloutValues(s, "half", "destroy").verify(t, filepath.Join(release, "rollouts.txt"))
 
 	log := s.runAssize("log -C half/net --json")
+	if refusesPlans(release) {
+		s.expectOutput(3, "apply -C half", "earlier release")
+		s.expectOutput(3, "apply -C destroy", "--destroy")
+		s.runAssize("plan -C half --all")
+		s.runAssize("plan -C destroy --all --destroy")
+	}
+	checked := s.readFile("checked")
 	s.runAssize("apply -C half")
 	s.expectFile("half/app/terraform.tfstate", `"app-one"`)
 	s.expectFile("half/dns/terraform.tfstate", `"one"`)
 	if s.runAssize("log -C half/net --json") != log {
 		t.Error("the applied stack was applied again")
 	}
-	if s.readFile("checked") != "ran\n" {
+	if s.readFile("checked") != checked {
 		t.Error("the check's saved result was not used")
 	}
 

@@ -61,6 +61,10 @@ func verifyUnits(t *testing.T, release string) {
 	s := newUnitSession(t)
 	s.unpackDirectory(filepath.Join(release, "units.zip"))
 	rolloutValues(s, ".").verify(t, filepath.Join(release, "units.txt"))
+	if refusesPlans(release) {
+		s.expectOutput(3, "apply", "earlier release")
+		return
+	}
 	planned := objectAt(decodeAll(t, s.readFile("net/.assize/plan.warrant.json"))[0])["run"].(string)
 
 	// The released warrant still binds the unit's inputs.

@@ -39,7 +39,7 @@ func Compare(was, now api.Binding) []problem.Notice {
 // one state, so its lineage and serial do not tell them apart.
 func CompareBackend(was, now api.Binding) []problem.Notice {
 	changed := DescribeDifferences(was.Address, now.Address)
-	// Plans made by earlier Assize releases record only a digest of the backend, not its address.
+	// A remote run has no address. Its backend is the ID of its stack.
 	if len(was.Address) == 0 && hasChanged(was.Backend, now.Backend) {
 		changed = "its settings or environment variables differ"
 	}

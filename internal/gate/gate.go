@@ -88,7 +88,7 @@ func Decide(f Facts) Decision {
 		refusals = append(refusals, newRefusal("upstream",
 			"the plan is conditional on the planned outputs of "+strings.Join(up, " and "), replan()))
 	}
-	refusals = slices.Concat(refusals, CheckFormat(f.Warrant), Compare(f.Warrant.Binding, f.Now), CompareOutputs(f.Warrant.Binding.Outputs, f.Now.Outputs))
+	refusals = slices.Concat(refusals, Compare(f.Warrant.Binding, f.Now), CompareOutputs(f.Warrant.Binding.Outputs, f.Now.Outputs))
 	if was := f.Warrant.Binding.Document; was == "" || was != f.Now.Document {
 		refusals = append(refusals, newRefusal("document", "the plan's JSON does not match its warrant", replan()))
 	}

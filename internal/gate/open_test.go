@@ -151,7 +151,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-func TestFormat3OpensButIsNotApplied(t *testing.T) {
+func TestWarrantWithoutAddressOpensButIsNotApplied(t *testing.T) {
 	t.Parallel()
 	old := issueWarrant(t)
 	old.Format = 3
@@ -159,7 +159,15 @@ func TestFormat3OpensButIsNotApplied(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := gate.Decide(gate.Facts{Warrant: w, Now: testBinding()}).Refusals(); len(r) != 1 || r[0].Hint != "assize plan" {
+	if r := gate.CheckSaved(w.Binding); len(r) != 1 || r[0].Hint != "assize plan" {
 		t.Errorf("refusals: %+v", r)
+	}
+	now := testBinding()
+	now.Address = map[string]string{"type": fakeDigest("7")}
+	if gate.Decide(gate.Facts{Warrant: w, Now: now}).Allowed() {
+		t.Error("a checkout may apply a plan that has no address")
+	}
+	if r := gate.CheckSaved(now); r != nil {
+		t.Errorf("a plan with an address is refused: %+v", r)
 	}
 }

@@ -99,12 +99,12 @@ func decodeStrict(data []byte, v any) error {
 // oldestFormat is the first warrant format that can be opened.
 const oldestFormat = 3
 
-// CheckFormat refuses to apply under an older warrant, which binds fewer inputs.
-func CheckFormat(w api.Warrant) []problem.Notice {
-	if w.Format != oldestFormat {
+// CheckSaved refuses a checkout's plan that was saved without an address. Its warrant opens, but binds too few inputs.
+func CheckSaved(b api.Binding) []problem.Notice {
+	if len(b.Address) > 0 {
 		return nil
 	}
-	return []problem.Notice{newRefusal("warrant", "the plan was made by an earlier release, which did not record its files, modules and upstream outputs", replan())}
+	return []problem.Notice{newRefusal("warrant", "the plan was made by an earlier release, which did not record all its inputs", replan())}
 }
 
 // verifyChecksum rejects a warrant that does not match its checksum.

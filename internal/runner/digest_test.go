@@ -12,7 +12,11 @@ import (
 
 func (st *stage) mustHashInputs() api.Binding {
 	st.t.Helper()
-	b, err := st.Binder.HashInputs(api.Binding{Salt: "salt", VarFiles: []string{"prod.tfvars"}})
+	st.Variables.Override([]string{"-var-file=prod.tfvars"})
+	if err := st.Variables.LoadUnchecked(nil); err != nil {
+		st.t.Fatal(err)
+	}
+	b, err := st.Binder.HashInputs(api.Binding{Salt: "salt"})
 	if err != nil {
 		st.t.Fatal(err)
 	}
@@ -51,12 +55,12 @@ func TestEachInputChangesItsOwnDigest(t *testing.T) {
 		{name: "the lock file", do: write(".terraform.lock.hcl", "changed"), want: "lock"},
 		{name: "the lock file is gone", do: remove(".terraform.lock.hcl"), want: "lock"},
 		{name: "terraform.tfvars", do: write("terraform.tfvars", "a = 2"), want: "variables"},
-		{name: "a new auto.tfvars", do: write("z.auto.tfvars.json", "{}"), want: "variables"},
-		{name: "a named variable file", do: write("prod.tfvars", "a = 2"), want: "variables"},
+		{name: "a new auto.tfvars", do: write("z.auto.tfvars.json", `{"c": 1}`), want: "variables"},
+		{name: "a named variable file", do: write("prod.tfvars", "b = 2"), want: "variables"},
 		{name: "a named variable file is gone", do: remove("prod.tfvars"), want: "variables"},
 		{name: "a variable file that is not used", do: write("dev.tfvars", "a = 2"), want: ""},
-		{name: "TF_VAR_a", do: env("TF_VAR_a=2"), want: "variables"},
-		{name: "a variable is moved from one entry to another", do: env("TF_VAR_b=1\nTF_VAR_c=2"), want: "variables"},
+		{name: "TF_VAR_c", do: env("TF_VAR_c=2"), want: "variables"},
+		{name: "TF_VAR_a, which a file overrides", do: env("TF_VAR_a=2"), want: ""},
 		{name: "another environment variable", do: env("HOME=/nowhere"), want: ""},
 		{name: "TF_WORKSPACE", do: env("TF_WORKSPACE=prod"), want: "workspace"},
 		{name: "the chosen workspace", do: write(".terraform/environment", "prod"), want: "workspace"},
@@ -120,6 +124,7 @@ func newFullStage(t *testing.T) *stage {
 	st.Work.MoveTo(st.dir)
 	st.writeFile("main.tf", "resource {}\n")
 	st.writeFile("other.tf", "")
+	st.writeFile("variables.tf", "variable \"a\" {}\nvariable \"b\" {}\nvariable \"c\" { default = 0 }\n")
 	st.writeFile("../shared.tf", "shared")
 	st.writeFile("../modules/net/main.tf", "module")
 	st.writeFile(".terraform/modules/far/main.tf", "far")

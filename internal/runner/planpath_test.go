@@ -53,7 +53,7 @@ func TestAbsoluteModuleIsBound(t *testing.T) {
 // Opening a pipe would block until a writer appears.
 func TestPipeIsRefused(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"pipe.tf", "pipe.auto.tfvars", "prod.tfvars", "link.tf"} {
+	for _, name := range []string{"pipe.tf", "link.tf"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			st := newStage(t, nil)
@@ -67,7 +67,7 @@ func TestPipeIsRefused(t *testing.T) {
 			if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			_, err := st.Binder.HashInputs(api.Binding{VarFiles: []string{"prod.tfvars"}})
+			_, err := st.Binder.HashInputs(api.Binding{})
 			if err == nil || err.Error() != name+" cannot be read: not a regular file" {
 				t.Errorf("got %v", err)
 			}

@@ -68,6 +68,9 @@ func (s *Stack) hasApplyHooks() bool {
 
 // VerifyFiles is the part of [Stack.Verify] that needs no variables and runs no hook.
 func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error) {
+	if err := run.Refuse(gate.CheckSaved(planned)); err != nil {
+		return err
+	}
 	if err := s.ResolvePlannedTool(ctx, planned.Tool); err != nil {
 		return err
 	}
@@ -119,7 +122,7 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 // as far as that is certain before the upstreams are applied. It ignores any other failure, which the apply reports.
 func (s *Stack) VerifyPreviewAddress(ctx context.Context, planned api.Binding, stored rootmodule.Values) error {
 	needsUpstream := s.IsUnit() || len(s.Work.Settings.Inputs) > 0
-	if needsUpstream || planned.Address == nil || s.RestoreVariables(planned, stored) != nil {
+	if needsUpstream || s.RestoreVariables(planned, stored) != nil {
 		return nil
 	}
 	now, err := s.Binder.HashInputs(planned)

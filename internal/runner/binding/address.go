@@ -1,19 +1,12 @@
 package binding
 
 import (
-	"crypto/sha256"
-	"encoding/json"
-	"fmt"
-	"maps"
-	"slices"
-
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // This file records the backend, accounts and servers that a plan's apply will write to, so
@@ -32,11 +25,8 @@ var providerVariables = map[string][]string{
 }
 
 // hashAddress returns digests of the backend's address and of the [providerVariables], in
-// the form of [api.Binding.Address]. It returns nil if b has no address.
+// the form of [api.Binding.Address].
 func (bd *Binder) hashAddress(b api.Binding) (map[string]string, error) {
-	if b.Address == nil {
-		return nil, nil
-	}
 	tool := bd.env.AsPlanned(b)
 	address, err := bd.ReadAddress(tool.Getenv)
 	if err != nil {
@@ -72,36 +62,4 @@ func (bd *Binder) VerifyAddress(planned api.Binding) (err error) {
 		return err
 	}
 	return run.Refuse(gate.CompareBackend(planned, now))
-}
-
-// credentials are backend settings that vary between jobs and do not affect the state's location.
-var credentials = []string{
-	"username", "password", "token", "access_key", "secret_key", "access_token", "client_secret", "sas_token",
-	"oidc_token", "oidc_request_token", "credentials", "secret_id", "security_token",
-	"headers", "client_certificate_pem", "client_private_key_pem",
-}
-
-// backendDigest returns [api.Binding.Backend], which is compared only for plans that earlier releases saved. This
-// function, [credentials] and [toolenv.SteersBackend] must therefore not change. Newer plans use [Binder.hashAddress].
-func (bd *Binder) backendDigest(b api.Binding) (string, error) {
-	kind, config, err := bd.work.Backend()
-	if err != nil {
-		return "", err
-	}
-	for _, name := range credentials {
-		delete(config, name)
-	}
-	settings, err := json.Marshal(config) // Marshal sorts the keys, so the digest is stable
-	if err != nil {
-		return "", problem.New(api.Internal, "cannot encode the backend settings: %w", err)
-	}
-	h := sha256.New()
-	fmt.Fprintf(h, "assize.backend/v1\n%q\n%q %q\n", b.Salt, kind, settings)
-	vars := bd.env.AsPlanned(b).Matching(toolenv.SteersBackend)
-	for _, name := range slices.Sorted(maps.Keys(vars)) {
-		if vars[name] != "" { // every backend treats an empty variable as unset
-			fmt.Fprintf(h, "%q=%q\n", name, vars[name])
-		}
-	}
-	return hashing.Format(h), nil
 }

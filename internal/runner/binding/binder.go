@@ -71,7 +71,7 @@ func New(work *workdir.Dir, env *toolenv.Layers, sources Sources) *Binder {
 // files. These choices determine which inputs [Binder.HashInputs] hashes.
 func (bd *Binder) Origin(flags plan.Flags, salt string, from api.Provenance) api.Binding {
 	return api.Binding{
-		Mode: string(bd.work.Mode), Salt: cmp.Or(salt, rand.Text()), VarFiles: bd.work.VarFiles(), Values: map[string]api.BoundVariable{},
+		Mode: string(bd.work.Mode), Salt: cmp.Or(salt, rand.Text()), VarFiles: bd.work.VarFiles(),
 		Flags: planflags.Arguments(flags), Options: flags.Options, Provenance: from, Unit: bd.sources.Unit.Origin(), Address: map[string]string{},
 	}
 }
@@ -99,18 +99,14 @@ func (bd *Binder) HashInputs(b api.Binding) (api.Binding, error) {
 	if now.LockFile, err = bd.lockFile(); err != nil {
 		return api.Binding{}, err
 	}
-	if now.Variables, now.Values, err = bd.bindVariables(b); err != nil {
-		return api.Binding{}, err
-	}
+	now.Variables, now.Values = bd.sources.Variables.Hash(b)
 	if now.Unit, err = bd.sources.Unit.Hash(b); err != nil {
-		return api.Binding{}, err
-	}
-	if now.Backend, err = bd.backendDigest(b); err != nil {
 		return api.Binding{}, err
 	}
 	if now.Address, err = bd.hashAddress(b); err != nil {
 		return api.Binding{}, err
 	}
+	now.Backend = hashing.Values(now.Address)
 	now.Targets = bd.hashTargets(b.Salt)
 	if now.Settings, err = bd.SettingsDigest(b.Salt); err != nil {
 		return api.Binding{}, err
@@ -151,7 +147,7 @@ func checkInputsUnchanged(before, after api.Binding) error {
 		{"the configuration", before.Configuration, after.Configuration},
 		{"the lock file", before.LockFile, after.LockFile},
 		{"a variable file", before.Variables, after.Variables},
-		{"the backend", hashing.Values(before.Address), hashing.Values(after.Address)},
+		{"the backend", before.Backend, after.Backend},
 		{"the workspace", before.Workspace, after.Workspace},
 		{"the tool", before.Tool.Digest, after.Tool.Digest},
 	} {

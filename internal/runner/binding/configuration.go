@@ -29,7 +29,8 @@ func (bd *Binder) HashConfiguration(b api.Binding) (digest string, files map[str
 		return "", nil, err
 	}
 	// Terragrunt writes each job's credentials into the backend block, so a unit's block is not
-	// hashed. The block's other settings are compared as part of the state's address.
+	// hashed. The block's other settings are compared as part of the state's address. The fingerprint
+	// of init passes no address, and includes the block, because init must run again with new credentials.
 	skipsBackend := bd.work.IsUnit() && b.Address != nil
 	files = map[string]string{}
 	h := sha256.New()

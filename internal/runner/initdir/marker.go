@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -31,7 +32,7 @@ type fingerprint struct {
 
 // readFingerprint returns the current fingerprint without its outline, which takes longer to read.
 func (in *Initialiser) readFingerprint(flags []string) (now fingerprint, _ error) {
-	inputs, err := in.binder.HashInputs(api.Binding{Mode: string(in.work.Mode), Values: map[string]api.BoundVariable{}})
+	inputs, err := in.binder.HashInputs(api.Binding{Mode: string(in.work.Mode)})
 	if err != nil {
 		return now, err
 	}
@@ -73,7 +74,8 @@ func (in *Initialiser) readFingerprint(flags []string) (now fingerprint, _ error
 		installed = append(installed, names...)
 	}
 	env := tool.Matching(func(name string) bool {
-		return strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, rootmodule.EnvPrefix) && !strings.HasPrefix(name, "TF_CLI_ARGS")
+		configuresTool := strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, rootmodule.EnvPrefix) && !strings.HasPrefix(name, "TF_CLI_ARGS")
+		return configuresTool || toolenv.SteersBackend(name)
 	})
 	inputs.Mode = ""
 	inputs.Values = nil

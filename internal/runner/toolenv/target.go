@@ -91,8 +91,7 @@ var steering = []string{
 	"KUBE_HOST", "KUBE_CTX", "KUBE_CTX_CLUSTER", "KUBE_NAMESPACE", "KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS",
 }
 
-// SteersBackend reports whether an environment variable can change a state's location. Plans that
-// earlier releases saved store a digest of exactly these variables, so the list must not change.
+// SteersBackend reports whether an environment variable can change a state's location.
 func SteersBackend(name string) bool { return MatchesVariable(steering, name) }
 
 // MatchesVariable reports whether the name of an environment variable matches one of the

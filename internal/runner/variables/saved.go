@@ -44,13 +44,6 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 		if s.wasTemporary(b, b.Values[name].File) {
 			source = api.FromArgument
 		}
-		fromFile := set && now.Source == api.FromFile
-		overrodeFile := known && fromFile && !now.Equal(planned)
-		if b.Values == nil && overrodeFile {
-			// An older warrant does not record where a value came from. A planned value that differs from the variable
-			// file is assumed to come from -var, because the file's digest would reveal an edit of the file.
-			source = api.FromArgument
-		}
 		if _, isRepeated := repeated[name]; isRepeated || m.Variables[name].Ephemeral {
 			continue
 		}
