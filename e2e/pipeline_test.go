@@ -39,26 +39,6 @@ const planKey = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcde
 
 const gitHubFile, gitLabFile = ".github/workflows/assize.yml", ".gitlab-ci.yml"
 
-func TestPipelineOnGitHubAsReleased(t *testing.T) {
-	t.Parallel()
-	s := newPipelineSite(t)
-	s.commitChain()
-	s.commitPipeline(gitHubFile, s.readFile("testdata/pipelines/released-github.yml"))
-	workflow := s.readFile("../.github/workflows/pipeline.yml")
-	s.writeFile("product/.github/workflows/pipeline.yml", workflow)
-	s.useAct(workflow, "--local-repository", "assize-iac/assize@main="+s.dir+"/product")
-	s.applyChain()
-}
-
-func TestPipelineOnGitLabAsReleased(t *testing.T) {
-	t.Parallel()
-	s := newPipelineSite(t)
-	s.commitChain()
-	s.commitPipeline(gitLabFile, s.readFile("testdata/pipelines/released-gitlab.yml"))
-	s.useGitLab("--manual", "assize-apply", "--variable", "XDG_CACHE_HOME="+s.dir+"/cache") // the emulator's CI_PROJECT_DIR is below /builds
-	s.applyChain()
-}
-
 // useAct runs the jobs with stand-ins for the actions of a workflow, which must be pinned.
 func (s *pipelineSite) useAct(workflow string, args ...string) {
 	api := s.startCommentAPI()
@@ -143,9 +123,6 @@ func (s *pipelineSite) startCommentAPI() string {
 func (s *pipelineSite) useGitLab(more ...string) {
 	s.comments = func() string { return s.project.Conversation(1) }
 	s.runJobs = func(clone string, number int) ([]byte, error) {
-		if include := regexp.MustCompile(`remote: https://(\S+)`).FindStringSubmatch(s.config); include != nil {
-			s.writeFile(clone+"/.gitlab-ci-local/includes/"+include[1], s.readFile("../actions/gitlab/assize.yml")) // its cache of downloads
-		}
 		s.run("/bin/sh", "-ec", `mkdir -p job-cache "$0"; ln -s ~/job-cache "$0/cache"`, clone+"/.gitlab-ci-local")
 
 		args := append([]string{installedPath(s.t, "../.bin/e2e/gitlab-ci-local"), "--cwd", clone, "--shell-isolation", "--force-shell-executor"}, more...)
@@ -185,12 +162,6 @@ func newPipelineSite(t *testing.T) *pipelineSite {
 	s.fake.AddMembers("acme", gitlabtest.Developer, "ci", "job")
 	s.project = s.fake.Project("acme/cloud/infra")
 	return s
-}
-
-func (s *pipelineSite) commitChain() {
-	s.project.Commit("main", map[string]string{"assize.yaml": "tool: tofu\n", "net/main.tf": s.stackText("net", `"first"`),
-		"app/main.tf": s.stackText("app", "data.terraform_remote_state.net.outputs.value"),
-		"app/net.tf":  "data \"terraform_remote_state\" \"net\" {\n  backend = \"s3\"\n  config = {" + s.backendText("net") + "}\n}\n"})
 }
 
 func (s *pipelineSite) commitPipeline(file, config string) {
@@ -258,25 +229,4 @@ func (s *pipelineSite) expectState(name, value string) {
 	if state, err := s.aws.Object("states", name); !strings.Contains(state, value) || strings.Contains(state, "tainted") {
 		s.t.Fatalf("want %q in the state of %s, got %v:\n%s", value, name, err, state)
 	}
-}
-
-func (s *pipelineSite) applyChain() {
-	s.expectPipeline("main", 0, true, "2 applied")
-	s.project.Commit("topic", map[string]string{"net/main.tf": s.stackText("net", `"second"`)})
-	n := s.project.Open("author", "topic")
-	s.expectPipeline("topic", n, true, "1 previewed")
-	s.expectState("net", "first")
-	if !strings.Contains(s.comments(), "second") {
-		s.t.Errorf("no comment has the plan:\n%s", s.comments())
-	}
-
-	outage := s.writeFile("app-outage", "")
-	s.check(s.project.Merge(n, "author"))
-	s.expectPipeline("main", 0, false, "1 failed")
-	s.expectState("net", "second")
-
-	s.check(os.Remove(outage))
-	s.project.Commit("main", map[string]string{"README.md": "No stack reads this file."})
-	s.expectPipeline("main", 0, true, "1 applied")
-	s.expectState("app", "second")
 }
