@@ -4,7 +4,7 @@ package docs
 
 import "embed"
 
-// Files holds the manual's pages, their images and the table of moved pages.
+// Files holds the manual's pages and their images.
 //
-//go:embed *.md */*.md moved.txt images/*.svg images/pull-request.png images/run.png
+//go:embed *.md */*.md images/*.svg images/pull-request.png images/run.png
 var Files embed.FS

@@ -1,5 +1,5 @@
 // VitePress settings that make the pages in docs/ read as they do on GitHub.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 
 const repository = "https://github.com/assize-iac/assize";
@@ -45,30 +45,11 @@ function adaptMarkdown(md) {
   });
 }
 
-/**
- * Writes a redirect at each former address in moved.txt. A script keeps the anchor, which a refresh would drop.
- * @param {{ outDir: string, site: { base: string } }} config
- */
-function writeRedirects({ outDir, site }) {
-  const table = readFileSync(new URL("../moved.txt", import.meta.url), "utf8");
-  for (const [, former, current] of table.matchAll(/^([\w/-]+)\.md +([\w/-]+)\.md$/gm)) {
-    const target = `${site.base}${current}.html`;
-    const file = posix.join(outDir, `${former}.html`);
-    mkdirSync(posix.dirname(file), { recursive: true });
-    writeFileSync(file, `<!doctype html>
-<html lang="en"><meta charset="utf-8"><title>Moved</title><link rel="canonical" href="${target}">
-<script>location.replace(${JSON.stringify(target)} + location.hash);</script>
-<p>This page has moved to <a href="${target}">${current}</a>.</p></html>
-`);
-  }
-}
-
 export default {
   title: "Assize",
   description: "Plan, check and apply OpenTofu and Terraform stacks",
   base: process.env.DOCS_BASE || "/",
   head: [["link", { rel: "icon", href: "data:," }]],
-  buildEnd: writeRedirects,
   markdown: {
     anchor: { slugify: (heading) => heading.toLowerCase().replace(/[^\p{L}\d _-]/gu, "").replaceAll(" ", "-") },
     attrs: { disable: true },

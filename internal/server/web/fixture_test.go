@@ -63,8 +63,7 @@ func newFixture(t testing.TB, changes ...func(*control.RunOptions)) *fixture {
 		change(&options)
 	}
 	f.ConfigureRuns(options)
-	pages := fstest.MapFS{"README.md": {Data: []byte("# Manual\n")}, "reference/refusals.md": {Data: []byte("# Refusals\n\n### local_state\n")},
-		"moved.txt": {Data: []byte("refusals.md reference/refusals.md\n")}}
+	pages := fstest.MapFS{"README.md": {Data: []byte("# Manual\n")}, "reference/refusals.md": {Data: []byte("# Refusals\n\n### local_state\n")}}
 	Register(f.mux, f.Control, Options{URL: "https://example.com", Manual: pages, Failed: func(r *http.Request, err error) {
 		if statusOf(err) == http.StatusInternalServerError {
 			t.Errorf("%s %s: %v", r.Method, r.URL, err)

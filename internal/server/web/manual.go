@@ -26,8 +26,8 @@ func (s *server) showManual(r *request) error {
 		return nil
 	}
 
-	address, err := manual.Locate(s.Manual, manual.ParseAddress(name))
-	if err != nil {
+	address := manual.ParseAddress(name)
+	if err := manual.CheckPage(s.Manual, address); err != nil {
 		return err
 	}
 	if address.Page != name { // relative links work only at the page's own address

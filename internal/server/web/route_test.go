@@ -89,7 +89,6 @@ func TestEveryRoute(t *testing.T) {
 		f.newMemberAt("stack-reader", identity.Reader, identity.Scope{Organisation: f.org.ID, Project: f.stack.Project, Stack: f.stack.ID})}
 	anonymous.get("/docs/reference/refusals.md").expectHas(http.StatusOK, `<h3 id="local_state">`)
 	anonymous.get("/docs/reference/refusals").expectRedirect("/docs/reference/refusals.md")
-	anonymous.get("/docs/refusals.md").expectRedirect("/docs/reference/refusals.md")
 	anonymous.get("/docs/images/none.png").expectHas(http.StatusNotFound)
 	conn, err := pgx.Connect(t.Context(), f.database)
 	f.must(err)

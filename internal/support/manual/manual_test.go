@@ -122,14 +122,11 @@ func TestRead(t *testing.T) {
 		second = "## Second\n"
 		whole  = "# Forges\n\n" + first + "\n" + second
 	)
-	files := fstest.MapFS{"README.md": {Data: []byte("# Index\n")}, "guides/forges.md": {Data: []byte(whole)},
-		"moved.txt": {Data: []byte("# former current\nhosts.md   guides/forges.md\n")}}
+	files := fstest.MapFS{"README.md": {Data: []byte("# Index\n")}, "guides/forges.md": {Data: []byte(whole)}}
 	for address, want := range map[string]string{
 		"":                             "# Index\n",
 		"PAGE":                         whole,
 		"guides/forges#the-first-step": first,
-		"hosts":                        whole,
-		"hosts.md#second":              second,
 		"@PAGE#second":                 second,
 		"PAGE#no-heading":              `the page guides/forges.md has no section "no-heading"; to read the whole page, run: assize manual PAGE`,
 		"forges":                       `the manual has no page "forges.md"; did you mean PAGE or docs/reference/forges.md?`,

@@ -14,9 +14,6 @@ import (
 // Index is the page that lists all other pages of the manual.
 const Index = "README.md"
 
-// movedTable is the file that lists a former and a current address on each line.
-const movedTable = "moved.txt"
-
 // An Address names a page of the manual, or one of its sections.
 type Address struct {
 	Page   string // its path in the manual's files, such as "reference/refusals.md"
@@ -41,17 +38,14 @@ func ParseAddress(text string) Address {
 	return Address{Page: strings.TrimSuffix(page, ".md") + ".md", Anchor: anchor}
 }
 
-// Locate returns the address at which the manual has a page, which may have moved. The server redirects to the result,
-// and the command line prints it. files may be nil, as in a program that does not embed the manual.
-func Locate(files fs.FS, a Address) (Address, error) {
+// CheckPage returns an error if the manual lacks the page of an address. files may be nil, as in a program that does not
+// embed the manual.
+func CheckPage(files fs.FS, a Address) error {
 	if files == nil {
-		return a, problem.New(api.NotFound, "this program has no manual")
+		return problem.New(api.NotFound, "this program has no manual")
 	}
 	if info, err := fs.Stat(files, a.Page); err == nil && !info.IsDir() {
-		return a, nil
-	}
-	if current := findMovedPage(files, a.Page); current != "" {
-		return Address{Page: current, Anchor: a.Anchor}, nil
+		return nil
 	}
 
 	var similar []string
@@ -62,26 +56,14 @@ func Locate(files fs.FS, a Address) (Address, error) {
 	}
 	missing := problem.New(api.NotFound, "the manual has no page %.200q", a.Page)
 	if len(similar) > 0 {
-		return a, missing.WithHint("did you mean %s?", strings.Join(similar, " or "))
+		return missing.WithHint("did you mean %s?", strings.Join(similar, " or "))
 	}
-	return a, missing.WithHint("to list the pages, run: assize manual")
-}
-
-// findMovedPage returns the current address of a page that has moved, or "".
-func findMovedPage(files fs.FS, former string) string {
-	table, _ := fs.ReadFile(files, movedTable) // without the table, no page has moved
-	for line := range strings.Lines(string(table)) {
-		if row := strings.Fields(line); len(row) == 2 && row[0] == former {
-			return row[1]
-		}
-	}
-	return ""
+	return missing.WithHint("to list the pages, run: assize manual")
 }
 
 // Read returns the Markdown of a page, or only the section that the address names.
 func Read(files fs.FS, a Address) (string, error) {
-	a, err := Locate(files, a)
-	if err != nil {
+	if err := CheckPage(files, a); err != nil {
 		return "", err
 	}
 	content, err := fs.ReadFile(files, a.Page)
