@@ -7,10 +7,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/go-retryablehttp"
+	"golang.org/x/time/rate"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -23,8 +25,12 @@ type server struct {
 	token func() string // a function, so that no %v shows the token
 	http  *retryablehttp.Client
 
-	modules *url.URL // the base URL of the module registry, set by discover
-	pace    pacer
+	modules *url.URL      // the base URL of the module registry, set by discover
+	pace    *rate.Limiter // keeps concurrent requests within the rate limit that the server announces
+}
+
+func newServer(host, token string) *server {
+	return &server{host: host, token: func() string { return token }, http: newRetryingClient(), pace: rate.NewLimiter(rate.Inf, 1)}
 }
 
 // newRetryingClient returns a client that retries network and server errors. sendWithRetry handles rate limits.
@@ -150,14 +156,14 @@ const rateLimitMax = 15 * time.Minute
 func (s *server) sendWithRetry(r *retryablehttp.Request) (*http.Response, error) {
 	deadline := time.Now().Add(rateLimitMax)
 	for attempt := 0; ; attempt++ {
-		if err := s.pace.waitForSlot(r.Context()); err != nil {
+		if err := s.pace.Wait(r.Context()); err != nil {
 			return nil, err
 		}
 		res, err := s.http.Do(r)
 		if err != nil {
 			return res, err
 		}
-		s.pace.observeRateLimit(res.Header)
+		s.observeRateLimit(res.Header)
 		if res.StatusCode != http.StatusTooManyRequests {
 			return res, nil
 		}
@@ -175,6 +181,13 @@ func (s *server) sendWithRetry(r *retryablehttp.Request) (*http.Response, error)
 			return nil, r.Context().Err()
 		case <-time.After(max(wait, s.http.RetryWaitMin)):
 		}
+	}
+}
+
+// observeRateLimit reads X-RateLimit-Limit, which HCP Terraform gives in requests per second.
+func (s *server) observeRateLimit(h http.Header) {
+	if limit, err := strconv.Atoi(h.Get("X-RateLimit-Limit")); err == nil && limit > 0 {
+		s.pace.SetLimit(rate.Limit(limit) * 0.98) // leave a margin for network jitter
 	}
 }
 

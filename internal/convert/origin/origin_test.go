@@ -120,7 +120,7 @@ func newForeignServer(t *testing.T, elsewhere string) *server {
 // connectDiscovered returns a client of host that has completed service discovery.
 func connectDiscovered(t *testing.T, host *httptest.Server) *server {
 	t.Helper()
-	s := &server{host: strings.TrimPrefix(host.URL, "https://"), token: func() string { return "secret" }, http: newRetryingClient()}
+	s := newServer(strings.TrimPrefix(host.URL, "https://"), "secret")
 	s.http.RetryWaitMin, s.http.RetryWaitMax = time.Millisecond, time.Millisecond
 	s.http.HTTPClient.Transport.(*http.Transport).TLSClientConfig = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // both ends are this test
 	if err := s.discoverAPI(t.Context()); err != nil {

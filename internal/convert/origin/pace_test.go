@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-func TestPacerKeepsTheAnnouncedRate(t *testing.T) {
+func TestClientKeepsTheAnnouncedRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p pacer
-		p.observeRateLimit(http.Header{"X-Ratelimit-Limit": {"30"}})
+		s := newServer("localhost", "")
+		s.observeRateLimit(http.Header{"X-Ratelimit-Limit": {"30"}})
 		start := time.Now()
 		var requests sync.WaitGroup
 		for range 301 {
-			requests.Go(func() { _ = p.waitForSlot(t.Context()) })
+			requests.Go(func() { _ = s.pace.Wait(t.Context()) })
 		}
 		requests.Wait()
 		if took := time.Since(start); took < 10*time.Second || took > 11*time.Second {

@@ -41,7 +41,7 @@ func connectServer(ctx context.Context, host string, getenv func(string) string)
 		return nil, problem.New(api.Unauthenticated, "no token is set for %s", host).
 			WithHint("set %s", sourceToken)
 	}
-	s := &server{host: host, token: func() string { return token }, http: newRetryingClient()}
+	s := newServer(host, token)
 	return s, s.discoverAPI(ctx)
 }
 

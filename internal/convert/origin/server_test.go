@@ -112,7 +112,8 @@ func TestRateLimit(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			transport := &limited{until: time.Now().Add(c.lasts), header: c.header}
-			s := &server{base: &url.URL{Scheme: "https", Host: "localhost"}, token: func() string { return "" }, http: newRetryingClient()}
+			s := newServer("localhost", "")
+			s.base = &url.URL{Scheme: "https", Host: "localhost"}
 			s.http.HTTPClient.Transport = transport
 			if _, err := s.openURL(t.Context(), "/"); (err == nil) != (c.lasts < rateLimitMax) || transport.calls > c.maxCalls {
 				t.Errorf("%+v: %v after %d calls", c, err, transport.calls)
