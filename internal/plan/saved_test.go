@@ -41,7 +41,7 @@ func TestDamagedPlans(t *testing.T) {
 	wide := inUTF16(binary.LittleEndian, savedPlan)
 	for _, test := range []struct{ text, want string }{
 		{wide[:len(wide)-1], "truncated UTF-16"},
-		{wide + "\x00\xd8", "invalid UTF-16"},
+		{wide + "\x00\xd8", "invalid or truncated UTF-16"},
 		{wide[2:], "UTF-16 with a byte-order mark"},
 		{"[command]terraform-bin show", "the plan is empty"},
 		{savedPlan + "::error::Terraform exited with code 1.\n", "error from the CI wrapper"},
