@@ -125,7 +125,7 @@ func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) 
 	defer g.printWarnings(c.unappliedWarning(cmd.Context(), g.owner))
 	o.quiet = c.quiet
 	if j != nil && o.file == "" && !j.Config.Settings.Apply.FromPlan.Value && !savesInvocation(j) {
-		c.args = []string{globEscaper.Replace(j.Key.String())} // replan and compare, as in a rollout (docs/reference/rollouts.md#applying)
+		c.args = []string{settings.QuoteGlob(j.Key.String())} // replan and compare, as in a rollout (docs/reference/rollouts.md#applying)
 		return applyMany(cmd, g, c, o)
 	}
 

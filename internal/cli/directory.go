@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -146,7 +147,7 @@ func (e *directoryExpander) findPattern(ctx context.Context, arg string) (string
 
 // patternBelow returns the pattern for the stacks below a key's directory, or only for their instances of that name.
 func patternBelow(k stack.Key) string {
-	pattern := path.Join(globEscaper.Replace(k.Path), "**")
+	pattern := path.Join(settings.QuoteGlob(k.Path), "**")
 	if k.Instance != "" {
 		pattern += ":" + k.Instance
 	}

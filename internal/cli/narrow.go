@@ -245,7 +245,7 @@ func expandInPlace(dir string, args []string) error {
 			return err
 		}
 		if stack.IsPattern(arg) {
-			here = globEscaper.Replace(here)
+			here = settings.QuoteGlob(here)
 		}
 		args[i] = here + arg
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -65,7 +66,7 @@ func (c stackSelection) refuseRelativePatterns(r *repo.Repository) error {
 			continue
 		}
 
-		relative := globEscaper.Replace(here) + "/" + arg
+		relative := settings.QuoteGlob(here) + "/" + arg
 		fromRoot, _ := r.Select([]string{arg}) // the command itself reports an invalid pattern later
 		fromHere, _ := r.Select([]string{relative})
 		isAnchored := !strings.ContainsAny(arg[:1], "*?[")
@@ -77,5 +78,3 @@ func (c stackSelection) refuseRelativePatterns(r *repo.Repository) error {
 	}
 	return nil
 }
-
-var globEscaper = strings.NewReplacer("*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // maxEntries limits the exceptions that are proposed for one plan.
@@ -54,15 +55,13 @@ func (p writer) writeExceptionEntries(verdicts []api.Verdict, scope ExceptionSco
 	}
 }
 
-var stackGlobEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
-
 // formatEntry returns the narrowest entry that covers a finding.
 func formatEntry(f api.Finding, scope ExceptionScope) string {
 	// An exception's address is a glob that cannot escape *, and a literal * would cover other instances too.
 	address := strings.ReplaceAll(f.Address, "*", "?")
 	limits := ""
 	if scope.Stack != "" {
-		limits = fmt.Sprintf(" stacks: [%q],", stackGlobEscaper.Replace(scope.Stack))
+		limits = fmt.Sprintf(" stacks: [%q],", settings.QuoteGlob(scope.Stack))
 	}
 	if scope.Environment != "" {
 		limits += fmt.Sprintf(" environments: [%q],", strings.ReplaceAll(scope.Environment, "*", "?"))

@@ -103,9 +103,9 @@ func (e Environment) findFolders(all []stack.Stack) (patterns []string) {
 		switch {
 		case k.Instance == e.Name:
 		case mixed[dir] && k.Instance != "":
-			patterns = append(patterns, escapeGlob(dir)+":"+k.Instance)
+			patterns = append(patterns, settings.QuoteGlob(dir)+":"+k.Instance)
 		default:
-			patterns = append(patterns, escapeGlob(dir))
+			patterns = append(patterns, settings.QuoteGlob(dir))
 		}
 	}
 	patterns = slices.Compact(slices.Sorted(slices.Values(patterns)))

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 const (
@@ -224,7 +225,7 @@ func (d *draft) convertBranches(root *pullRequestKeys, projects []*project) {
 	root.Branches = map[string][]string{}
 	for _, p := range projects {
 		if p.branch != "" {
-			root.Branches[p.branch] = append(root.Branches[p.branch], escapeGlob(p.key))
+			root.Branches[p.branch] = append(root.Branches[p.branch], settings.QuoteGlob(p.key))
 		}
 	}
 

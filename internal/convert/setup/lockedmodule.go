@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
@@ -23,7 +24,7 @@ func (d *draft) scanWithoutModules(cfg repo.Config) (scan.Result, error) {
 		for _, s := range found.Stacks {
 			if dir := s.Key.Path; d.isLockedModule(dir) && !slices.Contains(d.lockedModules, dir) {
 				d.lockedModules = append(d.lockedModules, dir)
-				cfg.Settings.Stacks.Exclude = append(cfg.Settings.Stacks.Exclude, escapeGlob(dir))
+				cfg.Settings.Stacks.Exclude = append(cfg.Settings.Stacks.Exclude, settings.QuoteGlob(dir))
 			}
 		}
 		if len(d.lockedModules) == known {
@@ -61,10 +62,12 @@ func isModulesDir(name string) bool {
 func (d *draft) excludeLockedModules() {
 	for _, dir := range d.lockedModules {
 		if d.projects[dir] == nil {
-			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.exclude = append(d.exclude, settings.QuoteGlob(dir))
 			d.review.add("excluded, because it looks like a module that no stack calls: it has a lock file, but no backend or state; to plan it, remove it from stacks.exclude", dir)
 		}
 	}
 }
 
-func (d *draft) isExcluded(dir string) bool { return slices.Contains(d.exclude, escapeGlob(dir)) }
+func (d *draft) isExcluded(dir string) bool {
+	return slices.Contains(d.exclude, settings.QuoteGlob(dir))
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -24,7 +25,7 @@ func (d *draft) convertOrder(projects []*project) {
 		l.DependsOn = append(l.DependsOn, d.findUpstreamKeys(p, p.dependsOn)...)
 		for _, key := range d.findUpstreamKeys(p, p.after) {
 			if !slices.Contains(l.DependsOn, key) {
-				l.After = append(l.After, literal(escapeGlob(string(key))))
+				l.After = append(l.After, literal(settings.QuoteGlob(string(key))))
 			}
 		}
 		l.DependsOn = slices.Compact(slices.Sorted(slices.Values(l.DependsOn)))

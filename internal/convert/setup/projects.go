@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // convertProjects replaces the inferred settings of every directory that has a project.
@@ -92,12 +93,12 @@ func (d *draft) accountForOtherStacks(onMerge bool) {
 		switch {
 		case d.projects[dir] != nil || len(d.projectFiles) == 0:
 		case slices.ContainsFunc(d.projectFiles, func(s *source) bool { return slices.Contains(s.ignored, dir) }):
-			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.exclude = append(d.exclude, settings.QuoteGlob(dir))
 		case onMerge:
-			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.exclude = append(d.exclude, settings.QuoteGlob(dir))
 			d.review.add("excluded, because it is not a project and a merge would apply it", dir)
 		case d.wasLeftAlone(dir):
-			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.exclude = append(d.exclude, settings.QuoteGlob(dir))
 			d.review.add("excluded, because it is not a project in "+d.projectFiles[0].product+"; remove it from stacks.exclude to plan it", dir)
 		default:
 			d.review.add("a stack, although not a project in "+d.projectFiles[0].product+"; add it to stacks.exclude to leave it alone", dir)

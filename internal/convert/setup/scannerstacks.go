@@ -6,6 +6,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // narrowInstanceChecks limits a check to single stack instances where only some of a directory's projects ran that
@@ -14,7 +16,7 @@ func (d *draft) narrowInstanceChecks(byDir map[string][]*project) {
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
 		for i := range d.checks {
 			entry := &d.checks[i]
-			at := slices.Index(entry.Stacks, escapeGlob(dir))
+			at := slices.Index(entry.Stacks, settings.QuoteGlob(dir))
 			if at < 0 || !slices.ContainsFunc(byDir[dir], func(p *project) bool { return !slices.Contains(entry.users, p.key) }) {
 				continue
 			}
@@ -29,10 +31,10 @@ func (d *draft) narrowInstanceChecks(byDir map[string][]*project) {
 }
 
 func withDirectory(globs []string, dir string) []string {
-	if slices.Contains(globs, escapeGlob(dir)) {
+	if slices.Contains(globs, settings.QuoteGlob(dir)) {
 		return globs
 	}
-	return append(globs, escapeGlob(dir))
+	return append(globs, settings.QuoteGlob(dir))
 }
 
 // widenScanners lets the checks and policies of all projects cover new stacks too.
@@ -82,7 +84,7 @@ func (d *draft) coverNewStacks(projects []*project) {
 		}
 		own := &d.policies[i]
 		for _, other := range projects {
-			if own.Stacks != nil && !slices.Contains(own.Stacks, escapeGlob(other.Dir)) {
+			if own.Stacks != nil && !slices.Contains(own.Stacks, settings.QuoteGlob(other.Dir)) {
 				own.ExcludeStacks = withDirectory(own.ExcludeStacks, other.Dir)
 			}
 		}

@@ -166,7 +166,7 @@ func (d *draft) discoverStacks() error {
 	}
 	for _, dir := range found.Broken {
 		if slices.ContainsFunc(strings.Split(dir, "/"), isSampleDir) {
-			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.exclude = append(d.exclude, settings.QuoteGlob(dir))
 			d.review.add("excluded, because it does not parse and looks like a template or example", dir)
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
@@ -124,7 +125,7 @@ func (d *draft) chooseBase(s *source, patterns []string) {
 	dirs := d.codeDirs()
 	count := func(base string) (n int) {
 		for _, pattern := range orList(patterns, []string{"."}) {
-			if slices.ContainsFunc(dirs, func(dir string) bool { return matchesGlob(path.Join(escapeGlob(base), pattern, "**"), dir) }) {
+			if slices.ContainsFunc(dirs, func(dir string) bool { return matchesGlob(path.Join(settings.QuoteGlob(base), pattern, "**"), dir) }) {
 				n++
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
@@ -73,7 +74,7 @@ func (d *draft) excludeUnusedModules() {
 		layout, f := d.readLayout(dir), d.directories[dir]
 		unfilled := len(layout.BackendSettings) == 0 && len(missingSettings(layout, nil)) > 0 && len(f.Shared.BackendConfig) == 0 && len(f.Instances) == 0
 		if d.terragrunt.Enabled && unfilled && !slices.ContainsFunc(projects, func(p *project) bool { return p.Dir == dir && !p.discovered }) {
-			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.exclude = append(d.exclude, settings.QuoteGlob(dir))
 			d.stackDirs = slices.DeleteFunc(d.stackDirs, func(other string) bool { return other == dir })
 			d.review.add("excluded, because its backend block is empty and it looks like a module for Terragrunt units", dir)
 		}
@@ -114,7 +115,7 @@ func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string)
 	}
 	exclusions := excludedDir().FindAllStringSubmatch(script, -1)
 	for unit := range d.units {
-		excludesUnit := func(m []string) bool { return matchesGlob(path.Join(escapeGlob(dir), m[1]), unit) }
+		excludesUnit := func(m []string) bool { return matchesGlob(path.Join(settings.QuoteGlob(dir), m[1]), unit) }
 		if isWithin(dir, unit) && !slices.ContainsFunc(exclusions, excludesUnit) {
 			dirs = append(dirs, unit)
 		}

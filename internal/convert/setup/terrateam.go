@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // terrateamConfig holds the keys of .terrateam/config.yml that are converted.
@@ -196,7 +198,7 @@ func (d *draft) matchTerrateamDirs(s *source, c terrateamConfig) map[string]stri
 		if !strings.Contains(key, "*") {
 			continue
 		}
-		glob, matched := path.Join(escapeGlob(s.base), key), false
+		glob, matched := path.Join(settings.QuoteGlob(s.base), key), false
 		for _, name := range d.files {
 			if !matchesGlob(glob, name) {
 				continue

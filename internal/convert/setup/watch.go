@@ -9,6 +9,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
@@ -25,7 +26,7 @@ func (d *draft) convertWatch(p *project) {
 
 	for _, pattern := range p.watch {
 		pattern = strings.TrimSpace(pattern)
-		glob, inside := resolvePath(escapeGlob(p.Dir), strings.TrimLeft(pattern, "/"))
+		glob, inside := resolvePath(settings.QuoteGlob(p.Dir), strings.TrimLeft(pattern, "/"))
 		switch {
 		case strings.HasPrefix(pattern, "!"):
 			d.unconverted.add("file pattern exclusions do not apply; narrow the watch patterns, or ignore unwatched files for all stacks with stacks.ignore", p.key)

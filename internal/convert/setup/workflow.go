@@ -314,7 +314,7 @@ func (c stepConverter) convertInput(flag, raw string) {
 		// override this variable.
 		for _, earlier := range l.VarFiles {
 			c.addPlanOption("-var-file", string(earlier))
-			l.Watch = append(l.Watch, literal("/"+escapeGlob(path.Join(c.project.Dir, string(earlier)))))
+			l.Watch = append(l.Watch, literal("/"+settings.QuoteGlob(path.Join(c.project.Dir, string(earlier)))))
 		}
 		l.VarFiles = nil
 		c.addPlanOption("-var", value)

@@ -10,6 +10,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // Everything is the glob of a read whose path is wholly unknown.
@@ -61,17 +62,13 @@ func (l *Loader) globPattern(dir, text string) string {
 			suffix = nil
 		case segment == "" || segment == ".":
 		case i == 0:
-			suffix = append(suffix, "*"+quoteGlob(segment))
+			suffix = append(suffix, "*"+settings.QuoteGlob(segment))
 		default:
-			suffix = append(suffix, quoteGlob(segment))
+			suffix = append(suffix, settings.QuoteGlob(segment))
 		}
 	}
-	return path.Join(quoteGlob(base), Everything, path.Join(suffix...))
+	return path.Join(settings.QuoteGlob(base), Everything, path.Join(suffix...))
 }
-
-var globSpecials = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
-
-func quoteGlob(name string) string { return globSpecials.Replace(name) }
 
 // recordRead records that the unit reads a path, which may be partly unknown. ok is false unless it is one known path
 // in the file system.
@@ -121,7 +118,7 @@ func (e *evaluation) recordGlob(dir, glob string, at hcl.Range) {
 	switch {
 	case e.tracing:
 	case inside:
-		e.unit.Globs = append(e.unit.Globs, path.Join(quoteGlob(e.realPath(name)), rest))
+		e.unit.Globs = append(e.unit.Globs, path.Join(settings.QuoteGlob(e.realPath(name)), rest))
 	default:
 		e.recordRead(dir, base, at, "a file pattern")
 	}
@@ -171,7 +168,7 @@ func (c configFiles) Use(name, glob string, at hcl.Range) {
 		c.recordOpened(name, at)
 		return
 	}
-	c.recordGlob(path.Dir(c.path), quoteGlob(name)+"/"+glob, at)
+	c.recordGlob(path.Dir(c.path), settings.QuoteGlob(name)+"/"+glob, at)
 }
 
 // Abs starts from the working directory of the Terragrunt process.
@@ -210,7 +207,7 @@ func (c configFiles) Glob(text, glob string) ([]string, bool) {
 	}
 	dir = c.realPath(dir)
 	files := &partial.LimitedFS{FS: c.files}
-	names, err := doublestar.Glob(files, path.Join(quoteGlob(dir), glob), doublestar.WithFilesOnly(), doublestar.WithFailOnIOErrors())
+	names, err := doublestar.Glob(files, path.Join(settings.QuoteGlob(dir), glob), doublestar.WithFilesOnly(), doublestar.WithFailOnIOErrors())
 	c.budget.Spend(10 + files.Listed)
 	names = slices.DeleteFunc(names, func(name string) bool { return strings.Contains("/"+name, "/"+CacheDir+"/") })
 	for i, name := range names {

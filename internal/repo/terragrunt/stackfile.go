@@ -13,6 +13,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -279,7 +280,7 @@ func (e *evaluation) describeUnread(m *mount) {
 	u.Incomplete, u.Source = formatPosition(m.at), Source{Text: "*", Position: formatPosition(m.at)}
 	for _, dir := range parentDirs(u.Dir) {
 		if dir = e.realPath(dir); !IsGenerated(dir) {
-			u.Globs = append(u.Globs, path.Join(quoteGlob(dir), "*.{hcl,json,tfvars,yaml,yml}"))
+			u.Globs = append(u.Globs, path.Join(settings.QuoteGlob(dir), "*.{hcl,json,tfvars,yaml,yml}"))
 		}
 	}
 	for _, text := range partial.DeepStrings(m.values) {

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -58,9 +59,8 @@ func (r *selector) ignoreClaimed() *repo.Repository {
 	base := *r.base
 	root := *r.base.Config.Settings
 	root.Stacks.Exclude = slices.Clone(root.Stacks.Exclude)
-	literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
 	for _, dir := range r.Claims.Directories {
-		root.Stacks.Exclude = append(root.Stacks.Exclude, literal.Replace(dir))
+		root.Stacks.Exclude = append(root.Stacks.Exclude, settings.QuoteGlob(dir))
 	}
 	base.Config.Settings = &root
 	return &base
