@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -77,10 +78,10 @@ func (w *world) findBase(x *postgres.Run, p *savedPlan) *commit {
 	if x.Rollout.MergedWith != "" {
 		return w.lookUp(x.Rollout.MergedWith)
 	}
-	if !w.EnvBranch { // no other branch is applied, so none can be a base
-		return w.mergeBase(p.commit, w.tip(mainBranch))
-	}
-	return w.mergeBase(p.commit, w.tip(p.pull.state().base))
+	// The branch may have moved on since the rollout was made.
+	r, err := w.db.StoredRollout(context.Background(), x.Rollout.ID)
+	must(err)
+	return w.mergeBase(p.commit, w.lookUp(cmp.Or(r.EnvBranch.Base, r.BaseCommit)))
 }
 
 var reaches sync.Map // by the two versions of the code, because parsing them takes long
