@@ -128,6 +128,7 @@ var protections = []protection{
 	}, answers: answers{"CLM": "no approval was given after the comment showed the destroys and replacements of"}, met: approvedOnForge},
 	{name: "a protected check", given: checkIs(forge.Failure, true),
 		answers: answers{"CR": "required checks failed", "LM": "branch protection requires checks that have not passed"}, met: checkIs(forge.Success, true)},
+	{name: "a protected check that the settings ignore", given: both(checkIs(forge.Failure, true), ignoresProtection), answers: answers{"R": "required checks failed"}},
 	{name: "unreadable protection", given: func(c *gateCase) { c.forge.Status, c.forge.StatusError = nil, errForge },
 		answers: answers{pullRequest: "cannot read the checks and branch protection"}},
 	{name: "unread protection", given: func(c *gateCase) { c.forge.Status = nil },
@@ -186,7 +187,7 @@ var protections = []protection{
 		met: names("db"), answersOnceMet: answers{"MR": "db changes its outputs"}},
 	{name: "a reader outside the rollout", given: onDB(func(m *hosted.Member) {
 		m.Reasons, m.Ties.RemovesOutputs, m.Ties.Dependents = []api.Reason{api.ReasonRequested}, true, []hosted.Dependent{{Key: "dns"}}
-	}), answers: answers{pullRequest: unplannedReader}, met: names("db"), answersOnceMet: answers{"MR": unplannedReader}},
+	}), answers: answers{everyEntry: unplannedReader}, met: names("db"), answersOnceMet: answers{"MR": unplannedReader}},
 	{name: "an unselected dependency", given: func(c *gateCase) {
 		c.Rollout.Members = hosted.Members{newMember("net"), dbOf(c.State)}
 		dbOf(c.State).After, c.stacks = []string{"net"}, []string{"db"}

@@ -174,9 +174,7 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }
 		facts[i] = rollout.StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
 		if readers := r.unplannedReaders(m); len(readers) > 0 && facts[i].Applies && !facts[i].Named {
-			out = append(out, problem.Notice{Code: rollout.BrokenReader, What: LayerPlan, Stacks: append([]string{m.Key}, readers...),
-				Message: m.Key + " removes an output, and these stacks that may read it have no plan: " + stack.Abbreviate(readers, rollout.NamesMax),
-				Hint:    "to preview them, comment: assize plan " + hintKey(readers[0]) + "; to remove it regardless, comment: assize apply " + hintKey(m.Key)})
+			out = append(out, r.refuseUnplannedReaders(m, readers))
 		}
 		for _, upstream := range r.Members.previewedUpstreams(m) {
 			// Ignore a reading stack that is selected and still being planned, because the apply is already refused for
@@ -197,9 +195,9 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 }
 
 // unplannedReaders returns the dependents that the rollout lacks, if m removes an output. A change brings its stacks'
-// dependents into the rollout, but a stack that a pull request only names comes alone.
+// dependents into the rollout, but a stack that is only named, or still pending on its branch, may come alone.
 func (r *Rollout) unplannedReaders(m *Member) (keys []string) {
-	isOnlyNamed := r.Kind == v1.RolloutPullRequest && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
+	isOnlyNamed := slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
 	if !isOnlyNamed || !m.Ties.RemovesOutputs || m.Destroys() {
 		return nil
 	}
@@ -209,6 +207,15 @@ func (r *Rollout) unplannedReaders(m *Member) (keys []string) {
 		}
 	}
 	return rollout.Union(keys, nil)
+}
+
+func (r *Rollout) refuseUnplannedReaders(m *Member, readers []string) problem.Notice {
+	hint := "to preview them, comment: assize plan " + hintKey(readers[0]) + "; to remove it regardless, comment: assize apply " + hintKey(m.Key)
+	if r.Kind == v1.RolloutPush {
+		hint = "start a run of " + hintKey(readers[0]) + "; to remove it regardless, apply only " + hintKey(m.Key) + ", by name"
+	}
+	return problem.Notice{Code: rollout.BrokenReader, What: LayerPlan, Stacks: append([]string{m.Key}, readers...), Hint: hint,
+		Message: m.Key + " removes an output, and these stacks that may read it have no plan: " + stack.Abbreviate(readers, rollout.NamesMax)}
 }
 
 // previewedUpstreams returns the members whose planned outputs m reads.

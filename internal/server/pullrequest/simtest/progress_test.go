@@ -42,8 +42,8 @@ func (w *world) correct(t tree) (tree, bool) {
 		if files := &t.stacks[slot]; !files.main.is(harmless) && !files.main.is(adapted) {
 			files.main = w.newValue(slot, harmless)
 		}
-		// The code of a deleted upstream cannot bring its output back.
-		if up := w.upstreamOf(slot); up != noSlot && !t.has(up) && w.resources[up].main.breaks(t.stacks[slot]) {
+		// An output that is gone from the state may have no code that brings it back.
+		if up := w.upstreamOf(slot); up != noSlot && w.resources[up].main.breaks(t.stacks[slot]) {
 			t.stacks[slot].main = w.newValue(slot, adapted)
 		}
 	}
@@ -126,7 +126,7 @@ func (w *world) followCommand(p *pull, text string) bool {
 		w.comment(p, p.author, "destroy", operandOf(text, "assize unlock"))
 	case operandOf(text, "assize unlock") != "":
 		w.comment(p, p.author, "unlock", operandOf(text, "assize unlock"))
-	case strings.Contains(text, "to plan the other side"):
+	case containsAny(text, "to plan the other side", "to preview them"):
 		w.comment(p, p.author, "plan", operandOf(text, "assize plan"))
 	case strings.Contains(text, "to withdraw the skip"), strings.Contains(text, "without a skip") && strings.Contains(text, " skipped by "):
 		w.comment(p, p.author, "reset", "")
