@@ -40,6 +40,10 @@ func (r *request) asks(verb string, slot int) bool {
 	return r.verb == verb && r.user != stranger && includesStack
 }
 
+func (r *request) operates() bool {
+	return slices.Contains([]string{"destroy", "target", "replace", "import", "state-rm"}, r.verb)
+}
+
 // findRequest returns the oldest unused request for an apply. Otherwise it returns the destroy that a request lacks, if any.
 func (w *world) findRequest(a apply) (_ *request, unseen string) {
 	for _, r := range w.requests {
@@ -269,6 +273,9 @@ func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 	}
 	if p.hasObjection(t) && !w.isApprovedAfterMerge(a, p) {
 		return "consent: objection"
+	}
+	if len(approvers) == 0 && a.savedPlan != nil && a.pull != nil && w.restsOnForgeApproval(a.savedPlan, p, need, t) && !w.ruleApproves(a, p, t) {
+		return "consent: unseen destroy"
 	}
 	if (need.Approvals > 0 || need.Owners) && w.ruleApproves(a, p, t) {
 		need.Approvals, need.Owners = 0, false

@@ -340,6 +340,7 @@ func (c client) MergeStatus(_ context.Context, pr forge.PullRequest) (s forge.Me
 			s.Checks = append(s.Checks, forge.CheckResult{Name: name, State: state, Required: c.GitLab && name == lintCheck})
 		}
 	}
+	s.MayNeedApprovals = c.mayNeedApprovals()
 	if c.Protected {
 		s.Require(lintCheck, func(i int) bool { return s.Checks[i].Name == lintCheck })
 	}

@@ -224,6 +224,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "a branch applies an objected merge", file: "hosted/pushgate.go", old: "len(objectors) > 0", new: "len(objectors) > 0 && !FAULT"},
 	{name: "a deleted stack holds no merge", file: "hosted/removed.go", old: "|| r.isMerged() {", new: "|| FAULT || r.isMerged() {"},
 	{name: "an early approval covers a destroy", file: "flow/earlyapproval.go", old: "m.PlansDestroy()", new: "m.PlansDestroy() && !FAULT"},
+	{name: "the forge's approval covers an unseen destroy", file: "flow/review.go", old: "status.MayNeedApprovals", new: "status.MayNeedApprovals && !FAULT"},
+	{name: "a named stack's readers are ignored", file: "hosted/check.go", old: "!isOnlyNamed ||", new: "FAULT || !isOnlyNamed ||"},
 	{name: "branch protection is off by default", file: "../settings/requirements.go", old: "|| q.Mergeable.At == Position{}", new: "|| !FAULT && q.Mergeable.At == Position{}"},
 	{name: "a failure stops every stack", file: "hosted/failure.go", old: "if len(failed) == 0 ||", new: "if FAULT || len(failed) == 0 ||"},
 	{name: "a closing comment is repeated", file: "flow/notification.go", old: "return c.Own && findEvent", new: "return !FAULT && c.Own && findEvent"},

@@ -29,7 +29,7 @@ var refusals = []string{
 	"exceeds its preview", "the deferred stack", "differ from those before the merge", "would lose a dependency", "changes its outputs",
 	"this pull request skips", "rules out skipping", "after settings must be applied first",
 	"the other side of that move", "restored from a backup", "linked stacks run after the merge", "cannot approve your own", "the gate was not evaluated",
-	"the last run was cancelled", "may start the apply can cancel it",
+	"the last run was cancelled", "no approval was given after", "may start the apply can cancel it",
 }
 
 var outcomes = []string{

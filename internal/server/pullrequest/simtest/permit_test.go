@@ -107,11 +107,22 @@ func (w *world) permits(p *pull, user string, stacks []int) bool {
 		behind := w.UpToDate && merged.stacks[slot] != s.head.stacks[slot]
 		held := w.isHeldAgainst(p, slot) && !w.onlyReadsSameOutput(p, slot)
 		ready := !behind && !held && w.hasAcceptablePlan(p, slot)
-		if !ready || !w.meets(p, user, need, w.listCovering(p, slot)) {
+		covering := w.listCovering(p, slot)
+		if need.Mergeable && w.mayDestroyUnseen(p, slot) {
+			need.Approvals = max(need.Approvals, 1)
+		}
+		if !ready || !w.meets(p, user, need, covering) {
 			return false
 		}
 	}
 	return true
+}
+
+// mayDestroyUnseen reports whether a stack's last plan destroys something, and the forge may count an approval for it.
+func (w *world) mayDestroyUnseen(p *pull, slot int) bool {
+	plans := w.listPlans(p, slot)
+	hasApproval := slices.ContainsFunc(p.listStandingReviews(w.moment), func(r review) bool { return !r.objects })
+	return w.mayNeedApprovals() && hasApproval && len(plans) > 0 && len(plans[len(plans)-1].listDestroys()) > 0
 }
 
 func (w *world) meets(p *pull, user string, need rules, approvers []string) bool {
@@ -202,9 +213,7 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 	s := p.state()
 	planned, _ := w.describeChange(p)
 	hasFailed := func(a apply) bool { return !a.complete && slices.Contains(stacks, a.slot) }
-	operates := func(r *request) bool {
-		return r.pull == p && slices.Contains([]string{"destroy", "target", "replace", "import", "state-rm", "skip"}, r.verb)
-	}
+	operates := func(r *request) bool { return r.pull == p && (r.operates() || r.verb == "skip") }
 	// A stack whose upstream is on another branch is planned again if the apply includes that upstream's own upstream.
 	readsAcross := func(slot int) bool {
 		up := w.upstreamOf(slot)

@@ -36,6 +36,23 @@ func (w *world) lacksForgeReview(p *pull, t moment) bool {
 	})
 }
 
+// mayNeedApprovals reports whether the server must assume that the forge counts approvals.
+func (s *setup) mayNeedApprovals() bool { return s.Protected || s.GitLab }
+
+// restsOnForgeApproval reports whether only the forge counts the approvals that a plan's destroys have.
+func (w *world) restsOnForgeApproval(plan *savedPlan, p *pull, need rules, t moment) bool {
+	approves := func(r review) bool {
+		ownWork := r.user == p.author || p.hasPusher(r.user, t) || w.askedForOperation(p, r.user)
+		return !r.objects && !ownWork && r.head == p.states.at(t).head
+	}
+	onlyForge := w.mayNeedApprovals() && need.Mergeable && need.Approvals == 0
+	return onlyForge && len(plan.listDestroys()) > 0 && slices.ContainsFunc(p.listStandingReviews(t), approves)
+}
+
+func (w *world) askedForOperation(p *pull, user string) bool {
+	return slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == p && r.user == user && r.operates() })
+}
+
 // A forgeReview says whether the forge requires a review, and who may give it.
 type forgeReview int
 
