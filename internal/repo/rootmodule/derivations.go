@@ -221,26 +221,22 @@ func (t *InputTracer) findStateOutputs(m *tracedModule, owner *hcl.Block, expres
 func stateOutputOf(m *tracedModule, reference hcl.Traversal) (output stateOutput, isRead bool) {
 	for range callDepthMax {
 		names := namesOf(reference)
-		var alias *hcl.Attribute
-		switch {
-		case len(names) < 2:
-		case names[0] == "data" && names[1] == "terraform_remote_state":
-			read := tfconfig.ModulePrefix(m.key) + strings.Join(names[:min(3, len(names))], ".")
-			return stateOutput{read: read, name: stepAfter(reference, "outputs")}, true
-		case names[0] == "local":
-			alias = m.locals[names[1]]
-		case names[0] == "var":
-			alias = m.arguments[names[1]]
-			m = m.parent
-		}
-		if alias == nil {
+		if len(names) < 2 {
 			break
 		}
-		target, diagnostics := hcl.AbsTraversalForExpr(alias.Expr)
+		if names[0] == "data" && names[1] == "terraform_remote_state" {
+			read := tfconfig.ModulePrefix(m.key) + strings.Join(names[:min(3, len(names))], ".")
+			return stateOutput{read: read, name: stepAfter(reference, "outputs")}, true
+		}
+		alias := m.resolve(names[0], names[1])
+		if alias.attribute == nil {
+			break
+		}
+		target, diagnostics := hcl.AbsTraversalForExpr(alias.attribute.Expr)
 		if diagnostics.HasErrors() {
 			break
 		}
-		reference = slices.Concat(target, reference[2:])
+		m, reference = alias.module, slices.Concat(target, reference[2:])
 	}
 	return stateOutput{}, false
 }

@@ -137,13 +137,14 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 	if len(names) < 2 {
 		return false
 	}
+	defined := m.resolve(names[0], names[1])
 	switch names[0] {
 	case "ephemeral":
 		return true
 	case "data":
 		return t.dataSources || transformed && namesSecret(names[1:])
 	case "local":
-		return t.isSecret(m, m.locals[names[1]], transformed)
+		return t.isSecret(defined.module, defined.attribute, transformed)
 	case "var":
 		declared := isDeclaredSecret(m.findBlock("variable", names[1]))
 		// A sensitive root variable's value is known and can be masked, so it counts as an unmaskable secret only if a
@@ -154,7 +155,7 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 		if !transformed && m.receivesRootSecret(names[1]) {
 			return false
 		}
-		return declared || t.isSecret(m.parent, m.arguments[names[1]], transformed)
+		return declared || t.isSecret(defined.module, defined.attribute, transformed)
 	case "module":
 		child := t.modules.childModule(m, names[1])
 		return child != nil && slices.ContainsFunc(child.blocks, func(block *hcl.Block) bool {

@@ -104,12 +104,9 @@ func (t *InputTracer) narrowValue(m *tracedModule, owner *hcl.Block, e hcl.Expre
 			inner = e.Args
 		}
 	case *hclsyntax.ScopeTraversalExpr:
-		switch names := namesOf(e.Traversal); {
-		case len(e.Traversal) != 2 || len(names) != 2:
-		case names[0] == "local":
-			parts = t.findInValues(m, nil, expressionOf(m.locals[names[1]])...)
-		case names[0] == "var" && m.parent != nil:
-			parts = t.findInValues(m.parent, m.call, expressionOf(m.arguments[names[1]])...)
+		if names := namesOf(e.Traversal); len(e.Traversal) == 2 && len(names) == 2 {
+			defined := m.resolve(names[0], names[1])
+			parts = t.findInValues(defined.module, defined.owner, expressionOf(defined.attribute)...)
 		}
 	}
 	for _, item := range inner {

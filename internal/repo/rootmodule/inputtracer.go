@@ -160,16 +160,15 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 	switch names[0] {
 	case "each":
 		return owner != nil && t.usesInput(m, nil, argumentExpressions(owner.Body)["for_each"])
-	case "local":
-		return t.usesInput(m, nil, expressionOf(m.locals[names[1]]))
-	case "var":
-		if m.parent == nil {
+	case "local", "var":
+		if names[0] == "var" && m.parent == nil {
 			for _, name := range t.received[names[1]] {
 				t.onStateRead(stateOutput{read: variableRead(names[1]), name: name})
 			}
 			return slices.Contains(t.inputs, names[1])
 		}
-		return t.usesInput(m.parent, m.call, expressionOf(m.arguments[names[1]]))
+		defined := m.resolve(names[0], names[1])
+		return t.usesInput(defined.module, defined.owner, expressionOf(defined.attribute))
 	case "module":
 		child := t.modules.childModule(m, names[1])
 		if child == nil {

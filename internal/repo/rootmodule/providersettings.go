@@ -126,13 +126,12 @@ func (p *ProviderSettings) lookUp(m *tracedModule, kind, name string) cty.Value 
 	}
 	p.evaluated[key] = cty.DynamicVal // the placeholder ends a cycle of references
 
+	defined := m.resolve(kind, name)
 	switch given, isGiven := p.variables[name]; {
-	case kind == "local" && m.locals[name] != nil:
-		p.evaluated[key] = p.evaluate(m, m.locals[name].Expr)
+	case defined.attribute != nil:
+		p.evaluated[key] = p.evaluate(defined.module, defined.attribute.Expr)
 	case kind == "var" && m.parent == nil && isGiven:
 		p.evaluated[key] = given.value
-	case kind == "var" && m.arguments[name] != nil:
-		p.evaluated[key] = p.evaluate(m.parent, m.arguments[name].Expr)
 	case kind == "var":
 		p.evaluated[key] = m.defaultOf(name)
 	}

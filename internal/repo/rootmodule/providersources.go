@@ -79,12 +79,11 @@ func (f *sourceFinder) followPath(m *tracedModule, path []string) {
 	f.visited[key] = true
 
 	switch kind, name, rest := path[0], path[1], path[2:]; {
-	case kind == "local":
-		f.followExpressions(m, expressionOf(m.locals[name]), rest)
 	case kind == "var" && m.parent == nil:
 		f.found = append(f.found, path)
-	case kind == "var":
-		f.followExpressions(m.parent, expressionOf(m.arguments[name]), rest)
+	case kind == "local" || kind == "var":
+		defined := m.resolve(kind, name)
+		f.followExpressions(defined.module, expressionOf(defined.attribute), rest)
 	case kind == "module":
 		f.followOutputs(f.modules.childModule(m, name), rest)
 	case len(rest) > 0 && (kind == "data" || kind == "ephemeral"):
