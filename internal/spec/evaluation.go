@@ -31,7 +31,6 @@ type Evaluation struct {
 	script  script
 	process *confine.Process
 	task    confine.Task
-	name    string
 	heavy   []string // positions of the potentially expensive constructs
 }
 
@@ -44,7 +43,7 @@ func Begin(root Root, limits Limits) (*Evaluation, error) {
 	if limits.Response == 0 {
 		limits.Response = ConfigMax
 	}
-	e := &Evaluation{script: r.script, name: root.Name, task: confine.Task{Work: Work, Limits: limits, Words: confine.Messages{
+	e := &Evaluation{script: r.script, task: confine.Task{Work: Work, Limits: limits, Words: confine.Messages{
 		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Response: "the generated configuration",
 		LessWork:     "look for nested loops, large generated lists, repeatedly doubled strings or lists, and combinations of many disjunctions",
 		TooLargeHint: "split the specification into several stacks",

@@ -150,7 +150,7 @@ func TestPush(t *testing.T) {
 	before := r.commitFiles("b", "")
 	r.git("reset", "-q", "--hard", "HEAD~1")
 	r.commitFiles("c", "")
-	r.wantChanges("", git.Event{Name: "push", Before: before}, "-b", "c", "b > c")
+	r.wantChanges("", git.Event{Name: "push", Before: before}, "b", "c", "b > c")
 	r.wantError("", git.Event{Name: "push", Before: strings.Repeat("1", 40)}, "the commit before the push", "git fetch origin 1111")
 	r.wantChanges("", git.Event{Name: "push"}) // a new branch
 	r.wantError("", git.Event{Name: "push", DefaultBranch: "main", First: true}, "the push created the branch main", "--base")

@@ -15,7 +15,6 @@ import (
 // to the checkout, sorted. A changed submodule is its directory.
 type Changes struct {
 	Paths   []string // all of them, both sides of a rename too
-	Deleted []string // those of Paths that are gone
 	Renamed []Rename
 	Copies  []string // added or deleted files with the same content as another one, which Git pairs arbitrarily
 	Absent  []string // files that a sparse checkout leaves out; they may be in Paths or not
@@ -54,9 +53,7 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 		return Changes{}, err
 	}
 	for _, name := range untracked {
-		name = strings.TrimSuffix(name, "/")
-		d.paths[name] = true
-		delete(d.deleted, name) // the file was removed from Git's index, but still exists
+		d.paths[strings.TrimSuffix(name, "/")] = true
 	}
 	for _, name := range index.hidden {
 		d.paths[name] = true
@@ -72,14 +69,14 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 }
 
 type difference struct {
-	paths, deleted map[string]bool
-	renamed        map[Rename]bool
-	contents       map[[2]string][]string // the paths of added and deleted files, by side of the diff and object ID
+	paths    map[string]bool
+	renamed  map[Rename]bool
+	contents map[[2]string][]string // the paths of added and deleted files, by side of the diff and object ID
 }
 
 // diffBase compares each commit of a base with a revision, or with the work tree if none is given.
 func (c *Checkout) diffBase(ctx context.Context, base Base, revision ...string) (difference, error) {
-	d := difference{map[string]bool{}, map[string]bool{}, map[Rename]bool{}, map[[2]string][]string{}}
+	d := difference{map[string]bool{}, map[Rename]bool{}, map[[2]string][]string{}}
 	for _, commit := range base.Commits {
 		if !isCommit(commit) {
 			return d, problem.New(api.Invalid, "invalid commit ID %q", commit)
@@ -109,7 +106,7 @@ func (d difference) toChanges() Changes {
 		}
 	}
 	slices.Sort(copies)
-	return Changes{Paths: slices.Sorted(maps.Keys(d.paths)), Deleted: slices.Sorted(maps.Keys(d.deleted)), Renamed: renamed, Copies: copies}
+	return Changes{Paths: slices.Sorted(maps.Keys(d.paths)), Renamed: renamed, Copies: copies}
 }
 
 func (d difference) addContent(side, object, name string) {
@@ -135,7 +132,6 @@ func (d difference) readRaw(out string) error {
 		case 'A':
 			d.addContent("new", words[3], from)
 		case 'D':
-			d.deleted[from] = true
 			d.addContent("old", words[2], from)
 		case 'R', 'C':
 			i++
@@ -144,7 +140,7 @@ func (d difference) readRaw(out string) error {
 			}
 			d.paths[fields[i]] = true
 			if words[4][0] == 'R' {
-				d.deleted[from], d.renamed[Rename{from, fields[i]}] = true, true
+				d.renamed[Rename{from, fields[i]}] = true
 				d.addContent("old", words[2], from)
 				d.addContent("new", words[3], fields[i])
 			}

@@ -82,8 +82,7 @@ func (r repository) openCheckout() *git.Checkout {
 	return c
 }
 
-// changesSince returns the changed paths, one per line, with - for a deletion and > for a rename's
-// target.
+// changesSince returns the changed paths, one per line, with > for a rename's target.
 func (r repository) changesSince(ref string, event git.Event) (string, error) {
 	c := r.openCheckout()
 	base, err := c.Base(r.t.Context(), ref, event)
@@ -91,17 +90,9 @@ func (r repository) changesSince(ref string, event git.Event) (string, error) {
 		return "", err
 	}
 	changes, err := c.Changes(r.t.Context(), base)
-	gone := map[string]bool{}
-	for _, name := range changes.Deleted {
-		gone[name] = true
-	}
 	var b strings.Builder
 	for _, name := range changes.Paths {
-		mark := ""
-		if gone[name] {
-			mark = "-"
-		}
-		fmt.Fprintf(&b, "%s%s\n", mark, name)
+		fmt.Fprintln(&b, name)
 	}
 	for _, m := range changes.Renamed {
 		fmt.Fprintf(&b, "%s > %s\n", m.From, m.To)
@@ -149,7 +140,7 @@ func TestChanges(t *testing.T) {
 	r.writeFile("b/main.tf", "changed and not staged")
 	r.git("checkout", "-q", "main", "--", ".gitignore")
 	r.wantChanges("main", git.Event{},
-		"-x", "a/\"q\".tf", "a/main.tf", "a/ü b.tf", "b/main.tf", "-gone/x/main.tf", "new\nline", "-old/main.tf",
+		"-x", "a/\"q\".tf", "a/main.tf", "a/ü b.tf", "b/main.tf", "gone/x/main.tf", "new\nline", "old/main.tf",
 		"renamed/main.tf", "staged.tf", "tab\there", "untracked/main.tf", "old/main.tf > renamed/main.tf")
 }
 

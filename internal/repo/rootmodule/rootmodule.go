@@ -40,7 +40,7 @@ type Module struct {
 type Variable struct {
 	Name, Description string
 
-	Required, Sensitive, Ephemeral, Const, Typed bool
+	Required, Sensitive, Ephemeral, Typed bool
 
 	Public bool // the declaration says sensitive = false, and the variable is not ephemeral
 
@@ -51,7 +51,7 @@ type Variable struct {
 var (
 	fileSchema     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "terraform"}, {Type: "variable", LabelNames: []string{"name"}}}}
 	variableSchema = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{
-		{Name: "type"}, {Name: "default"}, {Name: "description"}, {Name: "sensitive"}, {Name: "ephemeral"}, {Name: "const"},
+		{Name: "type"}, {Name: "default"}, {Name: "description"}, {Name: "sensitive"}, {Name: "ephemeral"},
 	}}
 )
 
@@ -110,7 +110,6 @@ func parseVariable(name string, attrs hcl.Attributes) Variable {
 	v := Variable{Name: name, Required: attrs["default"] == nil, fallback: constantValue(attrs["default"], cty.DynamicPseudoType)}
 	v.Sensitive = isTrue(attrs["sensitive"])
 	v.Ephemeral = isTrue(attrs["ephemeral"])
-	v.Const = isTrue(attrs["const"])
 	v.Public = !v.Ephemeral && constantValue(attrs["sensitive"], cty.Bool).RawEquals(cty.False)
 	if text := constantValue(attrs["description"], cty.String); !text.IsNull() {
 		v.Description = strings.TrimSpace(text.AsString())

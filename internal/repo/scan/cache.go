@@ -52,31 +52,32 @@ func OpenCache(root string) *Cache {
 	}
 	sum := sha256.Sum256([]byte(root))
 	c := &Cache{name: filepath.Join(dir, "assize", fmt.Sprintf("scan-%x", sum[:12])), used: map[string][]byte{}}
-	c.kept, _ = readCache(c.name) // a missing or unreadable cache file counts as an empty cache
+	c.kept = readCache(c.name)
 	return c
 }
 
 // readCache reads a cache file: a header line with the writer and the digest of the rest, then one
 // line per entry.
-func readCache(name string) (map[string][]byte, error) {
+// A missing, unreadable or damaged file counts as an empty cache.
+func readCache(name string) map[string][]byte {
 	info, err := os.Lstat(name)
 	if err != nil || !info.Mode().IsRegular() || runtime.GOOS != "windows" && info.Mode().Perm()&0o022 != 0 || info.Size() > cacheSizeMax {
-		return nil, fs.ErrInvalid
+		return nil
 	}
 	data, err := os.ReadFile(name)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	head, rest, _ := bytes.Cut(data, []byte("\n"))
 	if string(head) != cacheHeader(rest) {
-		return nil, fs.ErrInvalid
+		return nil
 	}
 	kept := make(map[string][]byte, bytes.Count(rest, []byte("\n")))
 	for line := range bytes.Lines(rest) {
 		key, entry, _ := bytes.Cut(bytes.TrimSuffix(line, []byte("\n")), []byte(" "))
 		kept[string(key)] = entry
 	}
-	return kept, nil
+	return kept
 }
 
 func cacheHeader(rest []byte) string { return fmt.Sprintf("%s %x", version(), sha256.Sum256(rest)) }

@@ -47,8 +47,6 @@ func (e *evaluation) describeUnit(generated *mount) {
 	binary, _ := c.mergedMember("terraform_binary")
 	u.Binary, _ = partial.Text(binary)
 	u.BinaryUnknown = u.Binary == "" && !partial.Exact(binary)
-	constraint, _ := c.mergedMember("terragrunt_version_constraint")
-	u.VersionConstraint, _ = partial.Text(constraint)
 	c.describeSource()
 	c.describeExclusion()
 	c.describeDependencies()

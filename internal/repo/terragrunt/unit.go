@@ -60,9 +60,8 @@ type Unit struct {
 
 	Volatile Volatile `json:",omitzero"`
 
-	Binary            string // terraform_binary; "" if unset or unknown
-	BinaryUnknown     bool   `json:",omitempty"`
-	VersionConstraint string // terragrunt_version_constraint; "" if unset or unknown
+	Binary        string // terraform_binary; "" if unset or unknown
+	BinaryUnknown bool   `json:",omitempty"`
 
 	Unknowns []Unknown // places where a command, a secret or the environment decides what the unit reads
 	// Incomplete is the position of an include, a read_terragrunt_config call or a unit block

@@ -40,9 +40,6 @@ func (g Guest) IsExpired() bool { return time.Since(g.SignedIn) >= GuestPassLife
 
 var guestPassLocation = sealed.Location{ID: "guest", Field: "pass"}
 
-// AdmitsGuests reports whether the operator lets the members of repositories read their plans.
-func (c *Control) AdmitsGuests() bool { return c.runs.Guests }
-
 // IssueGuestPass returns the secret with which a guest's browser proves its sign-in. It is stored nowhere.
 func (c *Control) IssueGuestPass(ctx context.Context, g Guest) (string, error) {
 	text, err := json.Marshal(g)

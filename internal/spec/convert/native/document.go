@@ -63,13 +63,10 @@ type ResourceState struct {
 	Values    map[string]any `json:"values"`
 	Sensitive map[string]any `json:"sensitive_values"`
 	Deposed   string         `json:"deposed_key"`
-	Tainted   bool           `json:"tainted"`
 }
 
 // A ProviderConfig is a configuration of a provider.
 type ProviderConfig struct {
-	Name        string         `json:"name"`
-	Source      string         `json:"full_name"`
 	Alias       string         `json:"alias"`
 	Version     string         `json:"version_constraint"`
 	Expressions map[string]any `json:"expressions"`
@@ -98,7 +95,6 @@ type VariableConfig struct {
 // A Call is a module call.
 type Call struct {
 	Expressions map[string]any `json:"expressions"`
-	Each        any            `json:"for_each_expression"`
 	Module      *Module        `json:"module"`
 	DependsOn   []string       `json:"depends_on"`
 }
@@ -112,7 +108,6 @@ type ResourceConfig struct {
 	Provisioners []any          `json:"provisioners"`
 	Expressions  map[string]any `json:"expressions"`
 	Each         any            `json:"for_each_expression"`
-	Count        any            `json:"count_expression"`
 	DependsOn    []string       `json:"depends_on"`
 }
 
