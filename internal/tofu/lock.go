@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/filelock"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // lockTick is the retry interval for a held lock.
@@ -40,11 +41,9 @@ func LockAs(ctx context.Context, path string, mode filelock.Mode) (unlock func()
 			f.Close()
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, lockTick) {
 			f.Close()
 			return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted while waiting for another process's lock", Cause: ErrInterrupted}
-		case <-time.After(lockTick):
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/executor/daytona"
 )
 
@@ -192,10 +193,7 @@ func (c *Canary) pollUntil(ctx context.Context, read func() (awaited string, err
 			last = awaited
 			c.Progress("Waiting for " + awaited)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		retry.Sleep(ctx, pause)
 	}
 	return canaryError("timed out or interrupted while waiting for %s", last)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 const (
@@ -116,10 +117,8 @@ func (r *connection) awaitRollout(ctx context.Context, id string, done func(v1.R
 		if err := r.pollServer(ctx, v1.ShowRollout{Rollout: id}, &x); err != nil || done(x) {
 			return x, err
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, rolloutPoll) {
 			return x, ctx.Err()
-		case <-time.After(rolloutPoll):
 		}
 	}
 }

@@ -34,9 +34,7 @@ func Retry(ctx context.Context, operation func() error) error {
 	schedule := retry.Schedule{First: 250 * time.Millisecond, Longest: 2 * time.Second, Tries: 5}
 	var resume time.Time
 	return schedule.Run(ctx, func() (temporary bool, _ error) {
-		select {
-		case <-time.After(time.Until(resume)):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, time.Until(resume)) {
 			return false, context.Cause(ctx)
 		}
 

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 const (
@@ -77,9 +79,7 @@ func (t *Transport) send(r *http.Request) (response, error) {
 		return response{}, err
 	}
 	defer t.endRequest()
-	select {
-	case <-time.After(wait):
-	case <-r.Context().Done():
+	if !retry.Sleep(r.Context(), wait) {
 		return response{}, r.Context().Err()
 	}
 	if known.header != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 type client struct {
@@ -73,10 +74,7 @@ func (c client) PullRequest(ctx context.Context, number int) (forge.PullRequest,
 		if err != nil || p.Mergeable || p.Draft || p.State != "open" || pause > 2*time.Second {
 			return c.convertPullRequest(p), err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, pause)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // A Server serves requests until it is stopped.
@@ -244,10 +245,7 @@ func (s *Server) Stop(ctx context.Context) error {
 	if !s.health.markStopping() {
 		return nil
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(s.settings.Drain):
-	}
+	retry.Sleep(ctx, s.settings.Drain)
 	// Runs stop first, because their tools need the API to save state and unlock. Runs and requests share the grace
 	// period, and its last part is reserved for requests.
 	deadline := time.Now().Add(s.settings.Grace)

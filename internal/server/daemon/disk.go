@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/machine"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // storageDirs returns the directories on this machine in which the server keeps states and runs.
@@ -81,7 +81,7 @@ func (s *Server) restartPostgres(ctx context.Context) error {
 		return problem.New(api.Unavailable, "the private Postgres stopped unexpectedly").WithHint("see its log: %s", filepath.Join(dir, "log"))
 	}
 	s.log.Error("the private Postgres stopped; it restarts once its disk has free space", "log", filepath.Join(dir, "log"))
-	for failures := 0; executor.Sleep(ctx, time.Second); {
+	for failures := 0; retry.Sleep(ctx, time.Second); {
 		if isFull(dir) {
 			failures = 0
 			continue

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 const (
@@ -27,7 +27,7 @@ func (s *Server) runIndexer(ctx context.Context) {
 		case pass.Stack == "":
 			s.store.AwaitPoll(ctx, indexDelay)
 		case pass.Busy:
-			executor.Sleep(ctx, min(indexPauseFactor*time.Since(started), indexPauseMax))
+			retry.Sleep(ctx, min(indexPauseFactor*time.Since(started), indexPauseMax))
 		}
 	}
 }

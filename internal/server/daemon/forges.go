@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/webhook"
-	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // startForges starts the periodic sync, and returns forges that are reached through outbound.
@@ -26,7 +26,7 @@ func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *c
 	failed := prometheus.NewCounter(prometheus.CounterOpts{Name: "assize_forge_errors_total", Help: "Requests that a forge refused, failed or did not answer."})
 	s.metrics.registry.MustRegister(took, left, sent, failed)
 	s.working.Go(func() {
-		for ; ctx.Err() == nil; executor.Sleep(ctx, time.Hour) {
+		for ; ctx.Err() == nil; retry.Sleep(ctx, time.Hour) {
 			if err := s.control.MaintainForges(ctx); err != nil && ctx.Err() == nil {
 				s.log.Warn("cannot queue forge syncs", "error", err)
 			}

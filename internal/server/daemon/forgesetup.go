@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/support/manual"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 const (
@@ -49,7 +49,7 @@ func (s *Server) setUpForge(ctx, working context.Context, request v1.SaveForge) 
 					s.log.Warn("cannot connect "+f.subject, "error", f.err, "hint", problem.Hint(f.err))
 				}
 			}
-			if !executor.Sleep(working, s.settings.Runs.Poll) {
+			if !retry.Sleep(working, s.settings.Runs.Poll) {
 				return
 			}
 			if failures = s.applyForgeSettings(working, request, laterSetupTime).failures; working.Err() != nil {

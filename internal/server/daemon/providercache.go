@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
@@ -47,7 +48,7 @@ func (s *Server) storeCachedProviders(ctx context.Context, unstored <-chan struc
 func (s *Server) awaitNoAttempts(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, storeDelayMax)
 	defer cancel()
-	for executor.Sleep(ctx, time.Second/2) {
+	for retry.Sleep(ctx, time.Second/2) {
 		if busy, err := s.store.HasAttempts(ctx); !busy || err != nil {
 			return
 		}

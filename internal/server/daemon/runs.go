@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/executor"
 	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
@@ -101,7 +102,7 @@ func (s *Server) startExecutor(ctx context.Context, e *executor.Executor) {
 }
 
 func (s *Server) repeatTask(ctx context.Context, task string, every time.Duration, do func(context.Context) error) {
-	s.repeatAfter(ctx, task, func() bool { return executor.Sleep(ctx, every) }, do)
+	s.repeatAfter(ctx, task, func() bool { return retry.Sleep(ctx, every) }, do)
 }
 
 // pollTask is [Server.repeatTask] for a task that looks for changes in the database. It slows down while the server is idle.

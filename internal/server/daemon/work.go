@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/control"
-	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // The first sweep is delayed so that a briefly started server deletes nothing, since removal is
@@ -24,7 +24,7 @@ func (s *Server) runBackgroundJobs(ctx context.Context) {
 		if err := s.control.EncryptNotificationURLs(ctx); err != nil && ctx.Err() == nil {
 			s.log.Error("cannot encrypt notification URLs; the next start tries again", "error", err)
 		}
-		for ; ctx.Err() == nil; executor.Sleep(ctx, time.Second) {
+		for ; ctx.Err() == nil; retry.Sleep(ctx, time.Second) {
 			if err := s.store.Work(ctx); err != nil {
 				s.log.Error("job worker failed", "error", err)
 			}
@@ -33,7 +33,7 @@ func (s *Server) runBackgroundJobs(ctx context.Context) {
 	s.working.Go(func() { s.runIndexer(ctx) })
 	s.working.Go(func() { s.releaseMemory(ctx) })
 	s.working.Go(func() {
-		for executor.Sleep(ctx, firstSweep); ctx.Err() == nil; executor.Sleep(ctx, sweepEvery) {
+		for retry.Sleep(ctx, firstSweep); ctx.Err() == nil; retry.Sleep(ctx, sweepEvery) {
 			swept, err := s.control.Sweep(ctx, control.SweepGrace)
 			if err != nil {
 				s.log.Error("artifact sweep failed", "error", err)
@@ -50,7 +50,7 @@ const releaseAfter = 30 * time.Second
 // releaseMemory gives the memory of past runs back to the system, once in each idle period.
 // Go's collector runs when a program allocates, so an idle server would keep its heap.
 func (s *Server) releaseMemory(ctx context.Context) {
-	for wasIdle := false; executor.Sleep(ctx, 5*time.Second); {
+	for wasIdle := false; retry.Sleep(ctx, 5*time.Second); {
 		idle := s.store.IdleTime() > releaseAfter
 		if idle && !wasIdle {
 			s.store.RenewConnections()

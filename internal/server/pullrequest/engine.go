@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/manual"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // An Engine reconciles the rollouts of connected repositories; each replica runs one. Set the exported fields, then
@@ -104,10 +105,8 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 	defer loseLease(nil)
 	go func() {
 		for {
-			select {
-			case <-ctx.Done():
+			if !retry.Sleep(ctx, leaseTime/4) {
 				return
-			case <-time.After(leaseTime / 4):
 			}
 			if errors.Is(e.Store.RenewSubject(ctx, s, leaseTime), postgres.ErrLeaseLost) {
 				loseLease(postgres.ErrLeaseLost)

@@ -1,4 +1,4 @@
-// Package retry repeats requests to a server or an executor's API through temporary errors.
+// Package retry repeats requests to a server or an executor's API through temporary errors, and pauses between them.
 package retry
 
 import (
@@ -27,4 +27,14 @@ func (s Schedule) Run(ctx context.Context, try func() (temporary bool, err error
 	pauses := &backoff.ExponentialBackOff{InitialInterval: s.First, MaxInterval: s.Longest, Multiplier: 2}
 	_, _ = backoff.Retry(ctx, operation, backoff.WithBackOff(pauses), backoff.WithMaxTries(s.Tries), backoff.WithMaxElapsedTime(0))
 	return last
+}
+
+// Sleep waits for d, and returns false if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // A record is a file that names the stored binary of a downloaded release, so that the release is not downloaded again.
@@ -64,11 +65,9 @@ func (s *Store) lockRelease(ctx context.Context, name, release string) (*os.File
 	// Wait only while another holder has the lock. Any other error leaves the file unlocked, which at worst repeats a
 	// download.
 	for errors.Is(filelock.TryLock(f, filelock.Exclusive), filelock.ErrLocked) {
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, 50*time.Millisecond) {
 			f.Close()
 			return nil, ctx.Err()
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 	return f, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/support/executable"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -95,7 +96,7 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 			}
 			connected, renewed, failure = true, time.Now(), ""
 			if paused {
-				Sleep(active, time.Second)
+				retry.Sleep(active, time.Second)
 			}
 		case active.Err() != nil:
 		case e.Worker.Name != "" && slices.Contains([]api.Code{api.Unauthenticated, api.Refused}, problem.Code(err)):
@@ -113,7 +114,7 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 				// one.
 				e.token = mint.RunToken()
 			}
-			Sleep(active, time.Second)
+			retry.Sleep(active, time.Second)
 		}
 	}
 	return nil
@@ -174,14 +175,4 @@ func (e *Executor) stopTasks() (stopped map[string]*task) {
 	e.working.Wait()
 	stopped, e.tasks, e.known = e.tasks, nil, nil
 	return stopped
-}
-
-// Sleep waits for d, and returns false if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

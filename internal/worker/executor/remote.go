@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api/client"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -51,6 +52,6 @@ func (r Remote) retryRequest(ctx context.Context, in httpbind.Request, out any) 
 		if err := r.Client.Ask(ctx, in, out); err == nil || problem.Code(err) != api.Unavailable || try == 60 {
 			return err
 		}
-		Sleep(ctx, time.Second)
+		retry.Sleep(ctx, time.Second)
 	}
 }

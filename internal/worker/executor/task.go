@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -75,7 +76,7 @@ func (e *Executor) retry(ctx context.Context, s Sandbox, do func(context.Context
 			return
 		}
 		e.Log.Warn("sandbox operation failed", "run", s.Run, "attempt", s.Attempt, "error", err)
-		Sleep(ctx, delay)
+		retry.Sleep(ctx, delay)
 	}
 }
 
@@ -140,7 +141,7 @@ func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
 	}
 	// A runner that has stopped has usually sent its result, and the next poll of the queue will then cancel ctx. Wait
 	// briefly for that before reporting the attempt as lost.
-	Sleep(ctx, time.Second/2)
+	retry.Sleep(ctx, time.Second/2)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/machine"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // Files in a sandbox's directory. The command cannot see them.
@@ -271,10 +272,8 @@ func (l *Local) waitForExit(ctx context.Context, name, request string) (status S
 // pollUntil reports whether done returned true before ctx ended.
 func pollUntil(ctx context.Context, done func() bool) bool {
 	for delay := 2 * time.Millisecond; !done(); delay = min(delay+time.Millisecond, 200*time.Millisecond) {
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, delay) {
 			return false
-		case <-time.After(delay):
 		}
 	}
 	return true

@@ -16,7 +16,6 @@ import (
 	"github.com/assize-iac/assize/internal/support/loopback"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/retry"
-	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 const (
@@ -103,7 +102,7 @@ func pollUntil(ctx context.Context, step func() (done bool, err error)) error {
 		if err := retryStep(ctx, func() (err error) { done, err = step(); return err }); err != nil || done {
 			return err
 		}
-		if !executor.Sleep(ctx, pause) {
+		if !retry.Sleep(ctx, pause) {
 			return problem.New(api.Unavailable, "stopped waiting for the Daytona sandbox: %w", ctx.Err())
 		}
 	}

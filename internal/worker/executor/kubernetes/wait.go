@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
@@ -66,10 +67,7 @@ func (b *Backend) awaitChange(ctx context.Context, s executor.Sandbox, version s
 			pause = 200 * time.Millisecond // a pod has changed; wait only briefly, for the other changes of the same burst
 		}
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(pause):
-	}
+	retry.Sleep(ctx, pause)
 }
 
 // lastWarning returns an object's latest warning event, if it can be read.

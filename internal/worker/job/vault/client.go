@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -92,7 +93,7 @@ func (c *client) postWithRetry(ctx context.Context, route, token string, body ma
 		if err == nil || IsRefusal(err) || try == tries {
 			return answer, err
 		}
-		if !sleep(ctx, retryPause) {
+		if !retry.Sleep(ctx, retryPause) {
 			return answer, err
 		}
 	}
@@ -137,14 +138,4 @@ func (c *client) post(ctx context.Context, route, token string, body map[string]
 		return lease{}, errors.New("the answer is not JSON of Vault's API")
 	}
 	return answer.Auth, nil
-}
-
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

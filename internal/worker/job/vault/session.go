@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/assize-iac/assize/internal/support/retry"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -66,7 +67,7 @@ func (s *Session) keepAlive(ctx context.Context) {
 		if s.renewErr != nil {
 			pause = min(pause, retryPauseMax)
 		}
-		if !sleep(ctx, pause) {
+		if !retry.Sleep(ctx, pause) {
 			return
 		}
 		if !s.renew(ctx) {
