@@ -91,7 +91,7 @@ func (p *Plan) listRefreshed() (all []Change) {
 // moves the former default into tags. A tag that was changed outside also changes tags_all.
 func isDefaultTagEdit(c *Change, attribute string) bool {
 	all := objectField(c.Before, "tags_all")
-	return attribute == "tags" && !isZero(all) && reflect.DeepEqual(all, objectField(c.After, "tags_all"))
+	return attribute == "tags" && !IsZero(all) && reflect.DeepEqual(all, objectField(c.After, "tags_all"))
 }
 
 // Drift returns the outside changes, followed by the planned changes that do not merely
@@ -187,7 +187,7 @@ func unionKeys(values ...any) (keys []string) {
 // against a zero value, or the formatting of a JSON document.
 func isEquivalent(a, b any) bool {
 	if a == nil || b == nil {
-		return isZero(a) && isZero(b)
+		return IsZero(a) && IsZero(b)
 	}
 	switch a := a.(type) {
 	case map[string]any:
@@ -200,7 +200,8 @@ func isEquivalent(a, b any) bool {
 	return a == b || embeddedJSON(a) != nil && reflect.DeepEqual(embeddedJSON(a), embeddedJSON(b))
 }
 
-func isZero(v any) bool {
+// IsZero reports whether a decoded value is null, empty, false or 0.
+func IsZero(v any) bool {
 	switch v := v.(type) {
 	case map[string]any:
 		return len(v) == 0
@@ -237,7 +238,7 @@ func sideEffect(c *Change, name string, holders map[string][]*Change, compared b
 		allocates := func(other *Change) bool {
 			return objectField(other.Before, "allocation_id") == objectField(c.After, "id")
 		}
-		return isZero(objectField(c.Before, name)) && slices.ContainsFunc(attached, allocates)
+		return IsZero(objectField(c.Before, name)) && slices.ContainsFunc(attached, allocates)
 	}
 	elements, isList := after.([]any)
 	if !isList && embeddedJSON(after) == nil || len(attached) == 0 {
@@ -321,7 +322,7 @@ func scalarSet(v any) map[string]bool {
 		case string, json.Number:
 			if object := embeddedJSON(v); object != nil {
 				queue = append(queue, object)
-			} else if !isZero(v) {
+			} else if !IsZero(v) {
 				found[fmt.Sprint(v)] = true
 			}
 		}

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"encoding/json"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
@@ -39,7 +38,7 @@ func (c comparison) hasResult(e edit, state side) bool {
 	}
 	steps := commonSteps(e.after, state)
 	if len(steps) == 0 { // providers may store a zero value where the plan has null
-		return e.after.value == nil && isZero(state.value)
+		return e.after.value == nil && plan.IsZero(state.value)
 	}
 	return !slices.ContainsFunc(steps, func(step plan.Step) bool { return !c.hasResult(e.at(step), state.at(step)) })
 }
@@ -55,14 +54,4 @@ func (c comparison) showsEdit(e edit, state side) bool {
 		return !c.isIdentical(e.before, state)
 	}
 	return slices.ContainsFunc(steps, func(step plan.Step) bool { return c.showsEdit(e.at(step), state.at(step)) })
-}
-
-func isZero(v any) bool {
-	switch v := v.(type) {
-	case map[string]any:
-		return len(v) == 0
-	case []any:
-		return len(v) == 0
-	}
-	return v == nil || v == "" || v == false || v == json.Number("0")
 }

@@ -5,8 +5,6 @@ package bundle
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"path"
 	"slices"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -64,7 +63,7 @@ func Open(data []byte) (policy.Source, api.Bundle, error) {
 	if err != nil {
 		return policy.Source{}, api.Bundle{}, err
 	}
-	src.Bundle.Digest = sha256Digest(data)
+	src.Bundle.Digest = canonical.DigestBytes(data)
 	return src, api.Bundle{
 		Size: len(data), Digest: src.Bundle.Digest,
 		Revision: m.Revision, Roots: m.Roots, BundleFacts: m.Metadata.Assize,
@@ -171,11 +170,6 @@ func isPolicyFile(lang api.Language, name string) bool {
 
 func sortEntries(entries []entry) {
 	slices.SortStableFunc(entries, func(a, b entry) int { return strings.Compare(a.path, b.path) })
-}
-
-func sha256Digest(data []byte) string {
-	sum := sha256.Sum256(data)
-	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
 func tooLarge() error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -59,7 +60,7 @@ func regoOptions(o *api.BundleOptions) policy.RegoOptions {
 func listFiles(entries []entry) []api.BundleFile {
 	out := []api.BundleFile{}
 	for _, e := range entries {
-		out = append(out, api.BundleFile{Path: e.path, Name: e.name, Size: len(e.data), Digest: sha256Digest(e.data)})
+		out = append(out, api.BundleFile{Path: e.path, Name: e.name, Size: len(e.data), Digest: canonical.DigestBytes(e.data)})
 	}
 	return out
 }
@@ -147,7 +148,7 @@ func checkFileList(want []api.BundleFile, files []entry) error {
 		if !ok {
 			return changedError("its manifest lists %q, which is missing", f.Path)
 		}
-		if f.Digest != sha256Digest(e.data) || f.Size != len(e.data) {
+		if f.Digest != canonical.DigestBytes(e.data) || f.Size != len(e.data) {
 			return changedError("%q does not match its manifest entry", f.Path)
 		}
 	}

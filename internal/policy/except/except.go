@@ -3,8 +3,6 @@
 package except
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"path"
 	"slices"
@@ -202,9 +200,4 @@ func (f File) unusedNotes(used map[string]bool, now time.Time) []string {
 		notes = append(notes, fmt.Sprintf("and %d more exceptions cover nothing here", n-shownMax))
 	}
 	return notes
-}
-
-func sha256Digest(data []byte) string {
-	sum := sha256.Sum256(data)
-	return "sha256:" + hex.EncodeToString(sum[:])
 }

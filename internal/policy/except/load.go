@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/strict"
 )
@@ -24,7 +25,7 @@ func exceptionFields() []string {
 // entries at all, because the finding that the author meant to except would otherwise block without
 // explanation.
 func Load(path string, data []byte) File {
-	f := File{Path: path, Digest: sha256Digest(data)}
+	f := File{Path: path, Digest: canonical.DigestBytes(data)}
 	var c strict.Diagnostics
 	if root, ok := c.Read(path, data); ok {
 		items, _ := c.Items(path, root, "exceptions")

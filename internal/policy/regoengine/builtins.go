@@ -1,9 +1,7 @@
 package regoengine
 
 import (
-	"crypto/sha256"
 	_ "embed" // for the manifests
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy/decision"
+	"github.com/assize-iac/assize/internal/support/canonical"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -40,12 +39,7 @@ const (
 
 // manifestsDigest is the digest of both manifests: the output of `cat capabilities.json
 // capabilities-v0.json | sha256sum`.
-var manifestsDigest = sync.OnceValue(func() string { return digestOf(manifest + manifestV0) })
-
-func digestOf(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return "sha256:" + hex.EncodeToString(sum[:])
-}
+var manifestsDigest = sync.OnceValue(func() string { return canonical.DigestBytes([]byte(manifest + manifestV0)) })
 
 // conventionBuiltins are allowed in conftest-style policies but not in decisions.
 // time.now_ns is fixed to the evaluation time, trace and print do nothing, and the
@@ -82,7 +76,7 @@ func conventionCapabilities() (*ast.Capabilities, error) {
 // decisionCapabilities returns the compiler capabilities for a decision: exactly the manifest that
 // the digest identifies.
 func decisionCapabilities() (*ast.Capabilities, error) {
-	if digestOf(manifest) != capabilitiesDigest {
+	if canonical.DigestBytes([]byte(manifest)) != capabilitiesDigest {
 		return nil, problem.New(api.Internal, decision.ErrorPrefix+"the manifest of built-ins is not %s", capabilitiesName)
 	}
 	caps, err := loadManifest(manifest)

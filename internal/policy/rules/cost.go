@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
@@ -40,5 +41,5 @@ func (r *Rule) unpricedNote(p *plan.Plan) []string {
 	if r.Check != MaxMonthlyIncrease || p.Cost == nil || p.Cost.UnpricedCount == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("rule %s does not count %s without a price", r.ID, countNoun(p.Cost.UnpricedCount, "resource"))}
+	return []string{fmt.Sprintf("rule %s does not count %s without a price", r.ID, problem.Count(p.Cost.UnpricedCount, "resource", "resources"))}
 }

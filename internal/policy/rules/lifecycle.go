@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
@@ -74,7 +75,7 @@ func (j *evaluation) maxDeletes(r *Rule) int {
 		}
 	})
 	if deletes > r.limit {
-		j.addFinding(r, api.Finding{}, fmt.Sprintf("the plan destroys %s, want at most %d", countNoun(deletes, "resource"), r.limit))
+		j.addFinding(r, api.Finding{}, fmt.Sprintf("the plan destroys %s, want at most %d", problem.Count(deletes, "resource", "resources"), r.limit))
 	}
 	return selected
 }
@@ -147,7 +148,7 @@ func (j *evaluation) completePlan(r *Rule) int {
 		why = append(why, "the tool says that it is not complete")
 	}
 	if n := len(j.plan.Deferred); n > 0 {
-		why = append(why, countNoun(n, "change")+" left for another plan")
+		why = append(why, problem.Count(n, "change", "changes")+" left for another plan")
 	}
 	if t := j.plan.Flags.Targets; len(t) > 0 {
 		why = append(why, "it was made with -target="+strings.Join(t, " -target="))
@@ -159,11 +160,4 @@ func (j *evaluation) completePlan(r *Rule) int {
 		j.addFinding(r, api.Finding{}, "the plan is not the whole change: "+strings.Join(why, "; "))
 	}
 	return 1
-}
-
-func countNoun(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -57,8 +57,7 @@ func OpenCache(root string) *Cache {
 }
 
 // readCache reads a cache file: a header line with the writer and the digest of the rest, then one
-// line per entry.
-// A missing, unreadable or damaged file counts as an empty cache.
+// line per entry. A missing, unreadable or damaged file counts as an empty cache.
 func readCache(name string) map[string][]byte {
 	info, err := os.Lstat(name)
 	if err != nil || !info.Mode().IsRegular() || runtime.GOOS != "windows" && info.Mode().Perm()&0o022 != 0 || info.Size() > cacheSizeMax {

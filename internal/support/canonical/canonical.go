@@ -3,8 +3,8 @@ package canonical
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
+	"fmt"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -22,6 +22,8 @@ func Digest(v any) (string, error) {
 	if err != nil {
 		return "", problem.New(api.Internal, "cannot compute a digest: %w", err)
 	}
-	sum := sha256.Sum256(body)
-	return "sha256:" + hex.EncodeToString(sum[:]), nil
+	return DigestBytes(body), nil
 }
+
+// DigestBytes returns the SHA-256 of data as it is, in the form of [Digest].
+func DigestBytes(data []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(data)) }

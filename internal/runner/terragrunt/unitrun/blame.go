@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
@@ -48,7 +49,7 @@ func (f *Forecast) reachesError(summary, file, line, column string) bool {
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(f.unit.absolutePath(f.unit.Dir), file)
 	}
-	rel, _ := filepath.Rel(f.unit.root, resolveLinks(file)) // Rel cannot fail, because both paths are absolute
+	rel, _ := filepath.Rel(f.unit.root, disk.RealPath(file)) // Rel cannot fail, because both paths are absolute
 	body := parseBody(os.DirFS(f.unit.root), filepath.ToSlash(rel))
 	if body == nil { // the file has JSON syntax or is a template, so it cannot be traced
 		return true

@@ -16,6 +16,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -96,7 +97,7 @@ func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run
 	} else if o.Command[0] == "plan" {
 		u.commands = append(u.commands, "apply")
 	}
-	r := &Run{Options: o, unit: u, env: terragruntEnvironment(session.Tool()), cache: filepath.Join(resolveLinks(u.absolutePath(u.Dir)), terragrunt.CacheDir),
+	r := &Run{Options: o, unit: u, env: terragruntEnvironment(session.Tool()), cache: filepath.Join(disk.RealPath(u.absolutePath(u.Dir)), terragrunt.CacheDir),
 		calls: make(chan *Call), kill: make(chan struct{}), given: Outputs{}}
 	r.session = tofu.NewSession(tofu.Config{
 		Tool:     session.Tool(),

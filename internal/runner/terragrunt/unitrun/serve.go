@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
@@ -97,7 +98,7 @@ func (r *Run) pauseCall(call *Call) response {
 func (r *Run) upstreamDir(absolute string) string {
 	for _, d := range r.unit.Dependencies {
 		for _, dir := range possibleDirs(d) {
-			if resolveLinks(r.unit.absolutePath(dir)) == absolute {
+			if disk.RealPath(r.unit.absolutePath(dir)) == absolute {
 				return dir
 			}
 		}

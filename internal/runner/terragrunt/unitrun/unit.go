@@ -17,6 +17,7 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
@@ -40,7 +41,7 @@ func Load(dir string, o terragrunt.Options) (*Unit, error) {
 	if err != nil {
 		return nil, err
 	}
-	u := &Unit{Unit: scanned, root: resolveLinks(o.Root), options: o}
+	u := &Unit{Unit: scanned, root: disk.RealPath(o.Root), options: o}
 	config := u.Config
 	if u.Generated != nil && u.Generated.Template != "" {
 		config = u.Generated.Template + "/" + terragrunt.ConfigName
@@ -89,13 +90,6 @@ func parseBody(files fs.FS, name string) *hclsyntax.Body {
 // absolutePath returns the absolute form of a path in the repository.
 func (u *Unit) absolutePath(name string) string {
 	return filepath.Join(u.root, filepath.FromSlash(name))
-}
-
-func resolveLinks(name string) string {
-	if resolved, err := filepath.EvalSymlinks(name); err == nil {
-		return resolved
-	}
-	return name
 }
 
 func (u *Unit) findBlocks(kind string) (found []*hclsyntax.Block) {
