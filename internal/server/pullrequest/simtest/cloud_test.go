@@ -66,6 +66,7 @@ type savedPlan struct {
 	runApproved bool // on the server
 	requester   string
 	decided     moment // when the pass that released it began
+	released    moment // a pass that stalls can read commands from after its beginning
 }
 
 // An apply is an entry of the cloud's record.

@@ -96,7 +96,7 @@ func (w *world) checkPause() {
 func (w *world) listBranchRequests(plan *savedPlan) (found []*request) {
 	for _, r := range slices.Backward(w.requests) {
 		isForBranch := r.pull == nil || r.pull.merge != nil
-		if !isForBranch || !r.asks("apply", plan.slot) || r.user != plan.requester || r.at > plan.decided {
+		if !isForBranch || !r.asks("apply", plan.slot) || r.user != plan.requester || r.at > plan.released {
 			continue
 		}
 		if len(found) > 0 && slices.ContainsFunc(w.calm, func(t moment) bool { return r.at <= t && t < found[0].at }) {

@@ -243,7 +243,7 @@ func (s store) ChangeRolloutRun(ctx context.Context, subject postgres.Subject, w
 			}
 			if held && x.Rollout.Released {
 				p := s.planOf(x)
-				p.requester, p.decided = strings.Fields(who.Name)[0], s.began
+				p.requester, p.decided, p.released = strings.Fields(who.Name)[0], s.began, s.moment
 			}
 		})
 	})
