@@ -129,7 +129,7 @@ const startDelay = 3 * time.Second
 // delayEdit returns how much longer an edit of the sticky comment can wait for further changes. shown is the head commit that the comment names.
 func (pub *Publisher) delayEdit(r *hosted.Rollout, shown string, now time.Time) time.Duration {
 	switch {
-	case !r.Busy() || pub.urgent:
+	case !r.Busy() || r.IsSettled() || pub.urgent:
 		return 0
 	case pub.Headline == r.ID+r.Verdict:
 		return max(5*time.Second, pub.At.Sub(pub.Since)/3) - now.Sub(pub.At)
