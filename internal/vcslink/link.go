@@ -131,6 +131,10 @@ type Progress struct {
 	Error   string      `json:"error,omitempty"`   // why the repository could not be read
 	Skipped string      `json:"skipped,omitempty"` // why the last change started no run or made no version
 
+	// Unenforceable says why the settings in Trusted, a commit of the default branch, rule out a linked stack, or is "".
+	Unenforceable string `json:"unenforceable,omitempty"`
+	Trusted       string `json:"trusted,omitempty"`
+
 	// ErrorRemedy and SkipRemedy hold the summary and the next step for Error and Skipped, if there is a next step.
 	ErrorRemedy problem.Notice `json:"error_remedy,omitzero"`
 	SkipRemedy  problem.Notice `json:"skip_remedy,omitzero"`

@@ -108,14 +108,16 @@ func (f *Follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
 		return f.Store.SaveLinkProgress(ctx, l, vcslink.Progress{})
 	case l.Kind() == vcslink.Module:
 		return f.followVersions(ctx, l)
-	case l.Spec.TagsRegex != "":
-		if err := f.followTags(ctx, l); err != nil {
-			return err
-		}
-	default:
-		if err := f.followBranch(ctx, l); err != nil {
-			return err
-		}
+	}
+	if err := f.readRequirements(ctx, l); err != nil {
+		return err
+	}
+	follow := f.followBranch
+	if l.Spec.TagsRegex != "" {
+		follow = f.followTags
+	}
+	if err := follow(ctx, l); err != nil {
+		return err
 	}
 	return f.startPendingRun(ctx, l)
 }
@@ -277,8 +279,8 @@ func (f *Follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag 
 
 // storeCommit makes a ref's commit the stack's configuration or the policy set's next version.
 func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, ref string, pushed bool) error {
-	if err := f.checkRequirements(ctx, l, ref); err != nil {
-		return err
+	if next.Unenforceable != "" { // the link's progress stays as it is, so the commit is taken up once that is corrected
+		return problem.New(api.Refused, "commit %.8s is not used, because %s", f.refs.Commits[ref], next.Unenforceable)
 	}
 	commit, archive, err := f.archiveRef(ctx, l.Spec, ref)
 	if err != nil {
@@ -301,21 +303,23 @@ func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 	return f.Control.StoreLinkedConfiguration(ctx, l, next, archive)
 }
 
-// checkRequirements refuses a ref's commit for a linked stack whose directory has requirements on the default branch.
-// The link's progress stays as it is, so the commit is taken up once that is corrected.
-func (f *Follower) checkRequirements(ctx context.Context, l *postgres.VCSLink, ref string) error {
-	if l.Kind() != vcslink.Stack {
+// readRequirements stores whether a new tip of the default branch has requirements for a linked stack's directory. It
+// does not wait for a push that triggers the link, because a user can start a run of the stored commit at any time.
+func (f *Follower) readRequirements(ctx context.Context, l *postgres.VCSLink) (err error) {
+	ref, next := "refs/heads/"+f.defaultBranch, l.Progress
+	if l.Kind() != vcslink.Stack || f.refs.Commits[ref] == next.Trusted {
 		return nil
 	}
-	trusted, err := f.fetchRef(ctx, "refs/heads/"+f.defaultBranch)
-	if err != nil {
+	if next.Trusted, err = f.fetchRef(ctx, ref); err != nil {
 		return err
 	}
-	obstacle, err := f.Source.LinkObstacle(ctx, trusted, l.Spec.Directory)
-	if err != nil || obstacle == "" {
+	next.Unenforceable, err = f.Source.LinkObstacle(ctx, next.Trusted, l.Spec.Directory)
+	if err != nil && control.Retryable(err) {
 		return err
+	} else if err != nil { // settings that cannot be read may have requirements; the next pass tries again
+		next.Unenforceable, next.Trusted = fmt.Sprintf("%.1000s", control.Describe(err)), ""
 	}
-	return problem.New(api.Refused, "commit %.8s is not used, because %s", f.refs.Commits[ref], obstacle)
+	return f.Store.SaveLinkProgress(ctx, l, next)
 }
 
 // startPendingRun starts the run for a link's pending push. While runs are paused, the push stays pending and is tried

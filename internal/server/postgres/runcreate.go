@@ -125,15 +125,21 @@ func (s *Store) CreateRolloutRun(ctx context.Context, stack, id, inputs string, 
 }
 
 const sqlInRepository = `
-	SELECT EXISTS (SELECT FROM repository_stacks WHERE stack = @stack)`
+	SELECT EXISTS (SELECT FROM repository_stacks WHERE stack = @stack),
+		coalesce((SELECT progress->>'unenforceable' FROM vcs_links WHERE target = @stack), '')`
 
 const sqlOnTrial = `
 	SELECT EXISTS (SELECT FROM repository_stacks s JOIN repositories r ON r.id = s.repository WHERE s.stack = @stack AND r.plan_only)`
 
-// permitBypass lets only administrators apply a repository's stack without a pull request.
+// permitBypass lets only administrators apply a repository's stack without a pull request, and nobody apply a linked
+// stack whose directory has requirements in the repository.
 func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Stack, source run.Source) error {
 	var gated bool
-	if err := u.tx.QueryRow(ctx, sqlInRepository, pgx.NamedArgs{"stack": s.ID}).Scan(&gated); err != nil || !gated {
+	var unenforceable string
+	switch err := u.tx.QueryRow(ctx, sqlInRepository, pgx.NamedArgs{"stack": s.ID}).Scan(&gated, &unenforceable); {
+	case unenforceable != "":
+		return problem.New(api.Refused, "stack %s cannot be applied, because %s", s.Name, unenforceable)
+	case err != nil || !gated:
 		return err
 	}
 	if err := u.permitCall(ctx, stackCall(who, "run:create", identity.StackAdmin, s)); err != nil {

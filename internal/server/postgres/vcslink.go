@@ -89,6 +89,10 @@ func (l VCSLink) Notice() problem.Notice {
 		return n
 	}
 
+	if l.Progress.Error == "" && l.Progress.Unenforceable != "" {
+		return problem.Notice{Message: l.Progress.Unenforceable}
+	}
+
 	n := l.Progress.SkipRemedy
 	if l.Progress.Error != "" {
 		n = l.Progress.ErrorRemedy

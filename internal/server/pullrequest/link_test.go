@@ -276,7 +276,12 @@ func TestLinkCannotEnforceRequirements(t *testing.T) {
 	first := w.Tip()
 	w.awaitLink("web", first, "")
 
-	refused := w.Commit("main", files{"assize.yaml": settings, "web/extra.tf": "# text\n"})
+	w.Commit("main", files{"assize.yaml": settings}) // this push does not trigger the link
+	w.awaitLink("web", first, "a link cannot enforce")
+	w.runCommand("run start web --detach", 3, "stack web cannot be applied", "apply.require_approvals (assize.yaml:1)")
+	w.runCommand("run start web --detach --plan-only", 0)
+
+	refused := w.Commit("main", files{"web/extra.tf": "# text\n"})
 	w.linkedRuns(refused, forge.Failure, "1 run did not succeed")
 	w.awaitLink("web", first, "apply.require_approvals (assize.yaml:1), the policy deny.rego (assize.yaml:2)")
 	w.openPull("change", files{"web/more.tf": "# text\n"}).awaitComment("web is not planned: a link cannot enforce")
