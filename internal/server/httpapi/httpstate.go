@@ -201,7 +201,9 @@ func (s *server) lockState(w http.ResponseWriter, r *http.Request, who identity.
 // lockPurpose classifies the operation that a tool names in its lock.
 func lockPurpose(operation string) postgres.LockPurpose {
 	switch operation {
-	case "OperationTypeApply", "OperationTypeRefresh", "taint", "untaint", "state-mv", "state-rm", "state-push", "state-replace-provider",
+	case "OperationTypeApply":
+		return postgres.LockToApply
+	case "OperationTypeRefresh", "taint", "untaint", "state-mv", "state-rm", "state-push", "state-replace-provider",
 		"migration destination state":
 		return postgres.LockToWrite
 	case "OperationTypeInvalid": // the tools send this for import, but also for console

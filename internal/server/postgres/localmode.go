@@ -26,14 +26,17 @@ const mandatorySetName = `
 				OR (SELECT true FROM deposit_links k JOIN deposits x ON x.id = k.other
 					WHERE k.deposit = d.id AND k.relation = 'policies' AND x.settings->>'enforcement-level' IS DISTINCT FROM 'advisory' LIMIT 1))) sets)`
 
+// protectionName names one protection that a remote run of the stack s would have, or is empty.
+const protectionName = `
+	coalesce('the mandatory policy set ' || ` + mandatorySetName + `,
+		(SELECT 'its required approvals' FROM approval_rules WHERE stack = s.id AND (rule->>'required')::int > 0), '')`
+
 // sqlLocalStacks selects the stacks in local mode, each with one protection that a remote run would have.
 // The default of a project or organisation is always someone's choice.
 const sqlLocalStacks = `
 	SELECT s.id, s.project, s.name,
 		s.settings ? 'local-chosen' OR coalesce(nullif(p.settings->>'default-execution-mode', ''), o.settings->>'default-execution-mode', '') = 'local',
-		coalesce(
-			'the mandatory policy set ' || ` + mandatorySetName + `,
-			(SELECT 'its required approvals' FROM approval_rules WHERE stack = s.id AND (rule->>'required')::int > 0), '')
+		` + protectionName + `
 	FROM stacks s JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = s.organisation JOIN stack_modes m ON m.stack = s.id
 	WHERE m.mode = 'local' AND s.id = ANY (CASE WHEN @stack <> '' THEN ARRAY[@stack]
 		ELSE ARRAY(SELECT id FROM stacks WHERE organisation = @organisation AND @project IN ('', project)) END)
@@ -85,4 +88,16 @@ func escapingLockError(s v1.LocalStack) error {
 	return pausedError(wait.Wait{
 		Message: "stack " + s.Name + " is in local mode by default, where the server cannot enforce " + s.Protection,
 		Hint:    "ask an admin of the stack to run `assize stack set " + s.Name + " --execution-mode remote`, or to exempt it with `--execution-mode local`"})
+}
+
+const sqlRemoteProtection = `
+	SELECT ` + protectionName + `
+	FROM stacks s JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = s.organisation JOIN stack_modes m ON m.stack = s.id
+	WHERE s.id = @stack AND m.mode <> 'local'`
+
+// outsideApplyError refuses the lock to an apply that would run a protected remote stack elsewhere.
+func outsideApplyError(s Stack, protection string) error {
+	return pausedError(wait.Wait{
+		Message: "stack " + s.Name + " runs remotely, and an apply outside a run would escape " + protection,
+		Hint:    "use `assize run start " + s.Name + "`, or ask an admin of the stack to exempt it with `assize stack set " + s.Name + " --execution-mode local`"})
 }

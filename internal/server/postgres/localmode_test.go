@@ -81,6 +81,15 @@ func TestLocalStackUnderProtection(t *testing.T) {
 				if (len(listed) > 0) != (p.covers && mode.listed) || p.covers != (mandatory || name == "approvals") {
 					t.Errorf("%s, %s: listed %+v; a run would get %+v", name, settings, listed, policies)
 				}
+				if settings == `{"execution-mode":"remote"}` {
+					_, err := u.LockStack(ctx, w.owner, s.ID, postgres.LockRequest{Purpose: postgres.LockToApply})
+					if (err != nil) != p.covers || p.covers && !strings.Contains(err.Error(), "outside a run would escape") {
+						t.Errorf("%s: the lock of an apply: %v", name, err)
+					}
+					if err == nil {
+						return undo
+					}
+				}
 				_, err := u.LockStack(ctx, w.owner, s.ID, postgres.LockRequest{Purpose: postgres.LockForAnyCommand})
 				if want := p.covers && mode.refused; (err != nil) != want || want && !strings.Contains(err.Error(), "local mode by default") {
 					t.Errorf("%s, %s: the lock: %v", name, settings, err)

@@ -74,7 +74,8 @@ type LockPurpose int
 const (
 	LockToHold        LockPurpose = iota // a manual lock, or a command that only reads
 	LockForAnyCommand                    // a tool's command that may write
-	LockToWrite
+	LockToWrite                          // a command that edits the state
+	LockToApply                          // an apply or a destroy
 )
 
 // permitPurpose refuses a lock to a command whose state write would be refused, so that the command fails before it
@@ -84,7 +85,7 @@ func (u *Update) permitPurpose(ctx context.Context, c call, purpose LockPurpose)
 	if purpose == LockToHold {
 		return nil
 	}
-	if purpose == LockToWrite {
+	if purpose != LockForAnyCommand {
 		c.needs = identity.StateWrite
 	}
 	return u.permitDirectWrite(ctx, c)
@@ -165,7 +166,7 @@ const sqlHolderTeam = `
 // matches, because the request may come from another of its processes.
 func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack string, r LockRequest) (Lock, error) {
 	var setting partialSetting
-	var team string
+	var team, protection string
 	var held bool
 	var pauses []v1.Pause
 	var local []v1.LocalStack
@@ -178,6 +179,9 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		if r.Purpose != LockToHold && who.Kind != identity.Runner {
 			b.Queue(sqlPausesOfLock, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&pauses))
 			queueLocalStacks(b, identity.Scope{Stack: stack}, &local)
+		}
+		if r.Purpose == LockToApply && who.Kind != identity.Runner {
+			b.Queue(sqlRemoteProtection, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&protection))
 		}
 		if who.Kind == identity.Bearer {
 			b.Queue(sqlHolderTeam, pgx.NamedArgs{"id": who.ID}).Query(intoOptional(&team))
@@ -210,6 +214,9 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		}
 		if slices.ContainsFunc(local, escapesByDefault) {
 			return escapingLockError(local[0])
+		}
+		if protection != "" {
+			return outsideApplyError(d.stack, protection)
 		}
 		if d.lock.blocksPrincipal(who) {
 			return lockedBy(d.lock)
