@@ -212,7 +212,7 @@ func (c *Client) responseError(res *http.Response) error {
 	var response v1.Error
 	data, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
 	if err == nil && json.Unmarshal(data, &response) == nil && response.Code != "" {
-		return &problem.Error{Code: response.Code, Message: response.Message, Hint: response.Hint, LockHolder: response.LockHolder}
+		return c.explainMissingRoute(&problem.Error{Code: response.Code, Message: response.Message, Hint: response.Hint, LockHolder: response.LockHolder})
 	}
 	code := api.Unavailable
 	if res.StatusCode < 500 {

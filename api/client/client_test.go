@@ -53,6 +53,10 @@ func TestFailure(t *testing.T) {
 			w.WriteHeader(http.StatusConflict)
 			_, _ = io.WriteString(w, `{"code":"locked","message":"ann has it","hint":"wait"}`)
 		},
+		"older": func(w http.ResponseWriter) {
+			w.WriteHeader(http.StatusNotFound)
+			_, _ = io.WriteString(w, `{"code":"not_found","message":"path not found","hint":"see /openapi.yaml"}`)
+		},
 		"proxy": func(w http.ResponseWriter) {
 			w.WriteHeader(http.StatusBadGateway)
 			_, _ = io.WriteString(w, `<html>canary-4f1e</html>`)
@@ -64,7 +68,7 @@ func TestFailure(t *testing.T) {
 		},
 		"half": func(w http.ResponseWriter) { w.Header().Set("Content-Length", "100"); _, _ = io.WriteString(w, `{`) },
 	}
-	want := map[string]api.Code{"locked": api.Locked, "proxy": api.Unavailable, "page": api.Unavailable, "redirect": api.Invalid, "half": api.Unavailable}
+	want := map[string]api.Code{"locked": api.Locked, "older": api.NotFound, "proxy": api.Unavailable, "page": api.Unavailable, "redirect": api.Invalid, "half": api.Unavailable}
 	for name, answer := range answers {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answer(w) }))
 		c, err := New(Server{URL: server.URL, Token: "secret"})
@@ -75,6 +79,9 @@ func TestFailure(t *testing.T) {
 		err = c.Ask(t.Context(), v1.ShowStack{Stack: "stk"}, &out)
 		if problem.Code(err) != want[name] || problem.Hint(err) == "" || strings.Contains(err.Error(), "canary") {
 			t.Errorf("%s: %s: %v", name, problem.Code(err), err)
+		}
+		if strings.Contains(problem.Hint(err), "upgrade the server") != (name == "older") {
+			t.Errorf("%s: the hint is %q", name, problem.Hint(err))
 		}
 		server.Close()
 	}

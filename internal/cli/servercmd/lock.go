@@ -126,17 +126,9 @@ func (r *connection) withLock(ctx context.Context, s v1.Stack, doing string, fn 
 // addLockHint adds the next step to an error about a held lock.
 func addLockHint(err error, s v1.Stack) error {
 	var p *problem.Error
-	if errors.As(err, &p) && p.Code == api.Locked && !isRunLock(p) {
+	if errors.As(err, &p) && p.Code == api.Locked && p.LockHolder != string(identity.Runner) { // users cannot break a run's lock
 		return problem.New(api.Locked, "%s", p.Message).
 			WithHint("wait, or contact the lock holder; to break a stale lock: assize stack unlock %s --force", s.Name)
 	}
 	return err
-}
-
-// isRunLock reports whether an error is about a lock that a run holds. Users cannot break such a lock.
-func isRunLock(p *problem.Error) bool {
-	if p.LockHolder == "" {
-		return isLegacyRunLock(p.Message)
-	}
-	return p.LockHolder == string(identity.Runner)
 }

@@ -17,8 +17,6 @@ func TestLockHintOffersForceExceptForRuns(t *testing.T) {
 	}{
 		{"a run", problem.Error{Code: api.Locked, LockHolder: "runner", Message: "reworded"}, false},
 		{"a user", problem.Error{Code: api.Locked, LockHolder: "user", Message: `the stack is locked by Run "x"`}, true},
-		{"a run on an older server", problem.Error{Code: api.Locked, Message: `the stack is locked by Run "run-1" since`}, false},
-		{"a user on an older server", problem.Error{Code: api.Locked, Message: `the stack is locked by User "ada" since`}, true},
 		{"another error", problem.Error{Code: api.Conflict, Message: "the stack is not locked"}, false},
 	} {
 		got := addLockHint(&c.err, v1.Stack{Name: "app"})

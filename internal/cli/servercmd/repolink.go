@@ -196,7 +196,7 @@ func describeLinkRef(l v1.Link) string {
 }
 
 // explainLinks returns a sentence that counts the links to a newly connected repository, or "" if it has none. It ignores
-// errors, because a server of an earlier release cannot list links.
+// errors, because the repository is already connected.
 func (r *connection) explainLinks(ctx context.Context, repository string) string {
 	all, _ := r.listLinks(ctx)
 	all = slices.DeleteFunc(all, func(l v1.Link) bool { return !strings.EqualFold(l.Repository, repository) })

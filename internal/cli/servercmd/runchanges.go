@@ -50,15 +50,14 @@ func (g *globals) confirmDestroyRun(ctx context.Context, r *connection, x v1.Run
 		return nil
 	}
 	var planned v1.RunChanges
-	failure := r.Ask(ctx, v1.ShowRunChanges{Run: x.ID}, &planned)
-	if failure != nil && problem.Code(failure) != api.NotFound { // earlier servers lack the route
-		return failure
+	if err := r.Ask(ctx, v1.ShowRunChanges{Run: x.ID}, &planned); err != nil {
+		return err
 	}
 	if !planned.Destroy && x.Operation != "destroy" {
 		return nil
 	}
 	p := page.New(page.Options{})
-	listRunChanges(p, x.ID, planned.Changes, failure)
+	listRunChanges(p, x.ID, planned.Changes, nil)
 	if _, err := p.WriteTo(g.Err); err != nil {
 		return err
 	}

@@ -73,46 +73,28 @@ func (r *connection) resolvePauseSelection(ctx context.Context, flags selectionF
 	return &v1.PauseSelection{Organisation: organisation.ID, StackSelection: selection}, err
 }
 
-// listPauses returns the server's pauses that are in force. separate is false for an older server, which
-// can store only one pause.
-func (r *connection) listPauses(ctx context.Context) (_ []v1.Pause, separate bool, err error) {
+// listPauses returns the server's pauses that are in force.
+func (r *connection) listPauses(ctx context.Context) ([]v1.Pause, error) {
 	var pauses v1.Pauses
-	if err := r.Ask(ctx, v1.ListPauses{}, &pauses); err == nil || problem.Code(err) != api.NotFound {
-		return pauses.Items, true, err
-	}
-	only := v1.Pause{ID: v1.DefaultPause}
-	if err := r.Ask(ctx, v1.ShowLaunchControls{}, &only.LaunchControls); err != nil || wait.PauseScope(only) == "" {
-		return nil, false, err
-	}
-	return []v1.Pause{only}, false, nil
+	err := r.Ask(ctx, v1.ListPauses{}, &pauses)
+	return pauses.Items, err
 }
 
 func (g *globals) pauseServer(ctx context.Context, r *connection, wanted v1.CreatePause) error {
-	earlier, separate, err := r.listPauses(ctx)
+	earlier, err := r.listPauses(ctx)
 	if err != nil {
 		return err
 	}
-	created := v1.Pause{ID: v1.DefaultPause}
-	switch {
-	case separate:
-		err = r.Ask(ctx, wanted, &created)
-	case wanted.Selection != nil:
-		return problem.New(api.Refused, "this server's release cannot pause selected stacks").WithHint("upgrade the server, or lock the stacks")
-	case len(earlier) > 0 && earlier[0].Reason != wanted.Reason:
-		return problem.New(api.Refused, "this server's release keeps only one pause, and %s", wait.DescribePause(earlier[0])).
-			WithHint("leave that pause in force, or repeat its --reason to replace it")
-	default:
-		err = r.Ask(ctx, v1.SetLaunchControls{LaunchControls: wanted.LaunchControls}, &created.LaunchControls)
-	}
-	if err != nil {
+	var created v1.Pause
+	if err := r.Ask(ctx, wanted, &created); err != nil {
 		return err
 	}
-	now, _, err := r.listPauses(ctx)
+	now, err := r.listPauses(ctx)
 	if err != nil {
 		return err
 	}
 	for _, p := range earlier {
-		if !separate || !slices.ContainsFunc(now, func(other v1.Pause) bool { return other.ID == p.ID }) {
+		if !slices.ContainsFunc(now, func(other v1.Pause) bool { return other.ID == p.ID }) {
 			g.printPause(r, "Replaced", p)
 		} else {
 			g.printPause(r, "Also in force", p)

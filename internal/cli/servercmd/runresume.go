@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -54,7 +53,7 @@ func (g *globals) previewResume(ctx context.Context, r *connection, query v1.Sho
 	if err := r.Ask(ctx, query, &restore); err != nil {
 		return err
 	}
-	pauses, _, err := r.listPauses(ctx)
+	pauses, err := r.listPauses(ctx)
 	if err != nil {
 		return err
 	}
@@ -74,7 +73,7 @@ func (g *globals) previewResume(ctx context.Context, r *connection, query v1.Sho
 
 // resumeServer ends the chosen pauses, and lists the pauses that stay in force.
 func (g *globals) resumeServer(ctx context.Context, r *connection, choice pauseChoice) error {
-	pauses, separate, err := r.listPauses(ctx)
+	pauses, err := r.listPauses(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,7 +94,7 @@ func (g *globals) resumeServer(ctx context.Context, r *connection, choice pauseC
 		if !slices.Contains(ids, p.ID) {
 			g.printPause(r, "Still in force", p)
 			result = "Resumed, except for the pauses that are still in force."
-		} else if err := g.endPause(ctx, r, p, separate); err != nil {
+		} else if err := g.endPause(ctx, r, p); err != nil {
 			return err
 		}
 	}
@@ -111,10 +110,10 @@ func (g *globals) resumeServer(ctx context.Context, r *connection, choice pauseC
 
 // endPause ends one pause. For the pause after a restore, it first prints the changes since the backup, because the server
 // catches up with those changes once the pause ends.
-func (g *globals) endPause(ctx context.Context, r *connection, p v1.Pause, separate bool) error {
+func (g *globals) endPause(ctx context.Context, r *connection, p v1.Pause) error {
 	var restore v1.Restore
-	if p.ID == v1.RestorePause || !separate {
-		if err := r.Ask(ctx, v1.ShowRestore{}, &restore); err != nil && problem.Code(err) != api.NotFound { // older servers lack the route
+	if p.ID == v1.RestorePause {
+		if err := r.Ask(ctx, v1.ShowRestore{}, &restore); err != nil {
 			return err
 		}
 	}
@@ -123,11 +122,7 @@ func (g *globals) endPause(ctx context.Context, r *connection, p v1.Pause, separ
 			return err
 		}
 	}
-	var request httpbind.Request = v1.EndPause{Pause: p.ID}
-	if !separate {
-		request = v1.SetLaunchControls{}
-	}
-	if err := r.Ask(ctx, request, nil); err != nil {
+	if err := r.Ask(ctx, v1.EndPause{Pause: p.ID}, nil); err != nil {
 		return err
 	}
 	if !restore.Paused {

@@ -125,10 +125,10 @@ func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack
 		approvals += ", not the author's"
 	}
 	autoApply, sshKey := strconv.FormatBool(*x.AutoApply), "none"
-	if x.AutoApplyTriggered != nil && *x.AutoApplyTriggered { // older servers omit AutoApplyTriggered and SSHKey
+	if *x.AutoApplyTriggered {
 		autoApply += ", and true for triggered runs"
 	}
-	if x.SSHKey != nil && *x.SSHKey != "" && !r.JSON {
+	if *x.SSHKey != "" && !r.JSON {
 		key, _ := r.sshKey(ctx, *x.SSHKey) // the ID stands in if the user cannot list keys
 		sshKey = cmp.Or(key.Name, *x.SSHKey)
 	}

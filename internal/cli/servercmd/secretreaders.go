@@ -5,22 +5,19 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/manual"
-	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // warnOfReaders says who can read a secret that the object owner has just got. It fails nothing, because the secret is stored.
 func (r *connection) warnOfReaders(ctx context.Context, owner, subject string, kind report.SecretKind) {
 	var readers v1.SecretReaders
-	err := r.Ask(ctx, v1.ShowSecretReaders{Of: owner}, &readers)
-	if err != nil && problem.Code(err) != api.NotFound { // a server of an earlier release lacks the route
+	if err := r.Ask(ctx, v1.ShowSecretReaders{Of: owner}, &readers); err != nil {
 		report.Problem(r.g.Err, "warning", "cannot tell who can read "+subject+": "+err.Error())
 	}
 	r.printReaders(subject, kind, readers)

@@ -117,7 +117,7 @@ type stackDetails struct {
 func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) error {
 	doc := stackDetails{Stack: s}
 	var details v1.StackDetails
-	if err := r.Ask(ctx, v1.ShowStackDetails{Stack: s.ID}, &details); err != nil && problem.Code(err) != api.NotFound { // older servers lack the route
+	if err := r.Ask(ctx, v1.ShowStackDetails{Stack: s.ID}, &details); err != nil {
 		return err
 	}
 	doc.Description, doc.Tags = details.Description, details.Tags
@@ -138,7 +138,7 @@ func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) erro
 		return page.JSON(g.Out, doc)
 	}
 	doc.Project = cmp.Or(r.projectNames(ctx)[s.Project], s.Project)
-	surviving, _ := r.listSurviving(ctx, false) // older servers lack the route
+	surviving, _ := r.listSurviving(ctx, false) // a failure costs only the remark
 	doc.held = slices.ContainsFunc(surviving, func(x v1.SurvivingState) bool { return x.Stack == s.ID || x.LaterName == s.Name })
 	return doc.printText(g)
 }

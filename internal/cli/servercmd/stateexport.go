@@ -53,7 +53,7 @@ func (g *globals) exportStates(ctx context.Context, r *connection, dir string) e
 		return err
 	}
 	surviving, err := r.listSurviving(ctx, false)
-	if err != nil && problem.Code(err) != api.NotFound { // older servers lack the route
+	if err != nil {
 		return err
 	}
 

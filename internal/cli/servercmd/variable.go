@@ -10,7 +10,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -114,25 +113,18 @@ func newVariableSetCmd(g *globals) *cobra.Command {
 				options.Key, options.Value = a.name, a.value
 				values = append(values, options)
 			}
-			var wereHCL []string
 			if !cmd.Flags().Changed("hcl") && !options.Env {
-				if wereHCL, err = scope.replacedHCL(ctx, r, values); err != nil {
+				if err := scope.keepHCL(ctx, r, values); err != nil {
 					return err
 				}
 			}
-			if err := g.setVariables(ctx, r, scope, values, file == "" && !strings.Contains(args[0], "=")); err != nil {
-				return err
-			}
-			for _, name := range wereHCL {
-				report.Problem(g.Err, "warning", name+" was HCL and is now a string; to keep it HCL, set it again with --hcl")
-			}
-			return nil
+			return g.setVariables(ctx, r, scope, values, file == "" && !strings.Contains(args[0], "="))
 		}})
 	scope.addFlags(cmd)
 	cmd.Flags().StringVar(&file, "file", "", "read NAME=VALUE lines from `FILE`; - for standard input")
 	cmd.Flags().BoolVar(&options.Env, "env", false, "set environment variables")
 	cmd.Flags().BoolVar(&options.Sensitive, "sensitive", false, "never show the values again, and mask them in logs")
-	cmd.Flags().BoolVar(&options.HCL, "hcl", false, "read the values as HCL, for lists and maps")
+	cmd.Flags().BoolVar(&options.HCL, "hcl", false, "read the values as HCL, for lists and maps; an HCL variable stays one without --hcl=false")
 	cmd.Flags().BoolVar(&options.ApplyOnly, "apply-only", false, "give the values to applies, and never to plans")
 	cmd.MarkFlagsMutuallyExclusive("env", "hcl")
 	return cmd

@@ -90,11 +90,11 @@ func (s *variableScope) listVariables(ctx context.Context, r *connection) ([]v1.
 	return slices.DeleteFunc(all, func(v v1.Variable) bool { return s.pattern != "" && v.Stacks != s.pattern }), err
 }
 
-// replacedHCL returns the names of this scope's HCL variables that the values replace.
-func (s *variableScope) replacedHCL(ctx context.Context, r *connection, values []v1.VariableValue) (names []string, err error) {
+// keepHCL marks as HCL the values that replace an HCL variable of this scope, which would otherwise become a string.
+func (s *variableScope) keepHCL(ctx context.Context, r *connection, values []v1.VariableValue) error {
 	all, err := s.listVariables(ctx, r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	owner, isStack := s.owner.(v1.Stack)
 	mayHideOwn := isStack && slices.ContainsFunc(all, func(v v1.Variable) bool { return v.Set != "" })
@@ -104,21 +104,18 @@ func (s *variableScope) replacedHCL(ctx context.Context, r *connection, values [
 	if mayHideOwn {
 		own, err := migrate.Destination{Client: r.Client}.OwnVariables(ctx, owner.ID)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, v := range own {
 			all = append(all, v1.Variable{Key: v.Text("key"), Category: v.Text("category"), HCL: v.Flag("hcl")})
 		}
 	}
-	for _, value := range values {
-		replaces := func(v v1.Variable) bool {
+	for i, value := range values {
+		values[i].HCL = slices.ContainsFunc(all, func(v v1.Variable) bool {
 			return v.HCL && v.Category != "env" && v.Key == value.Key && v.ApplyOnly == value.ApplyOnly
-		}
-		if slices.ContainsFunc(all, replaces) {
-			names = append(names, value.Key)
-		}
+		})
 	}
-	return names, nil
+	return nil
 }
 
 // changeVariables sets and deletes variables of the scope's owner, and returns the variables that it has set.
@@ -132,16 +129,6 @@ func (s *variableScope) changeVariables(ctx context.Context, r *connection, chan
 	case v1.VariableSet:
 		request = v1.ChangeSetVariables{VariableSet: owner.ID, VariableChanges: changes}
 	case v1.Stack:
-		// Use the single-variable request where possible, because servers of earlier releases have no request for
-		// several variables.
-		if set := changes.Set; len(set) == 1 && !set[0].ApplyOnly {
-			var v v1.Variable
-			err := r.Ask(ctx, v1.SetVariable{Stack: owner.ID, Key: set[0].Key, Env: set[0].Env, Value: set[0].Value, HCL: set[0].HCL, Sensitive: set[0].Sensitive}, &v)
-			return []v1.Variable{v}, err
-		}
-		if names := changes.Delete; len(names) == 1 && !names[0].ApplyOnly {
-			return nil, r.Ask(ctx, v1.DeleteVariable{Stack: owner.ID, Key: names[0].Key, Env: names[0].Env}, nil)
-		}
 		request = v1.ChangeStackVariables{Stack: owner.ID, VariableChanges: changes}
 	}
 	var out v1.ChangedVariables

@@ -20,7 +20,6 @@ import (
 func newVariableSetsCmd(g *globals) *cobra.Command {
 	cmd := command.NewGroup("variable-set", "Manage sets of variables that stacks share", newVariableSetCreateCmd(g), newVariableSetListCmd(g),
 		newVariableSetUpdateCmd(g), newVariableSetAttachCmd(g), newVariableSetDetachCmd(g), newVariableSetDeleteCmd(g))
-	cmd.Aliases = []string{"varset"}
 	return cmd
 }
 

@@ -30,10 +30,6 @@ type object struct {
 	reset      func() error // if set, is called before the object is updated
 }
 
-// ownAttributes are Assize's attributes that keep a stack from running too early. A server that predates them ignores
-// them.
-var ownAttributes = []string{attributePending, attributeMissing}
-
 // ensureObject creates an object at the destination, or compares it with existing. existing has no ID if the
 // destination lacks the object. It returns the destination's object. The result is false after a failure, which it has
 // reported, or if the object stays removed.
@@ -95,11 +91,6 @@ func (p *pass) createObject(ctx context.Context, o object) (origin.Resource, err
 			return origin.Resource{}, err
 		}
 	}
-	for _, name := range ownAttributes {
-		if o.initial[name] == true && !stored.Flag(name) {
-			p.abort(problem.New(api.Invalid, "%s is too old for assize migrate", p.destination.Address()).WithHint("upgrade it, then delete the %s %s", o.kind, o.name))
-		}
-	}
 	p.withLock(func() { p.created[stored.ID] = true })
 	p.recordResult(o.kind, o.name, created)
 	return stored, nil
@@ -134,9 +125,6 @@ func (p *pass) updateObject(ctx context.Context, o object, existing origin.Resou
 			}
 		}
 		stored, err := p.writeObject(ctx, http.MethodPatch, joinPath(o.members, existing.ID), o, o.Resource)
-		if err == nil && o.Flag(attributeMissing) && !stored.Flag(attributeMissing) {
-			return problem.New(api.Invalid, "the server is too old to erase the earlier value").WithHint("set the new one with assize variable set")
-		}
 		if err == nil {
 			p.noteRemaining(o.kind, o.name, o.Attributes, stored)
 		}

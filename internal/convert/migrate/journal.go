@@ -20,7 +20,7 @@ import (
 // object that the destination lacks, that object was removed on purpose.
 type journal struct {
 	mu      sync.Mutex
-	stored  map[string]string // the journal's entries at the destination; nil if the destination keeps no journal
+	stored  map[string]string // the journal's entries at the destination; nil if the user may not read them
 	changes map[string]string // this pass's changes to the journal; the value "" removes a key
 }
 
@@ -33,8 +33,8 @@ func (m *Migration) readJournal(ctx context.Context) error {
 
 	stored := map[string]string{}
 	for c, err := range client.All[v1.MigrationCopy](ctx, m.destination.Client, request) {
-		if err != nil && (problem.Code(err) == api.NotFound || problem.Code(err) == api.Forbidden) {
-			m.warnings = append(m.warnings, "The server is too old to remember earlier copies, or you may not read them, so this copy restores anything that was removed since.")
+		if err != nil && problem.Code(err) == api.Forbidden {
+			m.warnings = append(m.warnings, "You may not read the record of earlier copies, so this copy restores anything that was removed since.")
 			return nil
 		} else if err != nil {
 			return err

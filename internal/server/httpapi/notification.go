@@ -3,10 +3,12 @@ package httpapi
 import (
 	"context"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func (s *server) notificationEndpoints() []endpoint {
@@ -25,7 +27,7 @@ func (s *server) notificationEndpoints() []endpoint {
 // project's ID, and prefix is the prefix that such an ID must have.
 func (s *server) listNotifications(ctx context.Context, who identity.Principal, prefix, scope string, p v1.Paging) (v1.Page[v1.Notification], error) {
 	if !identity.IsID(prefix, scope) {
-		return v1.Page[v1.Notification]{}, notFoundError()
+		return v1.Page[v1.Notification]{}, problem.New(api.NotFound, "stack or project not found").WithHint("check its ID")
 	}
 	all, err := s.control.Notifications(ctx, who, scope)
 	return pageOfAll(all, err, p, func(n v1.Notification) string { return nameKey(n.Name, n.ID) }, func(n v1.Notification) v1.Notification { return n })
@@ -33,7 +35,7 @@ func (s *server) listNotifications(ctx context.Context, who identity.Principal, 
 
 func (s *server) createNotification(ctx context.Context, who identity.Principal, prefix, scope string, n v1.NewNotification) (v1.Notification, error) {
 	if !identity.IsID(prefix, scope) {
-		return v1.Notification{}, notFoundError()
+		return v1.Notification{}, problem.New(api.NotFound, "stack or project not found").WithHint("check its ID")
 	}
 	return s.control.CreateNotification(ctx, who, scope, n)
 }
