@@ -40,13 +40,6 @@ func (s *Server) startRuns(ctx context.Context) error {
 		ChangedRepositories: rollouts.ChangedRepositories, ReplayRules: rollouts.ReplayRules, Authority: s.settings.authorityFile(), ReviewLinks: o.ReviewLinks,
 		Guests: o.Guests, Poll: o.Poll, CheckExecutor: func(ctx context.Context) error { return s.checkExecutor(ctx, e.Backend) }})
 	s.repeatTask(ctx, "record rejected certificates", rejectionsInterval, s.recordRejections)
-	changes, err := s.store.TakeModeChanges(ctx)
-	if err != nil {
-		return err
-	}
-	for _, c := range changes {
-		s.log.Warn("stack set to local execution, as it ran before the upgrade", "organisation", c.Organisation, "stack", c.Stack, "was", c.Mode)
-	}
 	s.shareProviderCache(ctx, e.Backend)
 	s.startExecutor(ctx, e)
 	s.watchStorage(ctx)

@@ -138,15 +138,3 @@ func (s *Store) RunCounts(ctx context.Context) (counts map[run.Stage]int, err er
 	err = s.pool.QueryRow(ctx, sqlRunCounts).Scan(&counts)
 	return counts, translateError(err)
 }
-
-// A ModeChange is a stack that the upgrade to remote runs set to local execution.
-type ModeChange struct{ Organisation, Stack, Mode string }
-
-const sqlTakeModeChanges = `
-	UPDATE execution_mode_changes c SET logged = true FROM stacks s JOIN organisations o ON o.id = s.organisation
-	WHERE s.id = c.stack AND NOT logged RETURNING o.name, s.name, c.mode`
-
-// TakeModeChanges returns the [ModeChange] records that no server has logged yet.
-func (s *Store) TakeModeChanges(ctx context.Context) ([]ModeChange, error) {
-	return queryRows(ctx, s, sqlTakeModeChanges, nil, pgx.RowToStructByPos[ModeChange])
-}

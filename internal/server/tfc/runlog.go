@@ -28,8 +28,6 @@ const (
 	startOfText = "\x02"
 	endOfText   = "\x03"
 	skipped     = "\n\n\n" // the CLIs drop the first three lines of an apply log
-	agentWait   = "Waiting for an agent: no agent of this workspace's pool can take the run now.\n" +
-		"The run's page gives the reason. To start an agent, run: assize agent\n\n"
 
 	// logWait is how long a read waits for output. An empty response makes clients back off.
 	logWait = 20 * time.Second
@@ -45,10 +43,6 @@ var logViews = map[string]struct {
 	"plan":          {run.PhasePlan, startOfText},
 	"apply":         {run.PhaseApply, startOfText + skipped},
 	"apply-waiting": {run.PhaseApply, startOfText + skipped + "Waiting for approval. Send the run's URL above to a reviewer.\n\n"},
-	// Earlier releases issued URLs with the following views, and clients may still be reading them after an upgrade.
-	"apply-paused": {run.PhaseApply, startOfText + skipped + "Waiting: " + postgres.RestoredNotice + ".\n\n"},
-	"plan-agent":   {run.PhasePlan, startOfText + agentWait},
-	"apply-agent":  {run.PhaseApply, startOfText + skipped + agentWait},
 }
 
 func (r *request) logURL(x *postgres.Run, phase run.Phase) (string, error) {
