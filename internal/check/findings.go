@@ -45,7 +45,7 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 	examined := 0
 	for _, result := range distinct {
 		reported := instances[result]
-		if len(reported) > 1 && result.hasUnknownFile() {
+		if len(reported) > 1 && result.UnknownFile {
 			result.Message += fmt.Sprintf(" (reported %d times)", len(reported)) // the repetitions may be in different files
 		}
 		result.Level = result.levelAt(s.MinSeverity)
@@ -96,7 +96,7 @@ func newFinding(r Result, t target) api.Finding {
 	}
 	// Give no position if the file is uncertain. Otherwise an exception for another file of the same name could match
 	// the finding.
-	if !r.hasUnknownFile() {
+	if !r.UnknownFile {
 		f.Positions = []string{position}
 	}
 	if f.Address == "" { // without an address, the message names the position; see [api.Finding.PositionSuffix]

@@ -113,7 +113,7 @@ func TestReportedInstances(t *testing.T) {
 }
 
 func TestRepeatedResultsInUnknownFilesAreCounted(t *testing.T) {
-	result := check.Result{Rule: "r", File: "main.tf", Message: "m (the report's path fits several files)"}
+	result := check.Result{Rule: "r", File: "main.tf", Message: "m", UnknownFile: true}
 	findings, _ := check.Findings(check.Report{Results: []check.Result{result, result}}, check.Subject{Plan: &plan.Plan{}})
 	if len(findings) != 1 || !strings.Contains(findings[0].Message, "reported 2 times") {
 		t.Errorf("got %+v", findings)

@@ -14,12 +14,12 @@ func (r *Remote) newUncertainFailure(cause string) problem.Notice {
 	}
 }
 
-// ErrorParts returns the parts of Error.
+// ErrorParts returns the parts of Error. If the run was stored without them, all of Error is the message and the summary.
 func (r *Remote) ErrorParts() problem.Notice {
 	if r.Failure.Line() == r.Error {
 		return r.Failure
 	}
-	return r.decodeLegacyFailure()
+	return problem.Notice{Message: r.Error, Summary: r.Error}
 }
 
 // QuotedError returns Error with the tool's first error, which can contain values.

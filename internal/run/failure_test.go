@@ -39,9 +39,9 @@ func TestQuotedError(t *testing.T) {
 		quoted, quotedLegacy string
 	}{
 		{"failed", "", "failed", "failed: Boom", "failed: Boom"},
-		{"failed", "retry; or wait", "failed; retry; or wait", "failed: Boom; retry; or wait", "failed: Boom; retry; or wait"},
-		{"a; b failed", "retry", "a; b failed; retry", "a; b failed: Boom; retry", "a: Boom; b failed; retry"},
-		{"it\nfailed", "re\ntry", "it failed; re try", "it failed: Boom; re try", "it failed: Boom; re try"},
+		{"failed", "retry; or wait", "failed; retry; or wait", "failed: Boom; retry; or wait", "failed; retry; or wait: Boom"},
+		{"a; b failed", "retry", "a; b failed; retry", "a; b failed: Boom; retry", "a; b failed; retry: Boom"},
+		{"it\nfailed", "re\ntry", "it failed; re try", "it failed: Boom; re try", "it failed; re try: Boom"},
 		{"", "", "the runner gave no reason", "the runner gave no reason: Boom", "the runner gave no reason: Boom"},
 	} {
 		r := newEndedRun(t, run.OutcomeFailed, problem.Notice{Message: c.message, Hint: c.hint})
@@ -63,7 +63,7 @@ func TestUncertainErrorHasItsCause(t *testing.T) {
 		t.Errorf("stored %q, parts %+v", r.Error, r.ErrorParts())
 	}
 	r.Failure = problem.Notice{}
-	if got := r.ErrorParts().Summary; got != cause {
+	if got := r.ErrorParts().Summary; got != stored {
 		t.Errorf("of an earlier release: %q", got)
 	}
 }

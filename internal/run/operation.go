@@ -129,12 +129,3 @@ func (q Request) WithOperation(o api.Operation) Request {
 func (q Request) ExtraSteps() api.Operation {
 	return api.Operation{Imports: q.Imports, Remove: q.Remove, ForceUnlock: q.ForceUnlock}
 }
-
-// CheckExtraSteps refuses the plan of a runner that did not report the request's extra steps as done. A runner of an
-// earlier release would destroy the objects that it was asked to remove from the state.
-func (q Request) CheckExtraSteps(done bool) error {
-	if done || len(q.ExtraSteps().Parts()) == 0 {
-		return nil
-	}
-	return problem.New(api.Conflict, "the runner is too old to import, remove from the state or force-unlock").WithHint("upgrade the agent or the workflow's Assize version")
-}

@@ -7,7 +7,7 @@ import (
 
 // StackInputs are what the server has found out about a repository's stack, and the stack's runner cannot find out
 // from its own commit. A rollout's stack, the [Membership] of its run and the runner's manifest all embed them, so a
-// new field reaches the runner without further code. A runner of an older release ignores that field.
+// new field reaches the runner without further code. An older runner ignores that field; see attempt.Revision.
 type StackInputs struct {
 	// Moved are the entries of the moved settings that name the stack.
 	Moved     []statemove.Entry   `json:"moved,omitempty"`

@@ -62,7 +62,7 @@ func (b simulatedBackend) clientWithToken(token string) *client {
 
 func (b simulatedBackend) executeAttempt(bootstrap string) error {
 	session, tool := mint.RunToken(), mint.RunToken()
-	body, _ := json.Marshal(attempt.Session{Protocol: attempt.Protocol, Digest: session.Digest(), ToolDigest: tool.Digest()})
+	body, _ := json.Marshal(attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: session.Digest(), ToolDigest: tool.Digest()})
 	m, err := parseJSON[attempt.Manifest](b.clientWithToken(bootstrap).post("/runner/session", string(body)))
 	go func(err error) {
 		for err == nil { // until the attempt ends

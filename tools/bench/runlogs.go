@@ -111,7 +111,7 @@ func (c *client) claimRunner(store *postgres.Store, capacity int) (*simulatedRun
 	}
 	view := &server{url: c.server.url, roots: c.server.roots, token: bootstrap.Reveal()}
 	r := &simulatedRunner{client: view.newClient(), run: a.Run}
-	body, _ := json.Marshal(attempt.Session{Protocol: attempt.Protocol, Digest: session.Digest(), ToolDigest: mint.RunToken().Digest()})
+	body, _ := json.Marshal(attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: session.Digest(), ToolDigest: mint.RunToken().Digest()})
 	if _, err := r.post("/runner/session", string(body)); err != nil {
 		return nil, a, err
 	}

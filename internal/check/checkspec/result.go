@@ -18,7 +18,7 @@ type Result struct {
 
 	Files FileState `json:"files,omitzero"` // the files that the check ran with; set only for a run in a local checkout
 
-	KnowsScans bool `json:"knows_scans,omitempty"` // false in a result from an older runner, which ignores [Definition.Scans]
+	KnowsScans bool `json:"knows_scans,omitempty"` // the last release's replicas need it for a check with [Definition.Scans]
 
 	// ChangedInputs says that the failure has left the files in which the check ran unfit for a plan.
 	ChangedInputs bool `json:"-"`
@@ -66,8 +66,6 @@ func (r Result) Verdict(src policy.Source, subject check.Subject, exceptions ...
 		r = Failure(err)
 	case r.Error == "" && r.Report.Format != spec.Format:
 		r = Result{Error: "the check did not report", Hint: "plan again"}
-	case r.Error == "" && spec.Scans != nil && !r.KnowsScans:
-		r = Result{Error: "the runner is too old for a check with scans", Hint: "upgrade the agent or runner image, and plan again"}
 	}
 	subject.BlockUnchanged, subject.MinSeverity = spec.BlockUnchanged, spec.MinSeverity
 	if r.Error == "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 const applyOnlyValue = "canary-writing"
@@ -60,36 +61,32 @@ func TestApplyOnlyVariablesComeWithTheGrant(t *testing.T) {
 	w.expectCode(api.Unauthenticated)(w.GrantApply(ctx, refused.Attempt))
 }
 
-func TestApplyOnlyVariablesOfAnOlderRunner(t *testing.T) {
-	w, ctx := newRunWorld(t), t.Context()
-	id := w.queueApplyOnlyRun()
-	open := func(afterClaim postgres.LaunchControls) (s session, err error) {
-		s = session{bootstrap: mint.RunToken(), token: mint.RunToken(), tool: mint.RunToken()}
+func TestOnlyOutdatedRunnersAreRefused(t *testing.T) {
+	for name, c := range map[string]struct {
+		revision       int
+		grantVariables bool
+		want           run.Stage
+	}{
+		"a later release":    {attempt.Revision + 1, false, run.StageApplying},
+		"the last release":   {0, true, run.StageApplying},
+		"an earlier release": {0, false, run.StageFailed},
+	} {
+		w, ctx := newRunWorld(t), t.Context()
+		id := w.queueApplyOnlyRun()
+		s := session{bootstrap: mint.RunToken(), token: mint.RunToken(), tool: mint.RunToken()}
+		var err error
 		s.Attempt, err = w.store.ClaimAttempt(ctx, "host", 2, time.Hour, s.bootstrap)
 		w.must(err)
-		w.changeLaunchControls(afterClaim)
 
 		request := s.request()
-		request.GrantVariables = false
+		request.Revision, request.GrantVariables = c.revision, c.grantVariables
 		s.manifest, err = w.OpenSession(ctx, s.bootstrap, request)
-		return s, err
+		if err == nil {
+			w.must(w.GrantApply(ctx, s.Attempt))
+		}
+		r := w.expectStage(id, c.want)
+		if hasApplyOnlyValue(s.manifest) || (err != nil) != strings.Contains(r.Error, "the runner is too old") {
+			t.Errorf("%s: the session's error is %v, the run's %q, and the manifest %+v", name, err, r.Error, s.manifest)
+		}
 	}
-
-	s, err := open(postgres.LaunchControls{PauseApplies: true, Reason: "freeze"})
-	w.expectCode(api.Refused)(err)
-	if hasApplyOnlyValue(s.manifest) {
-		t.Error("a refused attempt got the variable")
-	}
-
-	w.changeLaunchControls(postgres.LaunchControls{})
-	s, err = open(postgres.LaunchControls{})
-	w.must(err)
-	w.expectStage(id, run.StageApplying)
-	if !hasApplyOnlyValue(s.manifest.Inputs.Variables) {
-		t.Error("the granted attempt lacks the variable")
-	}
-
-	w.must(w.GrantApply(ctx, s.Attempt))
-	w.succeedAttempt(s)
-	w.expectStage(id, run.StageApplied)
 }

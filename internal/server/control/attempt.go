@@ -16,7 +16,9 @@ import (
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/executable"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -42,13 +44,16 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	if err != nil {
 		return attempt.Manifest{}, err
 	}
+	if s.IsOutdated() {
+		return attempt.Manifest{}, c.refuseOutdated(ctx, a)
+	}
 	inputs, outputs := phaseFiles(a.Phase)
 	r, err := c.beginAttempt(ctx, a, outputs)
 	if err != nil {
 		return attempt.Manifest{}, err
 	}
 	m := attempt.Manifest{Attempt: a.ID, Run: r.ID, Phase: a.Phase, Deadline: a.Deadline, Organisation: r.Organisation.Name, Project: r.Stack.Above.Name,
-		Stack: r.Stack.Name, StackID: c.PublicID(r.Stack.ID), Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: executorTool(r), Files: maps.Clone(r.Files)}
+		Stack: r.Stack.Name, StackID: c.PublicID(r.Stack.ID), Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: r.Tool, Files: maps.Clone(r.Files)}
 	if r.Request.ForceUnlock != "" && a.Phase == run.PhasePlan {
 		if m.LiveRun, err = c.store.LiveRun(ctx, r.Stack.ID, r.ID); err != nil {
 			return attempt.Manifest{}, err
@@ -69,11 +74,31 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	if a.Phase == run.PhaseCheck {
 		err = c.describeCheck(ctx, r, &m)
 	} else if a.Phase != run.PhasePolicy {
-		err = c.describeInputs(ctx, a, r, s, &m)
+		err = c.describeInputs(ctx, r, &m)
 	} else if s.Extracts && r.HostUse != "" && c.runs.ProviderHost != "off" {
 		m.Extract, err = c.store.AssignExtraction(ctx, a)
 	}
 	return m, err
+}
+
+// describeInputs adds a run's inputs to the manifest of a plan or an apply. Apply-only variables leave the server only
+// through [Control.GrantApply].
+func (c *Control) describeInputs(ctx context.Context, r *postgres.Run, m *attempt.Manifest) error {
+	inputs, err := c.toolInputs(ctx, r)
+	if err != nil {
+		return err
+	}
+	m.Inputs = inputs.ForManifest()
+	m.GrantHasVariables = m.Phase == run.PhaseApply && len(inputs.ApplyVariables) > 0
+	return nil
+}
+
+// refuseOutdated fails the attempt of an outdated runner, so that the run shows the reason and is not tried again.
+func (c *Control) refuseOutdated(ctx context.Context, a postgres.Attempt) error {
+	refusal := problem.New(api.Refused, "the runner is too old for this server").
+		WithHint("install assize %s on the agent, in the runner image or in the workflow", executable.Build())
+	a.Outcome = run.OutcomeFailed
+	return cmp.Or(c.store.EndAttempt(ctx, a, a.Outcome, problem.Public(refusal), diagnostic.Report{}), error(refusal))
 }
 
 // beginAttempt returns an attempt's run. If necessary, it first stores the run's choice of tool, removes the outputs of
@@ -220,9 +245,6 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 				r.HostUse = result.HostUse
 			}
 			r.RecordReport(report)
-			if err := r.Request.CheckExtraSteps(result.ExtraSteps); err != nil {
-				return err
-			}
 			if err := recordFlags(r, result); err != nil {
 				return err
 			}
@@ -244,9 +266,6 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 }
 
 func recordFlags(r *postgres.Run, result attempt.Result) error {
-	if m := r.Rollout; m != nil && len(m.Moved)+len(m.PastMoves) > 0 && !result.KnowsMoves {
-		return problem.New(api.Invalid, "the runner is too old for the moved setting").WithHint("upgrade the agent or the workflow")
-	}
 	if result.Flags == nil {
 		return nil
 	}

@@ -181,8 +181,7 @@ func (q Queue) Requirements(ctx context.Context, in attempt.ShowRequirements) (o
 	if err != nil {
 		return out, err
 	}
-	tool := executorTool(r)
-	out.Tool, out.Choice = attempt.Pin{Name: tool.Name, Version: tool.Version, Digest: tool.Digest, Archive: r.ToolArchive}, r.ToolChoice
+	out.Tool, out.Choice = attempt.Pin{Name: r.Tool.Name, Version: r.Tool.Version, Digest: r.Tool.Digest, Archive: r.ToolArchive}, r.ToolChoice
 	packages, err := q.c.store.AttemptProviders(ctx, a)
 	for _, p := range packages {
 		out.Providers = append(out.Providers, p.Digest)

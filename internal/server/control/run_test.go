@@ -77,7 +77,7 @@ type session struct {
 }
 
 func (s session) request() attempt.Session {
-	return attempt.Session{Protocol: attempt.Protocol, Digest: s.token.Digest(), ToolDigest: s.tool.Digest(), Extracts: true, GrantVariables: true}
+	return attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: s.token.Digest(), ToolDigest: s.tool.Digest(), Extracts: true}
 }
 
 // claimAttempt opens the next attempt, which must be of phase; "" expects none.

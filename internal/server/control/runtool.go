@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -111,18 +110,4 @@ func (c *Control) stateWriter(ctx context.Context, r *postgres.Run) (selection.S
 	d, err := c.detailsOf(ctx, *version)
 	s.Providers = selection.Providers(d.Resources)
 	return s, err
-}
-
-// executorTool returns a run's tool for an executor. An executor that predates tool choices reads only this value.
-// After a refused choice the name is "none", so that such an executor does not fall back to a default tool.
-func executorTool(r *postgres.Run) api.Tool {
-	tool := r.Tool
-	switch choice := r.ToolChoice; {
-	case tool.Digest != "" || choice == nil:
-	case choice.Refusal != "":
-		tool.Name = "none"
-	case choice.Tool() != "":
-		tool.Name, tool.Version = choice.Tool(), cmp.Or(choice.Candidates[0].Exact(), tool.Version)
-	}
-	return tool
 }

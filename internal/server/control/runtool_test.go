@@ -4,6 +4,7 @@ package control_test
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -37,12 +38,25 @@ func (w runWorld) planManifest(cli string, files map[string]string) attempt.Mani
 	return m
 }
 
+// chosenTool returns the tool and the exact version that a manifest's choice settles on, as far as it does.
+func chosenTool(m attempt.Manifest) (name, version string) {
+	switch choice := m.ToolChoice; {
+	case choice.Refusal != "":
+		return "none", "latest"
+	case choice.Tool() == "":
+		return "", "latest"
+	default:
+		return choice.Tool(), cmp.Or(choice.Candidates[0].Exact(), "latest")
+	}
+}
+
 func TestRunToolSelection(t *testing.T) {
 	w := newRunWorld(t)
 	expect := func(m attempt.Manifest, tool, why string) {
 		t.Helper()
-		output := m.ToolChoice.Explain(m.Tool.Name) + m.ToolChoice.Refusal
-		if got := m.Tool.Name + " " + m.Tool.Version; got != tool || !strings.Contains(output, why) {
+		name, version := chosenTool(m)
+		output := m.ToolChoice.Explain(name) + m.ToolChoice.Refusal
+		if got := name + " " + version; got != tool || !strings.Contains(output, why) {
 			t.Errorf("got %s (%s), want %s (%s)", got, output, tool, why)
 		}
 	}
@@ -70,8 +84,9 @@ func TestVersionFileOverridesTheVersionFromInit(t *testing.T) {
 	expect := func(files map[string]string, version, why string) {
 		t.Helper()
 		m := w.planManifest("tofu", files)
-		if output := m.ToolChoice.Explain("tofu"); m.Tool.Version != version || !strings.HasSuffix(output, why) {
-			t.Errorf("got %s (%s), want %s (%s)", m.Tool.Version, output, version, why)
+		_, got := chosenTool(m)
+		if output := m.ToolChoice.Explain("tofu"); got != version || !strings.HasSuffix(output, why) {
+			t.Errorf("got %s (%s), want %s (%s)", got, output, version, why)
 		}
 	}
 	pinned := map[string]string{".opentofu-version": "1.9.1"}

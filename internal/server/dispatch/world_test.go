@@ -169,7 +169,7 @@ func (w workflow) startAttempt(job attempt.Job) func(route string, body any) {
 			w.Fatalf("%s: %s", route, text)
 		}
 	}
-	send(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Digest: session.Digest(), ToolDigest: mint.RunToken().Digest()})
+	send(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: session.Digest(), ToolDigest: mint.RunToken().Digest()})
 	token = session
 	return send
 }

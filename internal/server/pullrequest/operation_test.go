@@ -211,13 +211,6 @@ func TestMergeWithoutTheDestroyIsReported(t *testing.T) {
 	next.awaitChecks(forge.Success, forge.Success)
 }
 
-func TestOldRunnerCannotSkipARemoval(t *testing.T) {
-	p := newWorld(t, nil).openPull("change", setDNS("d2"))
-	p.awaitComment("Ready")
-	p.postComment("ann", "assize state rm terraform_data.old", "Planning")
-	p.awaitComment("1 stack failed", "the runner is too old")
-}
-
 func TestOverrideByCommentNeedsThePermission(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "    enforcement: soft_mandatory\n"})
 	p := w.openPull("change", setDNS("bad"))

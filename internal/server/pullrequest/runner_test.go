@@ -98,7 +98,7 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 		r.Tool = api.Tool{Name: "tofu", Version: "1", Digest: "d"}
 		return nil
 	})
-	m, err := w.control.OpenSession(ctx, token, attempt.Session{Protocol: attempt.Protocol, Digest: mint.RunToken().Digest(), ToolDigest: mint.RunToken().Digest()})
+	m, err := w.control.OpenSession(ctx, token, attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: mint.RunToken().Digest(), ToolDigest: mint.RunToken().Digest()})
 	if err := cmp.Or(errTool, err); err != nil {
 		return err
 	}

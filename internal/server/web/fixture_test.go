@@ -144,7 +144,7 @@ func (f *fixture) claimAttempt() postgres.Attempt {
 		r.Tool = api.Tool{Name: "tofu", Version: "1.10.0", Digest: "d"}
 		return nil
 	}))
-	f.must(f.OpenSession(ctx, bootstrap, attempt.Session{Protocol: attempt.Protocol, Digest: mint.RunToken().Digest(), ToolDigest: mint.RunToken().Digest()}))
+	f.must(f.OpenSession(ctx, bootstrap, attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: mint.RunToken().Digest(), ToolDigest: mint.RunToken().Digest()}))
 	if a.Phase == run.PhaseApply {
 		f.must(f.GrantApply(ctx, a))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
@@ -23,8 +24,13 @@ import (
 // Argument is the first command-line argument of a runner process.
 const Argument = "__runner"
 
-// Protocol is the version of the runner protocol. A server refuses a runner or an agent with another version.
+// Protocol is the version of the runner protocol. A server refuses a runner or an agent with another version. During a
+// rolling upgrade, runners reach the replicas of both releases, so a new version would fail their runs.
 const Protocol = 1
+
+// Revision counts the compatible changes of the protocol that a server relies on. A server refuses a runner with a lower
+// revision, and accepts a higher one. Raise it if a runner would do harm by ignoring a new field.
+const Revision = 1
 
 // The routes that a runner calls. All are idempotent, so a runner retries after network errors, 408, 429 and 5xx. Every
 // route but SessionRoute takes the session token, and 401 means that the attempt is over.
@@ -85,12 +91,22 @@ type Bootstrap struct {
 // use of the session token revokes the bootstrap token, and with it access to the manifest's secrets.
 type Session struct {
 	Protocol   int    `json:"protocol"`
+	Revision   int    `json:"revision,omitempty"`
 	Version    string `json:"version"`            // the runner's build
 	Digest     string `json:"digest"`             // the digest of the session token, which user code must not see
 	ToolDigest string `json:"tool_digest"`        // the digest of the token for state and private modules
 	Extracts   bool   `json:"extracts,omitempty"` // the runner accepts Manifest.Extract
 
-	GrantVariables bool `json:"grant_variables,omitempty"` // the runner accepts Grant.Variables
+	// GrantVariables stands for revision 1 in the last release, which has no Revision field.
+	GrantVariables bool `json:"grant_variables,omitempty"`
+}
+
+// IsOutdated reports whether the runner lacks a part of the protocol that the server relies on.
+func (s Session) IsOutdated() bool {
+	if s.Revision == 0 && s.GrantVariables {
+		s.Revision = 1
+	}
+	return s.Revision < Revision
 }
 
 // A Manifest tells a runner what to do in one attempt. In the policy phase it has no variables or secrets.
@@ -216,24 +232,22 @@ type Result struct {
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
 
 	// MessageLength is the length in bytes of the message at the start of Error; the rest of Error is
-	// advice. Runners of earlier releases send 0.
+	// advice.
 	MessageLength int `json:"message_length,omitempty"`
 
 	// UpdatesState means that a plan without changes would still update the state's metadata, or run a unit's hooks.
 	UpdatesState bool `json:"updates_state,omitempty"`
 
-	// Flags are the options that the plan was made with. A runner of an earlier release sends nil.
+	// Flags are the options that the plan was made with.
 	Flags *plan.Flags `json:"flags,omitempty"`
 
-	// ExtraSteps confirms that the runner has carried out the requested imports, removals and force-unlock; see
-	// [run.Request.ExtraSteps].
+	// A runner sets these to true, because the last release's replicas refuse some plans without them.
 	ExtraSteps bool `json:"extra_steps,omitempty"`
+	KnowsMoves bool `json:"knows_moves,omitempty"`
+
 	// LeavesNothing means that the stack's state has a new location, and the state in the former location
 	// (Repository.Locations.Left) has no objects.
 	LeavesNothing bool `json:"leaves_nothing,omitempty"`
-	// KnowsMoves confirms that the plan takes account of the resources that were moved between states
-	// (Repository.Moved).
-	KnowsMoves bool `json:"knows_moves,omitempty"`
 
 	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server
 	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values
@@ -251,3 +265,6 @@ type Result struct {
 
 	Untouched bool `json:"untouched,omitempty"` // the apply has changed nothing, as in [diagnostic.Report]
 }
+
+// Failure returns the message and the hint of the result's error.
+func (r Result) Failure() problem.Notice { return problem.SplitAt(r.Error, r.MessageLength) }

@@ -109,7 +109,7 @@ func (f *fixture) claimAttempt(q executor.Queue, w attempt.Worker) claim {
 func (f *fixture) executeAttempt(c claim) {
 	f.t.Helper()
 	ctx, session := f.t.Context(), mint.RunToken()
-	_, errOpen := f.control.OpenSession(ctx, c.token, attempt.Session{Protocol: attempt.Protocol, Digest: session.Digest(), ToolDigest: mint.RunToken().Digest()})
+	_, errOpen := f.control.OpenSession(ctx, c.token, attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Digest: session.Digest(), ToolDigest: mint.RunToken().Digest()})
 	a, err := f.control.AuthenticateRunner(ctx, session)
 	f.must(cmp.Or(errOpen, err))
 	if a.Phase == run.PhaseApply {

@@ -71,7 +71,7 @@ func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err e
 		return nil, m, errors.New("invalid server URL in the bootstrap document")
 	}
 	session, tool := mint.RunToken(), mint.RunToken()
-	hello := attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest(),
+	hello := attempt.Session{Protocol: attempt.Protocol, Revision: attempt.Revision, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest(),
 		Extracts: providerhost.Supported && boot.ProviderHost != hostOff, GrantVariables: true}
 	err = c.callAPI(attempt.SessionRoute, hello, &m)
 	if roots != nil && errors.As(err, new(*tls.CertificateVerificationError)) {

@@ -37,10 +37,6 @@ func TestErrorReachesServerInParts(t *testing.T) {
 		if got := result.Failure(); got.Message != c.message || got.Hint != c.hint {
 			t.Errorf("%s: got %+v", c.name, got)
 		}
-		result.MessageLength = 0
-		if got := result.Failure(); got.Message != c.message || got.Hint != c.hint {
-			t.Errorf("%s, from an older runner: got %+v", c.name, got)
-		}
 	}
 }
 

@@ -74,8 +74,7 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 }
 
 // uploadSupplement uploads information that the plan's JSON lacks, which the server uses to find drift and to compare a
-// rollout's plans. Without it the server makes conservative assumptions, so a failed upload does not fail the run. A
-// server of an earlier release refuses the upload.
+// rollout's plans. Without it the server makes conservative assumptions, so a failed upload does not fail the run.
 func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
 	sources = preview.NativeSources(sources)
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, sources), Hidden: supplement.TraceHidden(p, sources)}

@@ -11,7 +11,6 @@ import (
 	"path"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/support/executable"
@@ -53,14 +52,6 @@ func runCommand(s executor.Sandbox) string {
 	return shellCommand(runScript, sandboxName(s), strconv.FormatInt(killTime(s).Unix(), 10))
 }
 
-// isRunCommand reports whether text is the command that starts the sandbox's runner. It also accepts the command of
-// earlier versions, which killed the runner a minute after the deadline, so that their sandboxes survive an upgrade.
-func isRunCommand(s executor.Sandbox, text string) bool {
-	earlier := s
-	earlier.Deadline = s.Deadline.Add(time.Minute - attempt.KillDelay)
-	return text == runCommand(s) || text == runCommand(earlier)
-}
-
 func (box sandbox) toolboxURL(path string) string {
 	return strings.TrimRight(box.ToolboxProxyURL, "/") + "/" + box.ID + path
 }
@@ -88,7 +79,7 @@ func (b *Backend) readSession(ctx context.Context, s executor.Sandbox, box sandb
 	case session.SessionID != sandboxName(s):
 	case len(session.Commands) == 0:
 		return nil, true, nil
-	case len(session.Commands) == 1 && isRunCommand(s, session.Commands[0].Command):
+	case len(session.Commands) == 1 && session.Commands[0].Command == runCommand(s):
 		return &session.Commands[0], true, nil
 	}
 	return nil, true, problem.New(api.Unavailable, "the runner's state is unknown: its Daytona session has unexpected commands")
