@@ -71,22 +71,24 @@ func TestOnlyOutdatedRunnersAreRefused(t *testing.T) {
 		"the last release":   {0, true, run.StageApplying},
 		"an earlier release": {0, false, run.StageFailed},
 	} {
-		w, ctx := newRunWorld(t), t.Context()
-		id := w.queueApplyOnlyRun()
-		s := session{bootstrap: mint.RunToken(), token: mint.RunToken(), tool: mint.RunToken()}
-		var err error
-		s.Attempt, err = w.store.ClaimAttempt(ctx, "host", 2, time.Hour, s.bootstrap)
-		w.must(err)
+		t.Run(name, func(t *testing.T) {
+			w, ctx := newRunWorld(t), t.Context()
+			id := w.queueApplyOnlyRun()
+			s := session{bootstrap: mint.RunToken(), token: mint.RunToken(), tool: mint.RunToken()}
+			var err error
+			s.Attempt, err = w.store.ClaimAttempt(ctx, "host", 2, time.Hour, s.bootstrap)
+			w.must(err)
 
-		request := s.request()
-		request.Revision, request.GrantVariables = c.revision, c.grantVariables
-		s.manifest, err = w.OpenSession(ctx, s.bootstrap, request)
-		if err == nil {
-			w.must(w.GrantApply(ctx, s.Attempt))
-		}
-		r := w.expectStage(id, c.want)
-		if hasApplyOnlyValue(s.manifest) || (err != nil) != strings.Contains(r.Error, "the runner is too old") {
-			t.Errorf("%s: the session's error is %v, the run's %q, and the manifest %+v", name, err, r.Error, s.manifest)
-		}
+			request := s.request()
+			request.Revision, request.GrantVariables = c.revision, c.grantVariables
+			s.manifest, err = w.OpenSession(ctx, s.bootstrap, request)
+			if err == nil {
+				w.must(w.GrantApply(ctx, s.Attempt))
+			}
+			r := w.expectStage(id, c.want)
+			if hasApplyOnlyValue(s.manifest) || (err != nil) != strings.Contains(r.Error, "the runner is too old") {
+				t.Errorf("the session's error is %v, the run's %q, and the manifest %+v", err, r.Error, s.manifest)
+			}
+		})
 	}
 }

@@ -125,6 +125,9 @@ func (s *Store) CreateRolloutRun(ctx context.Context, stack, id, inputs string, 
 }
 
 const sqlInRepository = `
+	SELECT EXISTS (SELECT FROM repository_stacks WHERE stack = @stack)`
+
+const sqlRepositoryGate = `
 	SELECT EXISTS (SELECT FROM repository_stacks WHERE stack = @stack),
 		coalesce((SELECT progress->>'unenforceable' FROM vcs_links WHERE target = @stack), '')`
 
@@ -136,7 +139,7 @@ const sqlOnTrial = `
 func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Stack, source run.Source) error {
 	var gated bool
 	var unenforceable string
-	switch err := u.tx.QueryRow(ctx, sqlInRepository, pgx.NamedArgs{"stack": s.ID}).Scan(&gated, &unenforceable); {
+	switch err := u.tx.QueryRow(ctx, sqlRepositoryGate, pgx.NamedArgs{"stack": s.ID}).Scan(&gated, &unenforceable); {
 	case unenforceable != "":
 		return problem.New(api.Refused, "stack %s cannot be applied, because %s", s.Name, unenforceable)
 	case err != nil || !gated:
