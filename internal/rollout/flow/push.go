@@ -89,6 +89,8 @@ type pendingStack struct {
 	Commits []string `json:"commits,omitempty"` // the newest commits that may have changed the stack, without the merges of pull requests
 	Authors []string `json:"authors,omitempty"` // the authors of those pull requests
 
+	Objectors []string `json:"objectors,omitempty"` // the users whose request for changes stood when one of those pull requests was merged
+
 	FormerDependencies []string `json:"former_dependencies,omitempty"` // the keys of the stacks that this stack depended on before its unapplied changes
 
 	Requested bool          `json:"requested,omitempty"` // a user asked to plan the stack on the branch, so it stays pending even if a pull request has applied it

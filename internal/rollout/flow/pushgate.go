@@ -87,6 +87,9 @@ func (b *Branch) countReviews(r *hosted.Rollout, facts PushFacts, diverged bool,
 			b.Within[key] = false
 		}
 	}
+	for _, m := range r.Members {
+		m.ObserveObjectors(b.pendingOf(m.Key).Objectors)
+	}
 	b.reviews = b.listMergedReviews(r, facts, users)
 }
 

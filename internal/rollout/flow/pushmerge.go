@@ -55,9 +55,10 @@ type Contributor struct {
 	Failures  int
 
 	// The caller loads the following fields only when a method needs them, as [Branch.DeductPullRequests] does.
-	Rollout *hosted.Rollout // empty if the pull request has no rollout
-	Merged  []string        // the keys of the stacks that the merge commit affects; read only if [Branch.IsUnplannedMerge]
-	Same    []string        // the keys of the stacks in Rollout whose code is the same at the branch's tip
+	Rollout   *hosted.Rollout // empty if the pull request has no rollout
+	Merged    []string        // the keys of the stacks that the merge commit affects; read only if [Branch.IsUnplannedMerge]
+	Objectors []string        // the users who requested changes at the merge; read only if [Branch.LeavesChanges]
+	Same      []string        // the keys of the stacks in Rollout whose code is the same at the branch's tip
 }
 
 // describeSource returns what a branch's gate needs to know about how this pull request reviewed the stack m.
@@ -152,6 +153,12 @@ func (b *Branch) isNewMerge(c Contributor) bool {
 // then find the affected stacks from the merge commit.
 func (b *Branch) IsUnplannedMerge(c Contributor) bool {
 	return b.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
+}
+
+// LeavesChanges reports whether a newly merged pull request may have changes that it has not applied.
+func (b *Branch) LeavesChanges(c Contributor) bool {
+	isLeft := func(key string) bool { return !c.hasApplied(key) }
+	return b.IsUnplannedMerge(c) || (b.isNewMerge(c) && slices.ContainsFunc(c.Rollout.Members.OwnKeys(), isLeft))
 }
 
 // hasApplied reports whether the pull request has applied all of its own last change to a stack.
@@ -260,6 +267,7 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 		pending.Commits = slices.DeleteFunc(pending.Commits, func(commit string) bool { return commit == pr.MergeCommit })
 		if !c.hasApplied(key) {
 			pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
+			pending.Objectors = rollout.Union(pending.Objectors, c.Objectors)
 		}
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)

@@ -31,6 +31,9 @@ type Member struct {
 
 	Ties Ties `json:"ties,omitzero"`
 
+	// objectors requested changes of a merged pull request whose change of the stack is pending. Each pass of a branch sets them.
+	objectors []string
+
 	lacksCount bool // an older release stored the stack without its own number of required approvals
 }
 

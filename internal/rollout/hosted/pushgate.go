@@ -6,6 +6,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -37,6 +38,10 @@ type reviewedPart struct {
 	review MergedReview
 }
 
+// ObserveObjectors records who has objected to a pending change of a branch's stack. Unlike an approval, an objection
+// outlasts later changes of the stack.
+func (m *Member) ObserveObjectors(logins []string) { m.objectors = logins }
+
 // splitByReview divides the selected stacks that have work left among the merged pull requests. The last part has the
 // stacks that none of them has reviewed.
 func (r *Rollout) splitByReview(selected []string, merged []MergedReview) (parts []reviewedPart) {
@@ -54,6 +59,9 @@ func (r *Rollout) splitByReview(selected []string, merged []MergedReview) (parts
 		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
 			return !slices.Contains(left, m.Key) || !slices.Contains(review.Keys, m.Key)
 		})
+		for _, m := range part.Members {
+			review.Objectors = rollout.Union(review.Objectors, m.objectors)
+		}
 		if len(part.Members) > 0 {
 			left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
 			parts = append(parts, reviewedPart{&part, review})

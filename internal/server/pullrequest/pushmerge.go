@@ -32,6 +32,11 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 			}
 			c.Merged = (&hosted.Rollout{Members: found.Members}).Keys()
 		}
+		if p.state.Push.LeavesChanges(c) {
+			if c.Objectors, err = p.readObjectors(ctx, c.PullRequest.Number); err != nil {
+				return false, err
+			}
+		}
 		p.state.Push.AddMerge(p.state.Rollout, c)
 	}
 	for i, c := range contributors {
@@ -43,6 +48,17 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	}
 	p.state.Push.DeductPullRequests(p.state.Stacks, contributors)
 	return true, p.wakeOutdatedMerges(ctx, contributors)
+}
+
+// readObjectors returns the reviewers who request changes of a pull request. A deleted pull request has none.
+func (p *pass) readObjectors(ctx context.Context, number int) ([]string, error) {
+	reviews, err := p.client.Reviews(ctx, number)
+	if err != nil && !errors.Is(err, forge.ErrNotFound) {
+		return nil, err
+	}
+	users := p.newPeople(ctx)
+	objectors := hosted.Objectors(users, reviews)
+	return objectors, users.Err()
 }
 
 // wakeOutdatedMerges schedules the merged pull requests whose plans the branch has made outdated, so that reviewers do
