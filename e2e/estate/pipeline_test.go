@@ -121,7 +121,7 @@ func (p *pipeline) readHead(t *testing.T) string {
 func (p *pipeline) recordMain(t *testing.T) {
 	if !p.recorded {
 		p.recorded = true
-		p.applyMain(t)
+		p.applyMain(t, "--require-review=false") // its plan replaces the packaging helper
 	}
 }
 
@@ -190,14 +190,14 @@ func (p *pipeline) merge(t *testing.T, number int, c change) {
 }
 
 // applyMain runs the plan job and the apply job of main.
-func (p *pipeline) applyMain(t *testing.T) {
+func (p *pipeline) applyMain(t *testing.T, planFlags ...string) {
 	t.Helper()
 	commit := p.pullMain(t)
 	planner, applier := p.newRunner(t, commit, "push", object{}), p.newRunner(t, commit, "push", object{})
 	facts := []string{"GITHUB_REF=refs/heads/main", "GITHUB_REF_NAME=main", "ASSIZE_PLAN_KEY=" + planKey}
 	planner.shell, applier.shell = planner.with(facts...), applier.with(facts...)
 
-	planner.assize(t, 0, "ci", "plan", "--affected", production)
+	planner.assize(t, 0, append([]string{"ci", "plan", "--affected", production}, planFlags...)...)
 	check(t, os.CopyFS(filepath.Join(applier.dir, ".assize-ci"), os.DirFS(filepath.Join(planner.dir, ".assize-ci"))))
 	r := applier.assize(t, 0, "ci", "apply", "--affected", production)
 	forbidNeedlessMasks(t, r.command, r.output())
