@@ -27,6 +27,7 @@ type Source struct {
 	Enforcement api.Enforcement
 	Rego        RegoOptions
 	Bundle      *Bundle // nil for a policy of plain files
+	Stored      bool    // a server has built it earlier, so it must still load
 	Run         Run
 	Mocks       []File // other files that Rego tests may parse; they affect no verdict
 }

@@ -13,7 +13,7 @@ import (
 // with positions: a misspelt rule that loads is worse than none, because it gives a false pass
 // (docs/reference/rules.md#file-format).
 func Load(src policy.Source) ([]Rule, error) {
-	l := loader{ids: map[string]string{}}
+	l := loader{ids: map[string]string{}, built: src.Stored || src.Bundle != nil}
 	var loaded []Rule
 	for _, f := range src.Files {
 		loaded = append(loaded, l.readFile(shownName(src, f), f.Data)...)
@@ -38,7 +38,8 @@ func shownName(src policy.Source, f policy.File) string {
 // A loader collects a policy's errors.
 type loader struct {
 	strict.Diagnostics
-	ids map[string]string // position of each id's first use
+	ids   map[string]string // position of each id's first use
+	built bool              // see [ruleReader]
 }
 
 // readFile reads the rules of one file. The $schema key is for editors.
@@ -54,7 +55,7 @@ func (l *loader) readFile(name string, src []byte) []Rule {
 	}
 	var loaded []Rule
 	for i, n := range items.Items {
-		r := ruleReader{strict.ObjectReader{Diagnostics: &l.Diagnostics, File: name, Called: fmt.Sprintf("rule %d", i+1), Start: n}, l.ids}
+		r := ruleReader{strict.ObjectReader{Diagnostics: &l.Diagnostics, File: name, Called: fmt.Sprintf("rule %d", i+1), Start: n}, l.ids, l.built}
 		loaded = append(loaded, r.readRule(n))
 	}
 	l.Sort(first)

@@ -207,6 +207,21 @@ policy/c.toml:1:1: unsupported file extension: must be .json, .yaml or .yml`
 	}
 }
 
+func TestOnlyBuiltPoliciesKeepTypeThatCannotMatch(t *testing.T) {
+	t.Parallel()
+	plain := policySource("r.yaml", `[{id: r, level: deny, check: no_delete, type: "aws_.*", message: m}]`)
+	if _, err := rules.Load(plain); err == nil || !strings.Contains(err.Error(), "can never match a resource type") {
+		t.Errorf("got %v", err)
+	}
+	stored, bundled := plain, plain
+	stored.Stored, bundled.Bundle = true, &policy.Bundle{}
+	for _, src := range []policy.Source{stored, bundled} {
+		if _, err := rules.Load(src); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestLoadRefusesEmptyPolicy(t *testing.T) {
 	t.Parallel()
 	_, err := rules.Load(policy.Source{Path: "policy"})

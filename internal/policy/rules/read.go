@@ -15,7 +15,8 @@ import (
 // discards it.
 type ruleReader struct {
 	strict.ObjectReader
-	ids map[string]string // the rule IDs seen so far, shared with the loader
+	ids   map[string]string // the rule IDs seen so far, shared with the loader
+	built bool              // the rule is part of a bundle or a stored policy set, which must still load
 }
 
 func (r *ruleReader) readRule(n strict.Node) Rule {
@@ -107,6 +108,9 @@ func (r *ruleReader) reportMisplaced(rule *Rule) {
 func (r *ruleReader) readSelection(rule *Rule) {
 	rule.Stack = r.readStack()
 	for _, v := range r.readStrings("type", "glob") {
+		if strings.ContainsFunc(v.Text, neverInType) && !r.built {
+			r.Fault(v, "type %q can never match a resource type; only * and ? are special, and alternatives are written as a list", v.Text)
+		}
 		rule.Types = append(rule.Types, plan.NewGlob(v.Text))
 	}
 	for _, v := range r.readStrings("except_type", "glob") {
@@ -127,6 +131,11 @@ func (r *ruleReader) readSelection(rule *Rule) {
 	if v, ok := r.Got["unknown"]; ok {
 		rule.AllowUnknown = r.Word(v, "unknown", []string{"allow", "deny"}) == "allow"
 	}
+}
+
+// neverInType reports whether a character is neither a wildcard nor part of an identifier.
+func neverInType(c rune) bool {
+	return c <= unicode.MaxASCII && !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("_-*?", c)
 }
 
 // wordsOf reads a word or a list of words, each once.

@@ -44,7 +44,7 @@ func newMember(s policy.Source, decision bool) member {
 }
 
 func (m member) policySource() policy.Source {
-	return policy.Source{Path: m.Path, Language: m.Language, Files: convertFiles[policy.File](m.Files), Rego: policy.RegoOptions{
+	return policy.Source{Path: m.Path, Language: m.Language, Stored: true, Files: convertFiles[policy.File](m.Files), Rego: policy.RegoOptions{
 		Data: convertFiles[policy.File](m.Data), Namespaces: m.Namespaces, AllNamespaces: m.AllNamespaces, InputShape: m.InputShape,
 		Contract: m.Contract, RunOptions: policy.RunOptions{BuiltinErrors: m.BuiltinErrors}}}
 }
