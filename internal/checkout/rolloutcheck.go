@@ -14,7 +14,6 @@ import (
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // This file runs the rollout check for each kind of command (docs/reference/rollouts.md#the-rollout-check).
@@ -188,9 +187,7 @@ func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error)
 		result := api.StackResult{Stack: st.Key, Status: st.result.Status, Run: st.result.Run, Warrant: st.result.Warrant, SkipReason: st.result.SkipReason}
 		switch err := errs[st.Key]; {
 		case err != nil && st.job != nil:
-			if result = r.concludeJob(st.job, result, err); lacksOnlyOverrides(err) {
-				result.Exit = r.Driver.ExitCode(problem.New(api.Refused, "the destroy cannot finish"))
-			}
+			return r.concludeJob(st.job, result, err)
 		case err != nil:
 			return r.Driver.concludeStack(result, err)
 		case slices.Contains(pending, k):
@@ -200,13 +197,6 @@ func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error)
 	})
 	out.Counts = rollout.Count(out.Stacks)
 	return &out, nil
-}
-
-// lacksOnlyOverrides reports whether missing overrides are the only reason for a refusal. Such a destroy is
-// merely not ready, unlike a destroy that a policy denies.
-func lacksOnlyOverrides(err error) bool {
-	denial, ok := errors.AsType[*run.PolicyError](err)
-	return ok && len(denial.Refusals) > 0 && !slices.ContainsFunc(denial.Refusals, func(n problem.Notice) bool { return n.What != "override" })
 }
 
 // addUnready runs the task's forecast for every pending stack, and marks the stacks whose apply is certain to be refused.
