@@ -113,6 +113,9 @@ func (r Review) approvalRefusals(w api.Warrant) []problem.Notice {
 	hint := problem.ApproveRun.For(w.Run)
 	switch n, confirmed := r.Count(w); {
 	case n < r.Rule.Required:
+		if r.Rule.NoSelfApproval {
+			hint = hint.Between("", " (as a user other than the run's author)")
+		}
 		return []problem.Notice{newRefusal("approval", fmt.Sprintf("the run needs %s and has %d", problem.Count(r.Rule.Required, "approval", "approvals"), n), hint)}
 	case r.Held:
 		return []problem.Notice{Held()}
