@@ -24,7 +24,8 @@ type ServerView struct {
 }
 
 // Admit returns the error of each stack that [rollout.Admit] refuses. file is the path of a single stack's saved plan, or "".
-func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, file string) map[stack.Key]error {
+// policies is nil for an edit of a state, which evaluates none.
+func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, file string, policies *repo.PolicyOptions) map[stack.Key]error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -37,7 +38,7 @@ func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, f
 	if d.Request.From != rollout.Pipeline && d.plansLoss(cfg, keys, file) {
 		cfg.RefreshBase(ctx, base)
 	}
-	requirements := cfg.ReadRequirements(ctx, keys)
+	requirements := d.ReadRequirements(ctx, cfg, keys, policies)
 	freshness := cfg.Freshness(ctx, base)
 
 	refused := map[stack.Key]error{}
@@ -48,6 +49,7 @@ func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, f
 		}
 		f := rollout.AdmissionFacts{
 			Requirements: requirements[k].Written, Unreadable: requirements[k].Err,
+			Dropped: requirements[k].Dropped, Lifted: requirements[k].Lifted,
 			Server: server.Address, ServerErr: server.Err, Guard: guard,
 		}
 		if freshness.Required {
@@ -65,6 +67,18 @@ func (d *Driver) Admit(ctx context.Context, cfg repo.Config, keys []stack.Key, f
 		}
 	}
 	return refused
+}
+
+// ReadRequirements is [repo.Config.ReadRequirements] for the driver's command.
+func (d *Driver) ReadRequirements(ctx context.Context, cfg repo.Config, keys []stack.Key, policies *repo.PolicyOptions) map[stack.Key]repo.Requirements {
+	since := map[stack.Key]string{}
+	for _, k := range keys {
+		if progress := d.Record.Of(k.String()); progress.Applied != "" || progress.Started != "" {
+			since[k] = progress.Applied
+		}
+	}
+	scan := func() (*repo.Repository, error) { return d.graph.load(cfg) }
+	return cfg.ReadRequirements(ctx, keys, repo.RequirementQuery{Scan: scan, Policies: policies, Since: since})
 }
 
 // findBaseRef returns the base of the last rollout if one of the stacks has work left in it, and otherwise "" for the default branch.

@@ -56,7 +56,7 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 }
 
 func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, error) {
-	if err := j.driver.Admit(ctx, j.Config, []stack.Key{j.Key}, o.File)[j.Key]; err != nil {
+	if err := j.driver.Admit(ctx, j.Config, []stack.Key{j.Key}, o.File, &o.Policies)[j.Key]; err != nil {
 		result := run.NewResult()
 		run.RecordError(&result, err)
 		return result, err

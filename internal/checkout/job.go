@@ -51,6 +51,8 @@ type Driver struct {
 
 	// Request says who asks for the command's applies.
 	Request rollout.ApplyRequest
+	// Record is a pipeline's record as its plan job has found it. It is zero elsewhere.
+	Record rollout.PipelineRecord
 	// AskServer asks the user's server about the repository. It may be nil.
 	AskServer func(context.Context, repo.Config) ServerView
 

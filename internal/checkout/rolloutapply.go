@@ -42,6 +42,11 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 			return nil, err
 		}
 		if _, ok := r.Repository.Graph.Stack(k); !ok {
+			if faults := r.Repository.Scan.Faults[k.Path]; len(faults) > 0 {
+				return nil, problem.New(api.Stale, "%s was planned but can no longer be read: %s", k, faults[0].Message).
+					WithRefusal("outdated_plan").
+					WithAction(problem.Plan.Action().Between("correct the error, then run ", ""))
+			}
 			return nil, problem.New(api.Stale, "%s was planned but is no longer a stack", k).
 				WithRefusal("outdated_plan").
 				WithAction(problem.Plan.Action())
@@ -164,7 +169,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	if err := rollout.CheckOrder(r.Repository.Graph, &r.record.state, keys...); err != nil {
 		return api.Rollout{}, err
 	}
-	o.refused = r.Driver.Admit(ctx, r.Repository.Config, keys, "")
+	o.refused = r.Driver.Admit(ctx, r.Repository.Config, keys, "", &o.Policies)
 	maps.DeleteFunc(o.refused, func(k stack.Key, _ error) bool { return slices.Contains(r.Continuation.Applied, k.String()) })
 	if r.record.isDestroy() {
 		if err := RefuseDestroy(slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !r.Unfinished(k) }), o.refused); err != nil {

@@ -42,9 +42,18 @@ func (g *globals) describeRequest() rollout.ApplyRequest {
 	return rollout.ApplyRequest{From: rollout.Laptop, Emergency: g.emergency}
 }
 
+// askServerForApply is [globals.askServer], and says what an emergency leaves unchecked.
+func (g *globals) askServerForApply(ctx context.Context, cfg repo.Config) checkout.ServerView {
+	server := g.askServer(ctx, cfg)
+	if server.Err != nil && g.emergency != "" {
+		g.printWarnings("going on because of --emergency, although " + rollout.DescribeSilentServer(server.Address, server.Err))
+	}
+	return server
+}
+
 // admitPlans returns the refusals that an apply of new plans would meet.
 func admitPlans(ctx context.Context, d *checkout.Driver, cfg repo.Config, keys []stack.Key, o planOptions) map[stack.Key]error {
-	refused := d.Admit(ctx, cfg, keys, o.out)
+	refused := d.Admit(ctx, cfg, keys, o.out, &o.policies.PolicyOptions)
 	for _, err := range refused {
 		if slices.Contains(run.RefusalCodes(err), "server_state") {
 			o.forecast.NoteOtherState()

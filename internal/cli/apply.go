@@ -36,8 +36,9 @@ After its dependencies are applied, a stack is planned again. If the new plan
 differs, or the stack was deferred, it stops for review; run the same command again
 to apply the new plan.
 
-A stack is refused if it has requirements that a checkout cannot check, if the branch
-is behind its base for it, or if your server has locked or paused it.
+A stack is refused if it has requirements that a checkout cannot check, if a
+mandatory policy would be skipped, if the branch is behind its base for it, or if your
+server has locked or paused it.
 
 Ctrl-C stops the tool gracefully. A second Ctrl-C stops it at once and may lose state.
 

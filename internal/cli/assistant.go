@@ -102,7 +102,7 @@ func (g *globals) reviewAssistantPlans(ctx context.Context, o *applyOptions, cfg
 	}
 	var digests []string
 	shown := 0
-	refused := g.newDriver().Admit(ctx, cfg, keys, o.file)
+	refused := g.newDriver().Admit(ctx, cfg, keys, o.file, &o.policies.PolicyOptions)
 	for _, k := range keys {
 		j, err := g.newDriver().Open(cfg, k, settings.Plan)
 		if err != nil {

@@ -264,6 +264,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 			return err
 		}
 		r.Driver.Request = c.describeRequest()
+		r.Driver.Record = c.manifest.Seen
 		r.Driver.Named = c.manifest.Named
 		r.Driver.LossesReviewed = true
 		r.Continuation = c.next

@@ -289,7 +289,8 @@ func (c *ciCommand) savePlans(ctx context.Context, r *rolloutCommand, m ci.Manif
 	m.Audience = c.report.Audience
 	m.Approval = c.job.FindManualApproval(m.Work.Changing, c.report.Shown, len(splitList(c.stacks)) > 0, c.holds.Accepted)
 	changing := keysNamed(r.Repository, m.Work.Changing)
-	requirements := r.Repository.Config.ReadRequirements(ctx, changing)
+	r.Driver.Record = m.Seen
+	requirements := r.Driver.ReadRequirements(ctx, r.Repository.Config, changing, nil)
 	protected := keysWhere(changing, func(k stack.Key) bool { return requirements[k].NeedsApproval() })
 	m.StackApproval = c.job.FindManualApproval(keyNames(protected), c.report.Shown, false, c.holds.Accepted)
 	if err := c.plans.Write(m, os.DirFS(top), names); err != nil {

@@ -94,7 +94,7 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	}
 
 	o.plan.flags.Destroy, r.Driver.Destroy = true, true
-	if err := checkout.RefuseDestroy(keys, r.Driver.Admit(ctx, r.Repository.Config, keys, "")); err != nil {
+	if err := checkout.RefuseDestroy(keys, r.Driver.Admit(ctx, r.Repository.Config, keys, "", &o.plan.policies.PolicyOptions)); err != nil {
 		return err
 	}
 	err = r.checkDestroy(ctx, keys)

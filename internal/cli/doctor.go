@@ -134,7 +134,7 @@ func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Resu
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	var pauses v1.Pauses
-	if r.Client == nil || r.Ask(ctx, v1.ListPauses{}, &pauses) != nil { // older servers lack the route
+	if r.Client == nil || r.Ask(ctx, v1.ListPauses{}, &pauses) != nil { // the connection check reports the error
 		return nil
 	}
 	for _, p := range pauses.Items {

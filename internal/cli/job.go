@@ -24,7 +24,7 @@ import (
 
 func (g *globals) newDriver() *checkout.Driver {
 	return &checkout.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode, FindToken: credentials.FindTofuToken, ReportPlan: g.reportPlan,
-		Request: g.describeRequest(), AskServer: g.askServer,
+		Request: g.describeRequest(), AskServer: g.askServerForApply,
 		Tools: tofu.Digests{Persistent: true}, Named: g.selection.namedKeys(), OneStack: g.selection.isSingleStack(), IgnoreDependents: g.selection.ignoreDependents}
 }
 

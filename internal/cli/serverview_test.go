@@ -77,7 +77,12 @@ func TestCheckoutRespectsServer(t *testing.T) {
 	} {
 		repositories.Store(step.repositories)
 		var got []string
-		for k, err := range (&globals{Globals: &command.Globals{}}).newDriver().Admit(t.Context(), cfg, keys, "") {
+		var output strings.Builder
+		(&globals{Globals: &command.Globals{Err: &output}, emergency: "outage"}).askServerForApply(t.Context(), cfg)
+		if warns := strings.Contains(output.String(), "mandatory policy sets"); warns != strings.Contains(step.want, "server_unknown") {
+			t.Errorf("%s: an emergency prints %q", step.name, &output)
+		}
+		for k, err := range (&globals{Globals: &command.Globals{}}).newDriver().Admit(t.Context(), cfg, keys, "", nil) {
 			got = append(got, k.String()+":"+strings.Join(run.RefusalCodes(err), ","))
 		}
 		if slices.Sort(got); strings.Join(got, " ") != step.want {

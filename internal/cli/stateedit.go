@@ -149,7 +149,7 @@ func (e *stateEdit) run(ctx context.Context, g *globals, prepare func(*document.
 	if err != nil {
 		return err
 	}
-	if err := g.newDriver().Admit(ctx, j.Config, []stack.Key{j.Key}, "")[j.Key]; err != nil {
+	if err := g.newDriver().Admit(ctx, j.Config, []stack.Key{j.Key}, "", nil)[j.Key]; err != nil {
 		return err
 	}
 	e.stack = j.Stack

@@ -75,7 +75,7 @@ func (g *globals) showStatus(ctx context.Context, c stackSelection, json bool) (
 	}
 	status := checkout.Status{Rollout: r}
 	if !json && !busy {
-		status = g.newDriver().ReadStatus(cfg, r)
+		status = g.newDriver().ReadStatus(ctx, cfg, r)
 		for _, k := range checkout.PlannedAgain(cfg, r) {
 			g.printWarnings(fmt.Sprintf("%s has a newer saved plan, which this status does not show; to apply it, run assize apply%s", k, stackRef{dir, k.String()}.commandArgs()))
 		}

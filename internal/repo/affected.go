@@ -75,15 +75,10 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 
 // LostPolicy returns the path of a mandatory policy that checks the directory from but not to, or "".
 func (c Config) LostPolicy(from, to string) string {
-	var mandatory []settings.Policy
 	for _, file := range c.governingConfigs() {
-		mandatory = append(mandatory, file.Settings.Policies...)
-	}
-	mandatory = slices.DeleteFunc(mandatory, func(p settings.Policy) bool { return p.Enforcement == api.Advisory })
-
-	for _, p := range mandatory {
-		if p.Binds(from) && !slices.ContainsFunc(mandatory, func(other settings.Policy) bool { return other.Path == p.Path && other.Binds(to) }) {
-			return p.Path
+		within := func(dir string) stack.Key { return stack.Key{Path: path.Join(c.rootFrom(file), dir)} }
+		if lost, _ := file.Settings.ListEscaped(within(from), file.Settings, within(to)); len(lost) > 0 {
+			return lost[0].Path
 		}
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -17,34 +18,56 @@ import (
 // Requirements are the conditions that files set for applying a stack.
 type Requirements struct {
 	Written []settings.Written
-	Err     error // the default branch's settings of the stack cannot be read
+	Dropped []settings.Written // the mandatory policies and checks that the command would not evaluate
+	Lifted  []settings.Written // the requirements, policies and checks that commits have removed since a pipeline's last apply
+	Err     error              // the default branch's settings of the stack cannot be read
 }
 
 // NeedsApproval reports whether a pipeline applies the stack only after a person's approval.
 func (q Requirements) NeedsApproval() bool {
-	return slices.ContainsFunc(q.Written, func(w settings.Written) bool { return w.Evidence == settings.ByApproval })
+	return len(q.Lifted) > 0 || slices.ContainsFunc(q.Written, func(w settings.Written) bool { return w.Evidence == settings.ByApproval })
+}
+
+// A RequirementQuery describes the command that asks for requirements.
+type RequirementQuery struct {
+	Scan     func() (*Repository, error) // called only for a stack that may have been renamed
+	Policies *PolicyOptions              // nil if the command evaluates no policy
+	// Since has the commit that a pipeline has last applied to each stack, or "" if its earlier jobs have applied none.
+	Since map[stack.Key]string
 }
 
 // ReadRequirements returns each stack's requirements. Those of the default branch count too, if Git knows that branch,
-// because a change must not lower its own requirements.
-func (c Config) ReadRequirements(ctx context.Context, keys []stack.Key) map[stack.Key]Requirements {
+// and so do those of a former key, because a change must not lower its own requirements.
+func (c Config) ReadRequirements(ctx context.Context, keys []stack.Key, query RequirementQuery) map[stack.Key]Requirements {
 	base, baseErr := c.openDefaultBranch(ctx)
 	defer base.close()
+	names := base.findNames(ctx, keys, query.Scan)
+	dropped, lifted := c.listDropped(ctx, base, names, query.Policies), c.listLifted(ctx, keys, query)
+
 	all := map[stack.Key]Requirements{}
 	for _, k := range keys {
-		own, _ := c.Declared(k) // a stack with invalid settings cannot be opened, and so is never applied
-		q := Requirements{Written: c.Settings.ListWritten(own)}
-		trusted, err := base.listWritten(k)
+		own := c.listWritten(k)
+		trusted, err := base.listWritten(names[k])
+		q := Requirements{Written: addWritten(own, trusted), Dropped: dropped[k], Lifted: lifted[k]}
 		if err := cmp.Or(baseErr, err); err != nil {
 			q.Err = fmt.Errorf("the requirements on %s cannot be read: %w", base.name, err)
 		}
-		for _, w := range trusted {
-			if !slices.ContainsFunc(q.Written, func(own settings.Written) bool { return own.Key == w.Key }) {
-				w.At += " on " + base.name
-				q.Written = append(q.Written, w)
-			}
-		}
 		all[k] = q
+	}
+	return all
+}
+
+func (c Config) listWritten(k stack.Key) []settings.Written {
+	own, _ := c.Declared(k) // a stack with invalid settings cannot be opened, and so is never applied
+	return c.Settings.ListWritten(own)
+}
+
+// addWritten appends the entries of more whose keys are not in all yet.
+func addWritten(all, more []settings.Written) []settings.Written {
+	for _, w := range more {
+		if !slices.ContainsFunc(all, func(other settings.Written) bool { return other.Key == w.Key }) {
+			all = append(all, w)
+		}
 	}
 	return all
 }
@@ -63,9 +86,10 @@ func (c Config) IsDeleted(ctx context.Context, k stack.Key) bool {
 	return err == nil && len(broken) == 0 && !slices.ContainsFunc(stacks, func(s stack.Stack) bool { return s.Key == k })
 }
 
-// A branchTip is the newest commit of a branch.
+// A branchTip is the commit that is, or once was, the newest of a branch.
 type branchTip struct {
 	name   string
+	commit string
 	files  *git.Tree // nil if Git does not know the branch
 	config Config
 }
@@ -76,16 +100,18 @@ func (c Config) openDefaultBranch(ctx context.Context) (tip branchTip, err error
 		return tip, nil // without a repository there is no default branch
 	}
 	event, _ := git.ReadEvent(os.Getenv) // without the event, Git's own refs name the branch
-	var commit string
-	if commit, tip.name = checkout.DefaultTip(ctx, event); commit == "" {
+	commit, name := checkout.DefaultTip(ctx, event)
+	if commit == "" {
 		return tip, nil
 	}
-	files, err := checkout.Tree(ctx, commit)
-	if err != nil {
-		return tip, err
+	return c.openTip(ctx, checkout, commit, name)
+}
+
+func (c Config) openTip(ctx context.Context, checkout *git.Checkout, commit, name string) (tip branchTip, err error) {
+	tip = branchTip{name: name, commit: commit}
+	if tip.files, err = checkout.Tree(ctx, commit); err == nil {
+		tip.config, err = c.withRootOf(tip.files)
 	}
-	tip.files = files
-	tip.config, err = c.withRootOf(files)
 	return tip, err
 }
 
@@ -95,15 +121,53 @@ func (b branchTip) close() {
 	}
 }
 
-// listWritten returns a stack's requirements. A stack that the branch lacks gets those of a new stack.
-func (b branchTip) listWritten(k stack.Key) ([]settings.Written, error) {
+// listWritten returns the requirements of a stack under each of its names. A name that the branch lacks gets those of a new stack.
+func (b branchTip) listWritten(names []stack.Key) (all []settings.Written, _ error) {
 	if b.config.Settings == nil {
 		return nil, nil
 	}
-	d, err := directorySettingsIn(b.files, k.Path)
-	if err != nil {
-		return nil, err
+	for _, k := range names {
+		d, err := directorySettingsIn(b.files, k.Path)
+		if err != nil {
+			return nil, err
+		}
+		e, err := settings.Resolve(b.config.Settings, k.Path, d, k.Instance, "")
+		if err != nil {
+			return nil, err
+		}
+		for _, w := range b.config.Settings.ListWritten(e) {
+			w.At += " on " + b.name
+			all = append(all, w)
+		}
 	}
-	e, err := settings.Resolve(b.config.Settings, k.Path, d, k.Instance, "")
-	return b.config.Settings.ListWritten(e), err
+	return all, nil
+}
+
+// findNames returns each stack's key, followed by the keys of the branch's stacks whose place it takes.
+func (b branchTip) findNames(ctx context.Context, keys []stack.Key, load func() (*Repository, error)) map[stack.Key][]stack.Key {
+	var graph stack.Graph
+	var change api.Affected
+	if b.config.Settings != nil && slices.ContainsFunc(keys, b.mayLack) {
+		if r, err := load(); err == nil { // a failed scan knows of no rename
+			compared := *r // work on a copy, so that the command keeps its own selection and warnings
+			graph = r.Graph
+			change, _ = compared.Affected(ctx, b.commit) // a clone without the merge base knows only the declared renames
+		}
+	}
+	names := map[stack.Key][]stack.Key{}
+	for _, k := range keys {
+		names[k] = append([]stack.Key{k}, graph.FormerKeys(k, change.Removed)...)
+	}
+	return names
+}
+
+// mayLack reports whether the branch is not certain to have a stack, without a scan.
+func (b branchTip) mayLack(k stack.Key) bool {
+	d, invalid := directorySettingsIn(b.files, k.Path)
+	entries, _ := fs.ReadDir(b.files, k.Path) // none for a new directory
+	if invalid != nil || !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return b.config.definesStack(e.Name()) }) {
+		return true
+	}
+	instances, _, _ := settings.Instances(b.config.Settings, k.Path, d, nil) // none after an error
+	return !slices.ContainsFunc(instances, func(in settings.Instance) bool { return in.Name == k.Instance })
 }

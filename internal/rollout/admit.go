@@ -14,7 +14,7 @@ import (
 
 // A checkout enforces what a team has declared, or stops (docs/reference/rollouts.md#protected-stacks). An entry point
 // only states an [ApplyRequest], the checkout collects each stack's [AdmissionFacts], and [Admit] decides.
-// Policies are not part of this: the gate evaluates them afterwards, and knows nothing of the request.
+// Here a policy only has to be among those of the command. The gate evaluates it afterwards, and knows nothing of the request.
 
 // An EntryPoint is the kind of caller that asks for an apply in a checkout.
 type EntryPoint string
@@ -39,6 +39,8 @@ type ApplyRequest struct {
 type AdmissionFacts struct {
 	Requirements []settings.Written // those of the checkout, and those of the default branch
 	Unreadable   error              // why the default branch's requirements are unknown
+	Dropped      []settings.Written // the mandatory policies and checks of either that the command would not evaluate
+	Lifted       []settings.Written // the protections that commits have removed since a pipeline last applied the stack
 
 	Outdated string // describes the changes of the base branch that the stack must have and lacks, or is ""
 	Retired  bool   // the plan destroys a stack that the default branch has deleted, so only an older commit can make it
@@ -58,13 +60,22 @@ func Admit(r ApplyRequest, f AdmissionFacts) []problem.Notice {
 	}
 	liftable := f.listLiftableRefusals(r)
 	if last := len(liftable) - 1; r.From == Laptop && last >= 0 && len(firm) == 0 {
-		liftable[last].Hint += "; in an emergency, add --emergency REASON, which is logged"
+		for i := range liftable {
+			if liftable[i].Hint == liftable[last].Hint { // equal hints stay equal, so that [NotAdmitted] prints them once
+				liftable[i].Hint += "; in an emergency, add --emergency REASON, which is logged"
+			}
+		}
 	}
 	return append(firm, liftable...)
 }
 
-// listFirmRefusals returns the refusals that only the server can end.
+// listFirmRefusals returns the refusals that no emergency lifts.
 func (f AdmissionFacts) listFirmRefusals() (refusals []problem.Notice) {
+	if len(f.Dropped) > 0 {
+		message := "the apply would skip or weaken the mandatory " + settings.DescribeWritten(f.Dropped)
+		hint := "keep it for this stack in assize.yaml, and use --add-policy for other policies; to drop it, first commit that change to the default branch, and push it if there is a remote"
+		refusals = append(refusals, problem.Notice{What: "dropped_policy", Message: message, Hint: hint})
+	}
 	if pause := f.Guard.Pause; pause != nil {
 		refusals = append(refusals, problem.Notice{What: "runs_paused", Message: "on " + f.Server + ", " + pause.Message, Hint: pause.Hint})
 	}
@@ -90,6 +101,10 @@ func (f AdmissionFacts) listLiftableRefusals(r ApplyRequest) (refusals []problem
 		message := "a checkout cannot check the stack's requirements: " + settings.DescribeWritten(unmet)
 		refusals = append(refusals, problem.Notice{What: "requirement", Message: message, Hint: r.adviseOnUnmet(unmet)})
 	}
+	if len(f.Lifted) > 0 && !r.meets(settings.Written{Evidence: settings.ByApproval}) {
+		message := "the stack's changes need an approval, because since its last apply it has lost " + settings.DescribeWritten(f.Lifted)
+		refusals = append(refusals, problem.Notice{What: "lifted_protection", Message: message, Hint: r.adviseOnUnmet(nil)})
+	}
 	if f.Guard.NeedsApproval && !f.RemoteRuns {
 		refusals = append(refusals, problem.Notice{What: "server_approval", Message: "on " + f.Server + ", the stack's runs need approvals", Hint: throughPullRequest})
 	}
@@ -101,10 +116,15 @@ func (f AdmissionFacts) listLiftableRefusals(r ApplyRequest) (refusals []problem
 		refusals = append(refusals, problem.Notice{What: "branch", Message: f.Outdated, Hint: "merge or rebase onto the base branch, then plan again"})
 	}
 	if f.ServerErr != nil {
-		message := fmt.Sprintf("%s has this repository, and its locks and pauses cannot be read: %v", f.Server, f.ServerErr)
+		message := DescribeSilentServer(f.Server, f.ServerErr)
 		refusals = append(refusals, problem.Notice{What: "server_unknown", Message: message, Hint: "check the server and your login with assize doctor"})
 	}
 	return refusals
+}
+
+// DescribeSilentServer says what a checkout cannot check while the repository's server does not answer.
+func DescribeSilentServer(address string, cause error) string {
+	return fmt.Sprintf("%s has this repository, and its locks, pauses, mandatory policy sets, approvals and stored states cannot be checked: %v", address, cause)
 }
 
 // meets reports whether the entry point itself shows that a requirement is met.
@@ -129,7 +149,8 @@ func NotAdmitted(refusals []problem.Notice) error {
 	}
 	var hints []string
 	for _, r := range refusals {
-		hints = append(hints, r.Hint)
+		// Keep the last of equal hints, so that the emergency is mentioned last.
+		hints = append(slices.DeleteFunc(hints, func(hint string) bool { return hint == r.Hint }), r.Hint)
 	}
 	err := problem.New(api.Refused, "%s", strings.Join(problem.Messages(refusals), "; "))
 	return run.RefuseAs(err.WithHint("%s", strings.Join(hints, "; ")), refusals)

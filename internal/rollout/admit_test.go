@@ -36,6 +36,8 @@ var protections = []struct {
 	{name: "approvals", code: "requirement", with: requiring(settings.ByApproval), refuses: "x.xxx."},
 	{name: "a merge", code: "requirement", with: requiring(settings.ByMerge), refuses: "x.xx.."},
 	{name: "teams or checks", code: "requirement", with: requiring(settings.OnlyServer), refuses: "x.xxxx"},
+	{name: "a dropped policy", code: "dropped_policy", with: AdmissionFacts{Dropped: []settings.Written{{Key: "policy p"}}}, refuses: "xxxxxx"},
+	{name: "a lifted protection", code: "lifted_protection", with: AdmissionFacts{Lifted: []settings.Written{{Key: "apply.key"}}}, refuses: "x.xxx."},
 	{name: "unreadable requirements", code: "unknown_requirements", with: AdmissionFacts{Unreadable: errors.New("invalid")}, refuses: "x.xxxx"},
 	{
 		name: "an outdated branch", code: "branch", refuses: "x.xx..",
@@ -97,6 +99,10 @@ func TestRefusalMentionsEmergencyLast(t *testing.T) {
 	_, rest, _ := strings.Cut(problem.Hint(err), "--emergency")
 	if !strings.Contains(err.Error(), "apply.key (assize.yaml:7)") || rest != " REASON, which is logged" {
 		t.Errorf("got %q with the hint %q", err, problem.Hint(err))
+	}
+	f.Outdated, f.Guard.NeedsApproval = "", true
+	if hint := problem.Hint(NotAdmitted(Admit(ApplyRequest{From: Laptop}, f))); hint != throughPullRequest+"; in an emergency, add --emergency REASON, which is logged" {
+		t.Errorf("two refusals with the same way on get the hint %q", hint)
 	}
 	f.Guard.Pause = &api.Refusal{}
 	if hint := problem.Hint(NotAdmitted(Admit(ApplyRequest{From: Laptop}, f))); strings.Contains(hint, "--emergency") {

@@ -1,8 +1,11 @@
 package stack
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/assize-iac/assize/api"
 )
 
 // FormerDependencies maps each stack's key to the keys of the stacks that it depended on in base, directly or not, and
@@ -31,6 +34,28 @@ func (g Graph) FormerDependencies(base Graph, renamed map[string]string, unreada
 		}
 	}
 	return former
+}
+
+// FormerKeys returns the keys of the removed stacks whose objects k takes over: by a moved entry, by a rename of the
+// directory, or by using the same state.
+func (g Graph) FormerKeys(k Key, removed []api.RemovedStack) (keys []Key) {
+	s, _ := g.Stack(k)
+	for _, e := range s.Moved {
+		e = g.ResolveMove(k, e)
+		if from, err := ParseKey(e.Source); err == nil && e.Gone {
+			keys = append(keys, from)
+		}
+	}
+	for _, gone := range removed {
+		from, _ := ParseKey(gone.Key) // the scan has made these keys
+		user, _ := ParseKey(gone.StateUsedBy)
+		isDirectory := from.Instance == "" && user.Path == k.Path
+		from.Instance = cmp.Or(from.Instance, k.Instance)
+		if user == k || isDirectory || gone.RenamedTo == k.Path && from.Instance == k.Instance {
+			keys = append(keys, from)
+		}
+	}
+	return keys
 }
 
 // connects reports whether one stack depends directly on another.
