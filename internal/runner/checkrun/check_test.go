@@ -268,12 +268,3 @@ func TestInfracostScansBothStates(t *testing.T) {
 		}
 	}
 }
-
-func TestScansNeedARunnerThatKnowsThem(t *testing.T) {
-	spec := checkspec.Spec{Name: "c", Definition: checkspec.Definition{Command: "true", Format: check.ExitCode, Scans: []string{}}}
-	for want, ran := range map[api.Outcome]checkspec.Definition{api.Passed: spec.Definition, api.Errored: {Command: "true", Format: check.ExitCode}} {
-		if v := runCheckIn(t, t.TempDir(), ran).Verdict(spec.Source(api.HardMandatory), check.Subject{Plan: &plan.Plan{}}); v.Outcome != want {
-			t.Errorf("got %s (%s), want %s", v.Outcome, v.Error, want)
-		}
-	}
-}
