@@ -239,7 +239,8 @@ func (s Session) WithKill(kill <-chan struct{}) Session {
 	return s
 }
 
-// WithSpool returns a session that buffers the output of an apply in dir, and not in the system's temporary directory.
+// WithSpool returns a session that buffers the output of an apply in dir, and not in the system's temporary directory,
+// if it cannot do so in memory.
 func (s Session) WithSpool(dir string) Session {
 	s.spool = dir
 	return s

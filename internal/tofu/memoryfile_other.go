@@ -2,7 +2,14 @@
 
 package tofu
 
-import "os"
+import (
+	"errors"
+	"os"
+)
 
 // openMemoryFile returns nil, because only Linux has files in memory.
 func openMemoryFile([]byte) *os.File { return nil }
+
+func openMemorySpool() (file, reader *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+
+func (*spoolPart) releaseForwarded() {}

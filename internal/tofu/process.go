@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -91,7 +92,10 @@ func (s Session) executeCall(ctx context.Context, c call) (int, error) {
 	if ctx.Err() != nil {
 		return -1, s.interruptedError(c, "was not started", nil)
 	}
-	cmd := s.buildCommand(s.withStopwatch(c))
+	spooled, endSpool := s.spoolLocking(s.withStopwatch(c))
+	endSpool = sync.OnceFunc(endSpool)
+	defer endSpool()
+	cmd := s.buildCommand(spooled)
 	cmd.SysProcAttr = processAttributes(c.survives)
 	cmd.WaitDelay = outputGrace
 	started, ended := make(chan error, 1), make(chan error, 1)
@@ -117,6 +121,7 @@ func (s Session) executeCall(ctx context.Context, c call) (int, error) {
 		c.started(cmd.Process.Pid)
 	}
 	interrupts, err := s.waitForExit(ctx, group, ended, c)
+	endSpool() // the tool's last output precedes any warning
 	exit, err := s.interpretExit(c, interrupts > 0, err)
 	if interrupts > 1 || errors.Is(err, ErrKilled) {
 		s.warnOfLock(c, err)

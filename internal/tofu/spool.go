@@ -15,10 +15,10 @@ import (
 // spoolTick is the maximum delay before the tool's output is shown.
 const spoolTick = 50 * time.Millisecond
 
-// A spool captures an apply's output in unnamed files, and displays the output from those files. A pipe would
+// A spool captures the output of a command that holds a lock in unnamed files, and displays the output from those files. A pipe would
 // kill the tool when its reader exits, whether that reader is `| head` or this process. A Go program that
 // writes to a broken pipe on its standard output exits, even if it was started with SIGPIPE ignored, and the
-// state of newly created resources is then lost (docs/concepts/warrant.md#interrupts).
+// state of newly created resources, or the chance to unlock, is then lost (docs/concepts/warrant.md#interrupts).
 type spool struct {
 	parts      []*spoolPart
 	stop, done chan struct{}
@@ -28,7 +28,7 @@ type spool struct {
 type spoolPart struct {
 	file   *os.File
 	reader *os.File
-	to     io.Writer // nil after a write fails
+	to     io.Writer
 }
 
 func newSpool() *spool { return &spool{stop: make(chan struct{}), done: make(chan struct{})} }
@@ -53,17 +53,30 @@ func (p *spool) redirectCall(dir string, c call) (call, error) {
 // durableWriter returns a writer that outlives this process, and whose output reaches w. A terminal or a regular
 // file is returned unchanged, because it already outlives this process, and the tool colours terminal output.
 func (p *spool) durableWriter(dir string, w io.Writer) (io.Writer, error) {
-	if outlivesProcess(w) {
+	if w == nil || outlivesProcess(w) {
 		return w, nil
 	}
-	// Open the file with O_APPEND, or the tool would overwrite what another process appends to the same file.
-	file, err := filelock.Create(filepath.Join(cmp.Or(dir, os.TempDir()), "output-"+rand.Text()), os.O_EXCL|os.O_APPEND)
+	file, reader, err := openMemorySpool()
 	if err != nil {
-		return nil, err
+		if file, reader, err = openDiskSpool(dir); err != nil {
+			return nil, err
+		}
 	}
-	reader, err := filelock.Open(file.Name())
 	p.parts = append(p.parts, &spoolPart{file: file, reader: reader, to: w})
-	return file, errors.Join(err, os.Remove(file.Name()))
+	return file, nil
+}
+
+// openDiskSpool returns the two ends of an unnamed file in dir, or in the temporary directory.
+func openDiskSpool(dir string) (file, reader *os.File, err error) {
+	// Open the file with O_APPEND, or the tool would overwrite what another process appends to the same file.
+	if file, err = filelock.Create(filepath.Join(cmp.Or(dir, os.TempDir()), "output-"+rand.Text()), os.O_EXCL|os.O_APPEND); err != nil {
+		return nil, nil, err
+	}
+	reader, err = filelock.Open(file.Name())
+	if err = errors.Join(err, os.Remove(file.Name())); err != nil {
+		_, _ = file.Close(), reader.Close()
+	}
+	return file, reader, err
 }
 
 // forwardUntilClosed forwards new output until close is called.
@@ -84,14 +97,12 @@ func (p *spool) forwardUntilClosed() {
 
 func (p *spool) forwardPending() {
 	for _, part := range p.parts {
-		if part.to == nil {
-			continue
-		}
 		if _, err := io.Copy(part.to, part.reader); err != nil {
 			// Stop forwarding this stream if its destination fails, as a closed pipe does. The tool keeps writing to
 			// its file and does not notice.
-			part.to = nil
+			part.to = io.Discard
 		}
+		part.releaseForwarded()
 	}
 }
 
@@ -120,4 +131,18 @@ func SameStream(a, b io.Writer) bool {
 	}
 	other, err := g.Stat()
 	return err == nil && os.SameFile(one, other)
+}
+
+// spoolLocking lets a command that may hold the state's lock write on after this process has died, so that it can
+// unlock. An apply has a spool of its own. Call end once the command has exited.
+func (s Session) spoolLocking(c call) (_ call, end func()) {
+	if c.survives || c.script != "" || c.args[0] == "init" || !c.mayLock() {
+		return c, func() {}
+	}
+	p := newSpool()
+	if spooled, err := p.redirectCall(s.spool, c); err == nil { // otherwise pipes serve as long as this process lives
+		c = spooled
+	}
+	go p.forwardUntilClosed()
+	return c, p.close
 }
