@@ -2,6 +2,7 @@ package runner
 
 import (
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -58,11 +60,17 @@ func (s *Stack) watchErroredState() (stop func()) {
 
 func (s *Stack) sharesDirectory() bool { return s.Work.Settings.Instance != "" && !s.IsUnit() }
 
-// erroredFiles returns the names of the files in which the tool has left states that it
-// could not write to the backend. It assumes that errored.tfstate exists if it cannot check.
+// erroredFiles returns the files in which the tool has left states that it could not write to the backend, relative to
+// the tool's directory or absolute. It assumes that a file exists if it cannot check.
 func (s *Stack) erroredFiles() (names []string) {
-	if _, err := os.Lstat(s.Work.ResolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
-		names = append(names, erroredName)
+	candidates := []string{erroredName}
+	if s.IsUnit() {
+		candidates = append(candidates, s.Unit.RescueState(s.Work.ResolvePath(erroredName)))
+	}
+	for _, name := range candidates {
+		if _, err := os.Lstat(s.Work.ResolvePath(name)); !errors.Is(err, fs.ErrNotExist) {
+			names = append(names, name)
+		}
 	}
 	renamed, _ := fs.Glob(os.DirFS(s.Work.ToolDir()), erroredPattern) // the pattern is valid
 	return append(names, renamed...)
@@ -88,7 +96,15 @@ func (s *Stack) stateWriteError(err error) error {
 	if s.sharesDirectory() {
 		what = "the state of this or another instance"
 	}
-	return problem.New(api.Unavailable, "%w; the tool could not write %s and has left it in %s", err, what, strings.Join(files, " or ")).
+	if s.isCutOff(files[0]) {
+		return problem.New(api.Unavailable, "%w; the tool could write %s neither to the backend nor to %s", err, what, s.showErrored(files[0])).
+			WithHint("before anything else: free some disk space, and replace that file with the state that the tool has printed above; then `%s state push` it, and remove it", s.Session().UserCommand())
+	}
+	shown := make([]string, len(files))
+	for i, file := range files {
+		shown[i] = s.showErrored(file)
+	}
+	return problem.New(api.Unavailable, "%w; the tool could not write %s and has left it in %s", err, what, strings.Join(shown, " or ")).
 		WithHint("%s", s.pushHint(files))
 }
 
@@ -99,7 +115,7 @@ func (s *Stack) refuseErrored() error {
 	if len(files) == 0 {
 		return nil
 	}
-	return problem.New(api.Conflict, "%s contains changes that an earlier apply could not write to the state", files[0]).
+	return problem.New(api.Conflict, "%s contains changes that an earlier apply could not write to the state", s.showErrored(files[0])).
 		WithHint("%s", s.pushHint(files))
 }
 
@@ -108,9 +124,26 @@ func (s *Stack) pushHint(files []string) string {
 		return fmt.Sprintf("before anything else: see which instance's resources are in %s; for those of %s, run `%s state push FILE`, and remove the file once it has worked",
 			strings.Join(files, " and "), s.Work.Key(), s.Session().CommandWithDirs())
 	}
-	file := "that file"
-	if s.IsUnit() { // The hint gives the full path for a Terragrunt unit, whose errored.tfstate is in Terragrunt's cache.
-		file = s.Unit.FromUsersDir(s.Work.ResolvePath(files[0]))
+	if s.isCutOff(files[0]) {
+		return "that file is incomplete, as after a full disk; before anything else: replace it with the state in the output of that apply, push it, and remove it"
 	}
-	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session().UserCommand(), files[0], file)
+	file := "that file"
+	if s.IsUnit() {
+		file = s.showErrored(files[0])
+	}
+	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session().UserCommand(), problem.ShellWord(files[0]), file)
+}
+
+// showErrored returns the name of an unsaved state for a message. A unit's tool runs in another directory than the user.
+func (s *Stack) showErrored(name string) string {
+	if s.IsUnit() {
+		return s.Unit.FromUsersDir(s.Work.ResolvePath(name))
+	}
+	return name
+}
+
+// isCutOff reports whether an unsaved state is empty or ends early.
+func (s *Stack) isCutOff(name string) bool {
+	text, err := disk.ReadRegular(s.Work.ResolvePath(name))
+	return err == nil && !json.Valid(text)
 }
