@@ -119,6 +119,9 @@ func (r *Run) startTerragrunt(ctx context.Context) error {
 	if err := r.generateUnits(ctx); err != nil {
 		return err
 	}
+	if err := r.overrideSource(); err != nil {
+		return err
+	}
 	if err := r.checkExclusion(ctx); err != nil {
 		return err
 	}
