@@ -162,9 +162,48 @@ func (d *Dependency) addMergeStrategy(block cty.Value) {
 	if value.IsNull() {
 		strategy = map[Truth]string{No: "no_merge", Yes: "shallow"}[truthOf(attributeOf(block, "mock_outputs_merge_with_state"), No)]
 	}
-	if slices.Index(mergeStrategies, strategy) > slices.Index(mergeStrategies, d.MergeStrategy) {
-		d.MergeStrategy = strategy
+	d.MergeStrategy = widerStrategy(d.MergeStrategy, strategy)
+}
+
+func widerStrategy(a, b string) string {
+	if slices.Index(mergeStrategies, b) > slices.Index(mergeStrategies, a) {
+		return b
 	}
+	return a
+}
+
+// describeOwnMocks reads the outputs blocks of the unit and of all files that it may merge.
+func (c *config) describeOwnMocks() {
+	mocks := Mocks{MergeStrategy: mergeStrategies[0]}
+	noteStrategy := func(block cty.Value) {
+		if value := attributeOf(attributeOf(block, "mock_strategy"), "merge_with_state"); !value.IsNull() {
+			strategy, _ := partial.Text(value)
+			mocks.MergeStrategy = widerStrategy(mocks.MergeStrategy, strategy)
+		}
+	}
+	for _, layer := range c.mergedLayers() {
+		block := layer.evalSection("outputs")
+		noteStrategy(block)
+		for _, output := range partial.Elements(attributeOf(block, "output")) {
+			if name, _ := partial.Text(output.Key); !attributeOf(output.Value, "mock_value").IsNull() {
+				mocks.Keys = append(mocks.Keys, name)
+				noteStrategy(output.Value)
+			}
+		}
+	}
+	if mocks.Keys = sortedSet(mocks.Keys); len(mocks.Keys) > 0 {
+		c.unit.OwnMocks = mocks
+	}
+}
+
+// WithMocksOf returns a dependency block as if it declared its upstream's own mocks too, for every command.
+func (d Dependency) WithMocksOf(upstream *Unit) Dependency {
+	if mocks := upstream.OwnMocks; len(mocks.Keys) > 0 {
+		d.HasMocks, d.MockCommands = true, nil
+		d.MockKeys = sortedSet(slices.Concat(d.MockKeys, mocks.Keys))
+		d.MergeStrategy = widerStrategy(d.MergeStrategy, mocks.MergeStrategy)
+	}
+	return d
 }
 
 func (d *Dependency) addMocks(mocks cty.Value) {

@@ -49,6 +49,7 @@ func (e *evaluation) describeUnit(generated *mount) {
 	u.BinaryUnknown = u.Binary == "" && !partial.Exact(binary)
 	c.describeSource()
 	c.describeExclusion()
+	c.describeOwnMocks()
 	c.describeDependencies()
 	c.describeGenerate()
 	c.describeArguments()

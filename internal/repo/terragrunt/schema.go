@@ -24,6 +24,7 @@ func listMembers(names string, blocks schema) schema {
 var (
 	expansionSchema = schema{"expansion": listMembers("count for_each", nil)}
 	componentSchema = schema{"*": listMembers("source path values enabled autoinclude mutable no_dot_terragrunt_stack no_validation update_source_with_cas", expansionSchema)}
+	mockSchema      = listMembers("allowed_commands merge_with_state", nil)
 	hookSchema      = schema{"*": listMembers("commands execute if on_errors run_on_error suppress_stdout working_dir", nil)}
 
 	stackSchema = listMembers("include dependency", schema{"unit": componentSchema, "stack": componentSchema})
@@ -36,6 +37,7 @@ var (
 		"exclude":      listMembers("actions exclude_dependencies if no_run", nil),
 		"generate":     {"*": listMembers("comment_prefix contents disable disable_signature hcl_fmt if_disabled if_exists mutable path", nil)},
 		"include":      {"*": listMembers("expose merge_strategy path", nil)},
+		"outputs":      {"mock_strategy": mockSchema, "output": {"*": listMembers("mock_value", schema{"mock_strategy": mockSchema})}},
 		"remote_state": listMembers("backend config disable_dependency_optimization disable_init encryption generate", nil),
 		"terraform": listMembers("copy_terraform_lock_file exclude_from_copy include_in_copy mutable source update_source_with_cas version", schema{
 			"after_hook": hookSchema, "before_hook": hookSchema, "error_hook": hookSchema,

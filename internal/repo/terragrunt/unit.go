@@ -46,6 +46,9 @@ type Unit struct {
 	PreventDestroy Truth
 	Dependencies   []Dependency // dependency blocks, then the paths of the dependencies block
 
+	// OwnMocks are the mocks that the unit's outputs block gives to every dependency block that points to the unit.
+	OwnMocks Mocks `json:",omitzero"`
+
 	// Inputs has an entry for each input whose name is known, with the dependency outputs
 	// that its value may depend on.
 	Inputs map[string][]Ref
@@ -166,6 +169,12 @@ type Dependency struct {
 
 	Position string // file:line of its path
 	At       hcl.Range
+}
+
+// Mocks describe the mock values of an outputs block.
+type Mocks struct {
+	Keys          []string // sorted
+	MergeStrategy string   // the one that uses the most of the mocks, as in [Dependency]
 }
 
 // A Ref is a reference to dependency.NAME.outputs.KEY.

@@ -129,6 +129,11 @@ func (u *Unit) CheckMocks(given Outputs, allows func(dependency, output string) 
 
 func (u *Unit) checkReference(ref terragrunt.Ref, given Outputs, allows func(dependency, output string) bool) error {
 	for _, d := range u.inEffect(u.findDependency(ref.Dependency), given) {
+		for _, dir := range possibleDirs(d) {
+			if upstream := u.upstreamUnits()[dir]; upstream != nil {
+				d = d.WithMocksOf(upstream.Unit)
+			}
+		}
 		outputs := u.receivedOutputs(d, given)
 		for _, name := range u.mockedOutputs(d, ref.Key, outputs) {
 			if !allows(d.Name, name) {
