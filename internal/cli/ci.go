@@ -15,10 +15,12 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/ci"
+	"github.com/assize-iac/assize/internal/ci/login"
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/rootmodule"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/support/machine"
@@ -124,8 +126,24 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 	return cmp.Or(err, c.job.WriteReports(c.out, c.report))
 }
 
+// refuseMacros checks the inputs that a job sets without a login.
+func refuseMacros() error {
+	for _, entry := range os.Environ() {
+		name, value, _ := strings.Cut(entry, "=")
+		if strings.HasPrefix(name, rootmodule.EnvPrefix) {
+			if err := login.RefuseMacro(os.Getenv, name, value); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 func (c *ciCommand) prepare(ctx context.Context) error {
 	if err := c.job.Detect(os.Getenv); err != nil {
+		return err
+	}
+	if err := refuseMacros(); err != nil {
 		return err
 	}
 	c.job.Manual = c.g.ManualSite()

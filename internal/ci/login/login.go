@@ -3,6 +3,7 @@
 package login
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -115,6 +116,12 @@ func Read(environ []string, environment string, purpose Purpose) (*Login, error)
 
 	for _, v := range slices.Concat(l.plain, secrets, planInputs, credentials) {
 		l.exported[v.Name] = v
+	}
+	getenv := func(name string) string { return l.environ[name] }
+	for _, name := range slices.Sorted(maps.Keys(l.exported)) {
+		if err := RefuseMacro(getenv, cmp.Or(l.exported[name].Source, name), l.exported[name].Value); err != nil {
+			return nil, err
+		}
 	}
 	return l, nil
 }

@@ -250,3 +250,23 @@ func TestGitHubMasksMembersOfSecrets(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestUndefinedMacroIsNoValue(t *testing.T) {
+	const azure = "TF_BUILD=True"
+	for _, tc := range []struct {
+		environ []string
+		refused bool
+	}{
+		{[]string{azure, "DEV_SECRET_TF_VAR_password=$(db.password)"}, true},
+		{[]string{azure, "DEV_PLAN_AWS_ROLE_ARN=$(role)"}, true},
+		{[]string{azure, "DEV_VARIABLES=TF_VAR_size=$(size)"}, true},
+		{[]string{azure, "DEV_SECRET_TF_VAR_script=echo $(date)"}, false},
+		{[]string{azure, "PROD_SECRET_TF_VAR_password=$(password)"}, false},
+		{[]string{"DEV_SECRET_TF_VAR_script=$(date)"}, false},
+	} {
+		_, err := Read(tc.environ, "dev", Plan)
+		if (err != nil) != tc.refused || tc.refused && !strings.Contains(err.Error(), "the pipeline has no variable") {
+			t.Errorf("%q: got %v", tc.environ, err)
+		}
+	}
+}
