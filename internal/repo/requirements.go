@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -44,15 +45,37 @@ func (c Config) ReadRequirements(ctx context.Context, keys []stack.Key, query Re
 	names := base.findNames(ctx, keys, query.Scan)
 	dropped, lifted := c.listDropped(ctx, base, names, query.Policies), c.listLifted(ctx, keys, query)
 
+	outer := c.listOuterWritten(ctx, base, keys)
+
 	all := map[stack.Key]Requirements{}
 	for _, k := range keys {
 		own := c.listWritten(k)
 		trusted, err := base.listWritten(names[k])
-		q := Requirements{Written: addWritten(own, trusted), Dropped: dropped[k], Lifted: lifted[k]}
+		q := Requirements{Written: addWritten(own, append(trusted, outer[k]...)), Dropped: dropped[k], Lifted: lifted[k]}
 		if err := cmp.Or(baseErr, err); err != nil {
 			q.Err = fmt.Errorf("the requirements on %s cannot be read: %w", base.name, err)
 		}
 		all[k] = q
+	}
+	return all
+}
+
+// listOuterWritten returns what the default branch requires of the stacks below a nested assize.yaml that it lacks.
+func (c Config) listOuterWritten(ctx context.Context, base branchTip, keys []stack.Key) map[stack.Key][]settings.Written {
+	if base.files == nil || len(c.Outer) == 0 {
+		return nil
+	}
+	if _, err := fs.Stat(base.files, ConfigName); err == nil {
+		return nil
+	}
+	all := map[stack.Key][]settings.Written{}
+	for _, file := range c.Outer {
+		tip, _ := file.openDefaultBranch(ctx) // an invalid outer file declares nothing
+		for _, k := range keys {
+			written, _ := tip.listWritten([]stack.Key{{Path: path.Join(c.rootFrom(file), k.Path), Instance: k.Instance}})
+			all[k] = addWritten(all[k], written)
+		}
+		tip.close()
 	}
 	return all
 }
