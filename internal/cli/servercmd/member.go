@@ -153,8 +153,9 @@ func newMemberRemoveCmd(g *globals) *cobra.Command {
 	return g.newCommand(commandSpec{
 		use: "remove MEMBER", short: "Remove a member and their roles, or cancel an invitation",
 		args: command.RequireOneArg("member", "assize member remove bob"),
-		long: `MEMBER is a name, email address or ID. Team and organisation tokens stay valid,
-even if this member created them. Find them with "assize token list --created-by".`,
+		long: `MEMBER is a name, email address or ID. The team, organisation and agent tokens that
+this member created are revoked, so replace them first. Find them with
+"assize token list --created-by".`,
 		example: `  assize member remove bob`,
 		do: func(ctx context.Context, r *connection, args []string) error {
 			in, err := r.ResolveOrganisation(ctx)
@@ -168,7 +169,7 @@ even if this member created them. Find them with "assize token list --created-by
 			if err := r.Ask(ctx, v1.RemoveMember{Member: m.ID}, nil); err != nil {
 				return err
 			}
-			return printResult(g, r, m, "Removed %s from %s.\nShared tokens that they created stay valid; see assize token list --created-by.",
+			return printResult(g, r, m, "Removed %s from %s.\nAny shared tokens that they created there are revoked.",
 				principalName(m.Name, m.Email, m.Invited), in)
 		},
 	})

@@ -87,16 +87,22 @@ func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user s
 			return problem.New(api.Conflict, "cannot disable the built-in administrator, which is needed for recovery").
 				WithHint("replace its token with: assize server --new-admin-token")
 		}
-		rows, err := u.tx.Query(ctx, sqlRevokeUserTokens, args)
-		if err != nil {
-			return err
-		}
-		revoked, err = collectCredentials(rows)
-		for _, t := range revoked {
-			u.entries = append(u.entries, tokenCall(who, "token:revoke", t).auditEntry(done))
-		}
+		revoked, err = u.revokeTokens(ctx, who, sqlRevokeUserTokens, args)
 		return err
 	})
+	return revoked, err
+}
+
+// revokeTokens runs a statement that deletes and returns tokens, and audits each of them.
+func (u *Update) revokeTokens(ctx context.Context, who identity.Principal, query string, args pgx.NamedArgs) ([]identity.Credential, error) {
+	rows, err := u.tx.Query(ctx, query, args)
+	if err != nil {
+		return nil, err
+	}
+	revoked, err := collectCredentials(rows)
+	for _, t := range revoked {
+		u.entries = append(u.entries, tokenCall(who, "token:revoke", t).auditEntry(done))
+	}
 	return revoked, err
 }
 

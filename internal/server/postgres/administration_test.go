@@ -141,11 +141,23 @@ func TestInvitation(t *testing.T) {
 	if len(got) != 1 || !slices.Contains(got[0].Teams, second.ID) || !slices.Contains(got[0].Teams, w.team) {
 		t.Fatalf("the memberships are %+v", got)
 	}
-	// Removing the membership removes all access.
-	grantRole(t, store, w.owner, ann.ID, identity.Maintainer, w.project)
+	// Removing the membership removes all access, and that of the tokens which the member has seen.
+	grantRole(t, store, w.owner, ann.ID, identity.Owner, w.org)
+	tokens := map[identity.Principal]identity.Token{}
+	for _, creator := range []identity.Principal{ann, w.owner} {
+		mustUpdate(t, store, func(u *postgres.Update) (err error) {
+			tokens[creator], _, err = u.CreateToken(t.Context(), creator, postgres.TokenRequest{Owner: w.org.Organisation, Role: identity.Reader})
+			return err
+		})
+	}
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.RemoveMembership(t.Context(), w.owner, got[0].ID) })
 	if may() || len(members()) != 0 {
 		t.Error("a removed member still has a role")
+	}
+	for creator, token := range tokens {
+		if _, err := store.Authenticate(t.Context(), token); (err != nil) != (creator == ann) {
+			t.Errorf("the token that %s created: got %v", creator.Name, err)
+		}
 	}
 	if err := identity.Verify(slices.Values(auditEntries(t, store, w.owner, w.org.Organisation))); err != nil {
 		t.Error(err)

@@ -170,8 +170,17 @@ func (u *Update) putFirstToken(ctx context.Context, who, user identity.Principal
 const sqlDeleteMembership = `
 	DELETE FROM memberships WHERE id = @id`
 
-// RemoveMembership ends a membership, including the user's roles and team memberships in the
-// organisation.
+const sqlRevokeLeaverTokens = `
+	WITH leaver AS (SELECT id FROM users WHERE id = @id AND NOT site_admin AND NOT EXISTS (SELECT FROM memberships WHERE user_id = @id)),
+		sessions AS (DELETE FROM browser_sessions WHERE user_id IN (SELECT id FROM leaver)),
+		api AS (DELETE FROM tokens WHERE organisation = @organisation AND @id IN (created_by, first_creator) RETURNING *),
+		agent AS (DELETE FROM agent_tokens WHERE organisation = @organisation AND @id IN (created_by, first_creator) RETURNING *)
+	SELECT id, kind, coalesce(team_id, organisation), organisation, description,
+		created_at, expires_at, last_used_at, created_by, single, digest FROM api
+	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest FROM agent`
+
+// RemoveMembership ends a membership, including the user's roles and team memberships in the organisation. It revokes
+// the organisation's shared tokens that the user has created, and so has seen. A user with no organisation left is signed out.
 func (u *Update) RemoveMembership(ctx context.Context, who identity.Principal, id string) error {
 	m, err := u.readMembership(ctx, id)
 	if err != nil {
@@ -184,6 +193,11 @@ func (u *Update) RemoveMembership(ctx context.Context, who identity.Principal, i
 		}
 		if _, err := u.tx.Exec(ctx, sqlDeleteMembership, pgx.NamedArgs{"id": id}); err != nil {
 			return err
+		}
+		if m.User != "" { // an invitation has no user
+			if _, err := u.revokeTokens(ctx, who, sqlRevokeLeaverTokens, pgx.NamedArgs{"id": m.User, "organisation": m.Organisation}); err != nil {
+				return err
+			}
 		}
 		return u.checkHasOwner(ctx, m.Organisation)
 	})
