@@ -317,7 +317,9 @@ func (w *world) isRoutine(p *pull, q routine, stacks []int) bool {
 	for _, slot := range stacks {
 		files, now := planned.stacks[slot], w.resources[slot]
 		heldByOther := func(a apply) bool { return a.slot == slot && a.pull != p && w.isUnmerged(a) }
-		updates := slot <= app && now.hasID() && now.extra == files.extra && files.main.is(harmless)
+		up := w.upstreamOf(slot)
+		isBroken := up != noSlot && w.resources[up].main.breaks(files)
+		updates := slot <= app && now.hasID() && now.extra == files.extra && files.main.is(harmless) && !isBroken
 		if !updates || w.inheritsAny(p, slot) || w.inheritsStateEdit(slot) || w.isHeldAgainst(p, slot) || slices.ContainsFunc(w.applies, heldByOther) || (files == tip.stacks[slot] && now.main != files.main) {
 			return false
 		}
