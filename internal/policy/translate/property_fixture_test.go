@@ -14,8 +14,9 @@ import (
 
 var engines = []policy.Engine{rules.Engine{}, regoengine.New()}
 
+// policySource returns a policy as a server has stored it, because such a rule may have any text as its type.
 func policySource(lang api.Language, name, text string) policy.Source {
-	return policy.Source{Path: name, Language: lang, Files: []policy.File{{Name: name, Data: []byte(text)}}}
+	return policy.Source{Path: name, Language: lang, Stored: true, Files: []policy.File{{Name: name, Data: []byte(text)}}}
 }
 
 // asRego compiles rules as the command does.

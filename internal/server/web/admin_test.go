@@ -25,7 +25,7 @@ func TestMembersTeamsAndRoles(t *testing.T) {
 		{team + "/add", []string{"member", member}, 200},
 		{acme + "/roles/revoke", grant, 404},
 		{acme + "/roles/grant", grant, 200},
-		{acme + "/members/" + member + "/remove", nil, 404},
+		{acme + "/members/" + member + "/remove", nil, 303}, // the user is signed out
 	} {
 		f.owner.submitForm(step.path, step.fields...).expectHas(200)
 		user.get(network).expectHas(step.status)

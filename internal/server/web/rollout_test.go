@@ -159,7 +159,9 @@ func TestRolloutGroupsChanges(t *testing.T) {
 			{"key": "a", "status": "planned", "stack_name": "a", "run": "run_1", "review": {"changes": {"listed": [{"diff": "tag", "addresses": ["x.one", "x.both"]}]}}},
 			{"key": "b", "status": "planned", "stack_name": "b", "run": "run_2", "review": {"changes": {"omitted": {"create": 7},
 				"listed": [{"diff": "size", "addresses": ["x.db"]}, {"diff": "tag", "addresses": ["x.both"]}]}}},
-			{"key": "c", "status": "failed", "findings": ["WARN owner (p) x.a: tag it", "WARN owner (p) x.b: tag it", "WARN owner (p) x.c: tag it"], "diagnostics": [{"severity": "error", "step": "plan", "summary": "Unknown <b>variable", "file": "c/main.tf", "line": 4}]}]'`)
+			{"key": "c", "status": "failed", "findings": ["WARN owner (p) x.a: tag it", "WARN owner (p) x.b: tag it", "WARN owner (p) x.c: tag it"],
+				"finding_layout": [{"label": "WARN", "rule": 5, "source": 3, "address": 3}, {"label": "WARN", "rule": 5, "source": 3, "address": 3}, {"label": "WARN", "rule": 5, "source": 3, "address": 3}],
+				"diagnostics": [{"severity": "error", "step": "plan", "summary": "Unknown <b>variable", "file": "c/main.tf", "line": 4}]}]'`)
 	got := f.owner.get(acme + "/rollouts/" + id)
 	got.expectHas(200, "In each of 2 stacks", "x.one (in a)", "<div>x.both</div>", "3 more lines are in", `runs/run-2">7 more changes in the run`).expectAbsent("<b>variable")
 	got.findSubmatch(`(?s)(WARN owner \(p\) 3 findings: tag it</p>\s*<details>.*x\.a</p>.*x\.c</p></details>)`)
