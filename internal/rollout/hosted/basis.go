@@ -1,6 +1,9 @@
 package hosted
 
-import "reflect"
+import (
+	"reflect"
+	"slices"
+)
 
 // A planBasis holds everything from a rollout's commits that its plans and policy results depend on.
 type planBasis struct {
@@ -42,7 +45,9 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 	if r.isMerged() {
 		members = r.Members.ownMembers()
 	}
-	if r.hasOtherTarget(next) || !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
+	// If the base branch gets an earlier commit of the pull request, the later ones may now delete a stack.
+	removesOthers := r.PullRequest != nil && !r.isMerged() && !slices.Equal(r.Removed, next.Removed)
+	if r.hasOtherTarget(next) || removesOthers || !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
 		return false
 	}
 
