@@ -89,7 +89,7 @@ func (seen *impression) readStacks(text string) {
 		}
 		if blocker := blockerText.FindStringSubmatch(line); blocker != nil && !containsAny(line, passingTexts...) {
 			asked, _, _ := strings.Cut(strings.TrimSpace(blocker[1]), ", and the preview of ")
-			if strings.HasPrefix(asked, "this repository withholds secrets") { // another reason for the same approval
+			if containsAny(asked, "this repository withholds secrets", "no approval was given after") { // other reasons for the same approval
 				asked = "these plans need"
 			}
 			if strings.HasPrefix(asked, "changes are requested by") { // the forge itself tells of a further reviewer
