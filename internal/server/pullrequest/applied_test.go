@@ -18,7 +18,7 @@ func TestUnmergedApplyStaysOnRecord(t *testing.T) {
 	failed := first.head[:8]
 	first.pushChanges(setDNS("d2"))
 	first.awaitNotification("Apply failed", failed, "`dns` [failed]", "1 done: terraform_data.x", "the provider failed")
-	w.Close(first.number)
+	first.postComment("ann", "assize unlock", "Unlocked") // after a close, the branch's plan could end the record first
 
 	second := w.openPull("second", setDNS("d3"))
 	second.awaitComment("Ready", fmt.Sprintf("what #%d applied without being merged (terraform_data.x)", first.number))
