@@ -104,7 +104,8 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 		}
 		refusals = append(refusals, r.MergeStatusRefusals(status, selected)...)
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Reviews.mergeConsent(), facts.approvers, selected)...)
-		if status.MayNeedApprovals && len(facts.standing) > 0 {
+		asksForApproval := problem.HasNotice(refusals, hosted.ApprovalsMissing) // a second reason would pass for a second need
+		if status.MayNeedApprovals && len(facts.standing) > 0 && !asksForApproval {
 			refusals = append(refusals, r.UnseenDestroyRefusals(facts.approvers, selected)...)
 		}
 	}
