@@ -2552,7 +2552,7 @@ paths:
                   maxLength: 255
                   type: string
                 secrets:
-                  description: always (the default) or after-approval; if omitted, a connected repository keeps its value
+                  description: chosen (the default), always or after-approval; if omitted, a connected repository keeps its value
                   maxLength: 255
                   type: string
               required:
@@ -2698,6 +2698,9 @@ paths:
                 name:
                   maxLength: 255
                   type: string
+                pull_requests:
+                  description: the plans of unapproved pull requests get it
+                  type: boolean
                 value:
                   description: private key in OpenSSH or PEM format, without a passphrase
                   maxLength: 65536
@@ -3595,7 +3598,17 @@ paths:
             schema:
               additionalProperties: false
               properties:
+                allow:
+                  description: sensitive variables to give to the plans of unapproved pull requests
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
                 delete:
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
+                disallow:
+                  description: sensitive variables to withhold from those plans
                   items:
                     $ref: '#/components/schemas/VariableName'
                   type: array
@@ -3879,7 +3892,17 @@ paths:
             schema:
               additionalProperties: false
               properties:
+                allow:
+                  description: sensitive variables to give to the plans of unapproved pull requests
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
                 delete:
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
+                disallow:
+                  description: sensitive variables to withhold from those plans
                   items:
                     $ref: '#/components/schemas/VariableName'
                   type: array
@@ -4635,7 +4658,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Show whose unapproved pull requests get an object's secrets
+      summary: Show whose unapproved pull requests get all of an object's secrets
   /v1/ssh-keys/{key}:
     delete:
       description: Needs the permission ssh_key:admin.
@@ -4654,6 +4677,40 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Delete an SSH key
+    patch:
+      description: Needs the permission ssh_key:admin.
+      operationId: changeSSHKey
+      parameters:
+        - description: id of the SSH key
+          in: path
+          name: key
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                pull_requests:
+                  description: the plans of unapproved pull requests get it
+                  type: boolean
+              required:
+                - pull_requests
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SSHKey'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Choose whether unapproved pull requests get an SSH key
     put:
       description: Needs the permission ssh_key:admin.
       operationId: replaceSSHKey
@@ -5822,7 +5879,17 @@ paths:
             schema:
               additionalProperties: false
               properties:
+                allow:
+                  description: sensitive variables to give to the plans of unapproved pull requests
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
                 delete:
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
+                disallow:
+                  description: sensitive variables to withhold from those plans
                   items:
                     $ref: '#/components/schemas/VariableName'
                   type: array
@@ -5904,6 +5971,12 @@ paths:
               additionalProperties: false
               properties:
                 hcl:
+                  type: boolean
+                pull_requests:
+                  description: the plans of unapproved pull requests get it, although it is sensitive; if omitted, it keeps its choice
+                  type: boolean
+                readable:
+                  description: do not make it sensitive, although it is named like a secret
                   type: boolean
                 sensitive:
                   description: a sensitive variable stays sensitive
@@ -6647,7 +6720,17 @@ paths:
             schema:
               additionalProperties: false
               properties:
+                allow:
+                  description: sensitive variables to give to the plans of unapproved pull requests
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
                 delete:
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
+                disallow:
+                  description: sensitive variables to withhold from those plans
                   items:
                     $ref: '#/components/schemas/VariableName'
                   type: array
@@ -7183,7 +7266,7 @@ components:
       additionalProperties: false
       properties:
         variables:
-          description: those that were set
+          description: those that were set, allowed or disallowed
           items:
             $ref: '#/components/schemas/Variable'
           type: array
@@ -9128,7 +9211,7 @@ components:
           description: ID of the project that gets its stacks
           type: string
         secrets:
-          description: 'when plans of pull requests get sensitive variables: always or after-approval'
+          description: 'which secrets the plans of unapproved pull requests get: chosen, always (all) or after-approval (none)'
           type: string
         url:
           type: string
@@ -10031,6 +10114,9 @@ components:
           type: string
         name:
           type: string
+        pull_requests:
+          description: the plans of unapproved pull requests get it
+          type: boolean
         stacks:
           description: 'in lists: names of the stacks that use the key and that you can see'
           items:
@@ -10706,6 +10792,9 @@ components:
         project:
           description: id of the project that supplies it
           type: string
+        pull_requests:
+          description: it is sensitive, and the plans of unapproved pull requests get it
+          type: boolean
         repository:
           description: id of the repository that supplies it
           type: string
@@ -10821,6 +10910,12 @@ components:
           type: boolean
         key:
           type: string
+        pull_requests:
+          description: the plans of unapproved pull requests get it, although it is sensitive; if omitted, it keeps its choice
+          type: boolean
+        readable:
+          description: do not make it sensitive, although it is named like a secret
+          type: boolean
         sensitive:
           description: a sensitive variable stays sensitive
           type: boolean

@@ -76,10 +76,10 @@ type serverStack struct {
 func (s serverStack) setVariables(inputs, env map[string]string) (remove func()) {
 	for name, value := range inputs {
 		isHCL := strings.HasPrefix(value, "[") || strings.HasPrefix(value, "{")
-		s.run(*assize, "variable", "set", fmt.Sprint("--hcl=", isHCL), "--", s.name, name, value)
+		s.run(*assize, "variable", "set", "--sensitive=false", fmt.Sprint("--hcl=", isHCL), "--", s.name, name, value)
 	}
 	for name, value := range env {
-		s.run(*assize, "variable", "set", "--env", "--", s.name, name, value)
+		s.run(*assize, "variable", "set", "--sensitive=false", "--env", "--", s.name, name, value)
 	}
 	return func() {
 		for name := range inputs {

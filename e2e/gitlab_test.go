@@ -86,7 +86,7 @@ func (j *gitLabJourney) connectProject() {
 	j.run(*assize, "forge", "add", "gitlab", "--url", j.fake.URL, "--token-file", j.writeFile("token", j.fake.Token("assize")))
 	j.run(*assize, "repo", "connect", nestedName)
 	j.run(*assize, "repo", "allow", nestedName, "teahouse/cloud/*")
-	j.run(*assize, "variable", "set", "--repository", nestedName, "--env", "--sensitive", "--file", j.writeFile("state.env", "TF_HTTP_PASSWORD="+j.fake.Token("state")))
+	j.run(*assize, "variable", "set", "--repository", nestedName, "--env", "--sensitive", "--pull-requests", "--file", j.writeFile("state.env", "TF_HTTP_PASSWORD="+j.fake.Token("state")))
 	config := j.writeFile("glab/config.yml", fmt.Sprintf("check_update: false\ntelemetry: false\nhosts:\n  localhost: {api_host: %q, api_protocol: http}\n", j.fake.Host))
 	j.check(os.Chmod(config, 0o600))
 }

@@ -52,7 +52,7 @@ func (j *journey) connectExample(name, endpoint string) *giteaServer {
 func (j *journey) connectGitea(g *giteaServer, endpoint string) {
 	j.run(*assize, "forge", "add", "gitea", "--url", g.url, "--token-file", j.writeFile("token", g.botToken+"\n"))
 	j.run(*assize, "repo", "connect", repositoryName)
-	j.run(*assize, "variable", "set", "--repository", repositoryName, "--env", "--file", j.writeFile("aws.env", strings.Join(moto.Env(endpoint), "\n")+"\nGOGC=400\n"))
+	j.run(*assize, "variable", "set", "--repository", repositoryName, "--env", "--pull-requests", "--file", j.writeFile("aws.env", strings.Join(moto.Env(endpoint), "\n")+"\nGOGC=400\n"))
 }
 
 // hostExample starts a server and a Gitea that has the example. Guides run in its clone, estate.

@@ -72,7 +72,7 @@ type Repository struct {
 	Project      string `json:"project" doc:"ID of the project that gets its stacks"`
 	Executor     string `json:"executor" doc:"sandbox or actions"`
 	Inaccessible bool   `json:"inaccessible" doc:"the last sync did not find it on the forge"`
-	Secrets      string `json:"secrets" doc:"when plans of pull requests get sensitive variables: always or after-approval"`
+	Secrets      string `json:"secrets" doc:"which secrets the plans of unapproved pull requests get: chosen, always (all) or after-approval (none)"`
 	PlanOnly     bool   `json:"plan_only,omitempty" doc:"pull requests are planned, and nothing is locked or applied"`
 
 	LastWebhook    time.Time `json:"last_webhook,omitzero" doc:"in lists: when its last webhook arrived at the server's current address"`
@@ -82,6 +82,7 @@ type Repository struct {
 
 // The values of [Repository.Secrets].
 const (
+	SecretsChosen        = "chosen"
 	SecretsAlways        = "always"
 	SecretsAfterApproval = "after-approval"
 )
@@ -94,7 +95,7 @@ type ConnectRepository struct {
 	Forge        string `json:"forge,omitempty" doc:"name of the forge; optional if there is only one"`
 	Project      string `json:"project,omitempty" doc:"ID of a project; the default project if omitted"`
 	Executor     string `json:"executor,omitempty" doc:"sandbox (the default) or actions"`
-	Secrets      string `json:"secrets,omitempty" doc:"always (the default) or after-approval; if omitted, a connected repository keeps its value"`
+	Secrets      string `json:"secrets,omitempty" doc:"chosen (the default), always or after-approval; if omitted, a connected repository keeps its value"`
 	PlanOnly     *bool  `json:"plan_only,omitempty" doc:"true only plans a new repository, and false turns its applies on; if omitted, it keeps its value"`
 }
 

@@ -8,6 +8,8 @@ type SSHKey struct {
 	Name    string    `json:"name"`
 	Created time.Time `json:"created"`
 	Stacks  []string  `json:"stacks,omitempty" doc:"in lists: names of the stacks that use the key and that you can see"`
+
+	PullRequests bool `json:"pull_requests,omitzero" doc:"the plans of unapproved pull requests get it"`
 }
 
 // ListSSHKeys lists an organisation's keys.
@@ -24,6 +26,7 @@ type CreateSSHKey struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name         string `json:"name"`
 	Value        string `json:"value" max:"65536" doc:"private key in OpenSSH or PEM format, without a passphrase"`
+	PullRequests bool   `json:"pull_requests,omitzero" doc:"the plans of unapproved pull requests get it"`
 }
 
 // Route returns the method and path.
@@ -37,6 +40,15 @@ type ReplaceSSHKey struct {
 
 // Route returns the method and path.
 func (ReplaceSSHKey) Route() string { return "PUT /v1/ssh-keys/{key}" }
+
+// ChangeSSHKey chooses whether the plans of unapproved pull requests get a key.
+type ChangeSSHKey struct {
+	Key          string `path:"key" json:"-" doc:"id of the SSH key"`
+	PullRequests bool   `json:"pull_requests" doc:"the plans of unapproved pull requests get it"`
+}
+
+// Route returns the method and path.
+func (ChangeSSHKey) Route() string { return "PATCH /v1/ssh-keys/{key}" }
 
 // DeleteSSHKey deletes a key and removes it from all stacks.
 type DeleteSSHKey struct {

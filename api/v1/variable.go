@@ -14,6 +14,8 @@ type Variable struct {
 	Stacks     string `json:"stacks,omitempty" doc:"the pattern of the repository's stacks that get it"`
 	ApplyOnly  bool   `json:"apply_only,omitzero" doc:"only applies get it; plans can have another value"`
 	Missing    bool   `json:"missing,omitzero" doc:"it awaits a value after a migration; runs that would get it are refused"`
+
+	PullRequests bool `json:"pull_requests,omitzero" doc:"it is sensitive, and the plans of unapproved pull requests get it"`
 }
 
 // ListVariables lists a stack's effective variables.
@@ -33,6 +35,9 @@ type SetVariable struct {
 	Value     string `json:"value" max:"262144"`
 	HCL       bool   `json:"hcl,omitzero"`
 	Sensitive bool   `json:"sensitive,omitzero" doc:"a sensitive variable stays sensitive"`
+
+	Readable     bool  `json:"readable,omitzero" doc:"do not make it sensitive, although it is named like a secret"`
+	PullRequests *bool `json:"pull_requests,omitempty" doc:"the plans of unapproved pull requests get it, although it is sensitive; if omitted, it keeps its choice"`
 }
 
 // Route returns the method and path.
@@ -61,17 +66,23 @@ type VariableValue struct {
 	Value     string `json:"value" doc:"at most 256 KiB"`
 	HCL       bool   `json:"hcl,omitzero"`
 	Sensitive bool   `json:"sensitive,omitzero" doc:"a sensitive variable stays sensitive"`
+
+	Readable     bool  `json:"readable,omitzero" doc:"do not make it sensitive, although it is named like a secret"`
+	PullRequests *bool `json:"pull_requests,omitempty" doc:"the plans of unapproved pull requests get it, although it is sensitive; if omitted, it keeps its choice"`
 }
 
 // VariableChanges are 1 to 200 changes, applied atomically.
 type VariableChanges struct {
 	Set    []VariableValue `json:"set,omitempty"`
 	Delete []VariableName  `json:"delete,omitempty"`
+
+	Allow    []VariableName `json:"allow,omitempty" doc:"sensitive variables to give to the plans of unapproved pull requests"`
+	Disallow []VariableName `json:"disallow,omitempty" doc:"sensitive variables to withhold from those plans"`
 }
 
 // ChangedVariables is the result of [VariableChanges].
 type ChangedVariables struct {
-	Variables []Variable `json:"variables" doc:"those that were set"`
+	Variables []Variable `json:"variables" doc:"those that were set, allowed or disallowed"`
 }
 
 // ChangeStackVariables sets and deletes a stack's own variables.
@@ -122,7 +133,8 @@ func (ChangeRepositoryVariables) Route() string {
 	return "PATCH /v1/repositories/{repository}/variables"
 }
 
-// ShowSecretReaders asks who could read a secret of a stack, project, repository or variable set, unless it is apply-only.
+// ShowSecretReaders asks who could read a secret of a stack, project, repository or variable set that is not apply-only,
+// even if nobody has chosen it for pull requests.
 type ShowSecretReaders struct {
 	Of string `query:"of" json:"-" doc:"id of the stack, project, repository or variable set"`
 }
@@ -130,7 +142,7 @@ type ShowSecretReaders struct {
 // Route returns the method and path.
 func (ShowSecretReaders) Route() string { return "GET /v1/secret-readers" }
 
-// SecretReaders are the repositories whose pull requests get a secret without an approval.
+// SecretReaders are the repositories whose pull requests get every secret without an approval.
 type SecretReaders struct {
 	Repositories []string `json:"repositories" doc:"as owner/name; everyone who can push a branch to one can read the secret"`
 	Hidden       int      `json:"hidden" doc:"number of further repositories, which the caller may not see"`

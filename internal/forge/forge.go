@@ -22,8 +22,11 @@ type Repository struct {
 	Installation int64  // the ID of the GitHub App's installation
 	Inaccessible bool   // the last sync with the forge did not find the repository
 
-	WithholdsSecrets bool // secrets are withheld from pull requests that are not approved
-	PlanOnly         bool // Assize only plans, while it is tried out beside another tool that applies
+	// With neither of these two, the plans of unapproved pull requests get the secrets that were chosen for them.
+	WithholdsSecrets bool // they get no secret, and an apply needs an approval too
+	SharesSecrets    bool // they get every secret
+
+	PlanOnly bool // Assize only plans, while it is tried out beside another tool that applies
 }
 
 // The executors of a repository's stacks.

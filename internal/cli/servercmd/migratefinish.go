@@ -24,7 +24,8 @@ load a file several times. The command exits 1 while a value is missing.`
 
 func newMigrateSecretsCmd(g *globals) *cobra.Command {
 	const example = "assize migrate secrets assize-secrets.yaml"
-	return g.newCommand(commandSpec{use: "secrets FILE", short: "Load the sensitive values that a migration could not copy", long: migrateSecretsHelp,
+	var pullRequests bool
+	cmd := g.newCommand(commandSpec{use: "secrets FILE", short: "Load the sensitive values that a migration could not copy", long: migrateSecretsHelp,
 		example: "  " + example, args: command.RequireOneArg("file", example),
 		do: func(ctx context.Context, r *connection, args []string) error {
 			template, err := g.readSecretsTemplate(args[0])
@@ -34,6 +35,7 @@ func newMigrateSecretsCmd(g *globals) *cobra.Command {
 			if r.Organisation != "" && !strings.EqualFold(r.Organisation, template.Organisation) {
 				return problem.New(api.Invalid, "the template is for another organisation than %s", r.Organisation).WithHint("omit --organisation")
 			}
+			template.PullRequests = pullRequests
 			results, err := migrate.Destination{Client: r.Client, Organisation: template.Organisation}.LoadSecrets(ctx, template)
 			if err != nil {
 				return err
@@ -41,7 +43,6 @@ func newMigrateSecretsCmd(g *globals) *cobra.Command {
 			err = printTable(g, r, results, "SECRET,OUTCOME", func(l migrate.Loaded) []string {
 				return []string{l.String(), strings.TrimSuffix(l.Outcome+": "+l.Error+l.Detail, ": ")}
 			})
-			r.warnOfOrganisationReaders(ctx, template.Organisation)
 			open := slices.DeleteFunc(results, func(l migrate.Loaded) bool {
 				return l.Outcome != migrate.SecretMissing && l.Outcome != migrate.SecretFailed
 			})
@@ -51,6 +52,8 @@ func newMigrateSecretsCmd(g *globals) *cobra.Command {
 			return problem.New(api.Invalid, "%s not set", problem.Count(len(open), "value is", "values are")).
 				WithHint("complete the file and load it again; delete it afterwards")
 		}})
+	cmd.Flags().BoolVar(&pullRequests, pullRequestsFlag, false, "give the loaded values to the plans of unapproved pull requests, as HCP Terraform does")
+	return cmd
 }
 
 func (g *globals) readSecretsTemplate(name string) (migrate.Template, error) {

@@ -19,26 +19,26 @@ func newRepoCmd(g *globals) *cobra.Command {
 		newRepoAllowCmd(g), newRepoDisallowCmd(g), newRepoAllowedCmd(g), newRepoLinkCmd(g), newRepoUnlinkCmd(g), newRepoLinksCmd(g), newRepoTakeoverCmd(g))
 }
 
-const repoConnectHelp = `A plan runs the pull request's code. Choose when that code gets secrets:
+const repoConnectHelp = `A plan runs the pull request's code. Choose which secrets that code gets before
+another writer approves the commit; a plan that needs others waits:
 
-  --secrets always          Plan every push at once. Everyone who can push a
-                            branch can read the plan's sensitive variables.
-  --secrets after-approval  A stack with sensitive variables, an SSH key or a
-                            Vault role is planned once another writer approves
-                            the commit.
+  --secrets chosen          Those that were stored with --pull-requests.
+  --secrets always          All. Everyone who can push a branch can read them.
+  --secrets after-approval  None, nor a Vault role or another stack's state.
+                            Every apply needs an approval too.
 
-With either, plans never get variables that were set with --apply-only.
+Plans never get variables that were set with --apply-only.
 Repeat the command to change --secrets or --executor, or after a transfer to
 another owner.`
 
 func explainSecrets(r v1.Repository) string {
-	if r.Secrets == v1.SecretsAfterApproval {
-		return "Stacks with sensitive variables are planned once the pull request is approved.\n" +
-			"To plan every push at once, repeat this command with --secrets always."
+	switch r.Secrets {
+	case v1.SecretsAfterApproval:
+		return "Stacks with sensitive variables are planned once the pull request is approved."
+	case v1.SecretsAlways:
+		return "Plans get sensitive variables before any review, so everyone who can push a branch can read them."
 	}
-	return "Plans get sensitive variables before any review, so everyone who can push a branch can read them.\n" +
-		"To wait for an approval, repeat this command with --secrets after-approval.\n" +
-		"To keep a variable from all plans, use assize variable set --apply-only."
+	return "Until a pull request is approved, its plans get only the secrets that you store with --pull-requests."
 }
 
 func newRepoConnectCmd(g *globals) *cobra.Command {
@@ -80,7 +80,7 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVar(&at.project, "project", "", "`PROJECT` for its stacks (default: the default project)")
 	cmd.Flags().StringVar(&in.Forge, "forge", "", "`NAME` of the forge, if there are several")
 	cmd.Flags().StringVar(&in.Executor, "executor", "", "`EXECUTOR` of its stacks: sandbox (default) or actions")
-	cmd.Flags().StringVar(&in.Secrets, "secrets", "", "`WHEN` plans get sensitive variables: always (default) or after-approval")
+	cmd.Flags().StringVar(&in.Secrets, "secrets", "", "`WHICH` secrets unapproved pull requests get: chosen (default), always or after-approval")
 	cmd.Flags().BoolVar(&planOnly, "plan-only", false, "only plan and comment, for a trial beside another tool")
 	cmd.Flags().BoolVar(&apply, "apply", false, "end the trial, and turn applies on")
 	cmd.MarkFlagsMutuallyExclusive("plan-only", "apply")

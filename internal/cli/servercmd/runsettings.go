@@ -12,7 +12,6 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -81,9 +80,6 @@ func newStackSetCmd(g *globals) *cobra.Command {
 				if err := r.Ask(ctx, v1.ChangeRunSettings{Stack: s.ID, RunSettings: change}, &now); err != nil {
 					return err
 				}
-			}
-			if sshKey != "" {
-				defer r.warnOfReaders(ctx, s.ID, "the SSH key "+sshKey, report.SSHKey)
 			}
 			return g.showRunSettings(ctx, r, s, now)
 		}})

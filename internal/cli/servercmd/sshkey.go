@@ -19,7 +19,8 @@ import (
 )
 
 func newSSHKeyCmd(g *globals) *cobra.Command {
-	return command.NewGroup("ssh-key", "Manage the SSH keys with which runs fetch Git modules", newSSHKeyCreateCmd(g), newSSHKeyListCmd(g), newSSHKeyDeleteCmd(g))
+	return command.NewGroup("ssh-key", "Manage the SSH keys with which runs fetch Git modules", newSSHKeyCreateCmd(g), newSSHKeyListCmd(g),
+		newSSHKeyAllowCmd(g), newSSHKeyDisallowCmd(g), newSSHKeyDeleteCmd(g))
 }
 
 func (r *connection) sshKeys(ctx context.Context) ([]v1.SSHKey, error) {
@@ -78,7 +79,7 @@ func (g *globals) readSecretFile(name string) (string, error) {
 
 func newSSHKeyCreateCmd(g *globals) *cobra.Command {
 	const example = "assize ssh-key create modules deploy_key"
-	var replace bool
+	var replace, pullRequests bool
 	cmd := g.newCommand(commandSpec{use: "create NAME FILE", short: "Store a private key", example: "  " + example, args: requireTwoArgs("a name", "a file", example),
 		long: "FILE holds a key without a passphrase, of up to 64 KiB; - is standard input.\nGive it to a stack with \"assize stack set STACK --ssh-key NAME\".",
 		do: func(ctx context.Context, r *connection, args []string) error {
@@ -104,13 +105,43 @@ func newSSHKeyCreateCmd(g *globals) *cobra.Command {
 				}
 				return printResult(g, r, k, "Replaced SSH key %s for new runs.", k.Name)
 			}
-			if err := r.Ask(ctx, v1.CreateSSHKey{Organisation: in, Name: args[0], Value: value}, &k); err != nil {
+			if err := r.Ask(ctx, v1.CreateSSHKey{Organisation: in, Name: args[0], Value: value, PullRequests: pullRequests}, &k); err != nil {
 				return err
 			}
 			return printResult(g, r, k, "Stored SSH key %s.\nNext: assize stack set STACK --ssh-key %q", k.Name, k.Name)
 		}})
 	cmd.Flags().BoolVar(&replace, "replace", false, "change the value of an existing key, which its stacks keep")
+	cmd.Flags().BoolVar(&pullRequests, pullRequestsFlag, false, "give it to the plans of unapproved pull requests, and so to everyone who can push")
+	cmd.MarkFlagsMutuallyExclusive("replace", pullRequestsFlag)
 	return cmd
+}
+
+func newSSHKeyAllowCmd(g *globals) *cobra.Command {
+	return newSSHKeyChoiceCmd(g, true, commandSpec{use: "allow KEY", short: "Give an SSH key to the plans of unapproved pull requests", long: allowHelp,
+		example: "  assize ssh-key allow modules"})
+}
+
+func newSSHKeyDisallowCmd(g *globals) *cobra.Command {
+	return newSSHKeyChoiceCmd(g, false, commandSpec{use: "disallow KEY", short: "Withhold an SSH key until a pull request is approved",
+		long: "Earlier plans have had the key, so consider replacing it.", example: "  assize ssh-key disallow modules"})
+}
+
+func newSSHKeyChoiceCmd(g *globals, allow bool, spec commandSpec) *cobra.Command {
+	spec.args = command.RequireOneArg("SSH key", strings.TrimSpace(spec.example))
+	spec.do = func(ctx context.Context, r *connection, args []string) error {
+		k, err := r.sshKey(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		if err := r.Ask(ctx, v1.ChangeSSHKey{Key: k.ID, PullRequests: allow}, &k); err != nil {
+			return err
+		}
+		if allow {
+			return printResult(g, r, k, "The plans of unapproved pull requests get SSH key %s.\n"+planAgainHint, k.Name)
+		}
+		return printResult(g, r, k, "Plans that need SSH key %s wait for an approval.", k.Name)
+	}
+	return g.newCommand(spec)
 }
 
 func newSSHKeyListCmd(g *globals) *cobra.Command {
@@ -120,7 +151,13 @@ func newSSHKeyListCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printTable(g, r, all, "ID,NAME,CREATED", func(k v1.SSHKey) []string { return []string{k.ID, k.Name, command.FormatTime(k.Created)} })
+			return printTable(g, r, all, "ID,NAME,CREATED,FOR", func(k v1.SSHKey) []string {
+				runs := "reviewed"
+				if k.PullRequests {
+					runs = "all"
+				}
+				return []string{k.ID, k.Name, command.FormatTime(k.Created), runs}
+			})
 		}})
 }
 

@@ -15,13 +15,14 @@ import (
 )
 
 func newVariableCmd(g *globals) *cobra.Command {
-	return command.NewGroup("variable", "Manage the variables of remote runs", newVariableListCmd(g), newVariableSetCmd(g), newVariableDeleteCmd(g))
+	return command.NewGroup("variable", "Manage the variables of remote runs", newVariableListCmd(g), newVariableSetCmd(g),
+		newVariableAllowCmd(g), newVariableDisallowCmd(g), newVariableDeleteCmd(g))
 }
 
 func newVariableListCmd(g *globals) *cobra.Command {
 	var scope variableScope
 	cmd := g.newCommand(commandSpec{use: "list [STACK]", short: "List the variables of a stack, repository, project or set", args: cobra.ArbitraryArgs,
-		long:    "For a stack, list the values that its runs get, and where each is set.",
+		long:    "For a stack, list the values that its runs get, and where each is set.\nFOR is all, applies, or reviewed: all but the plans of unapproved pull requests.",
 		example: "  assize variable list network\n  assize variable list --repository acme/infra",
 		do: func(ctx context.Context, r *connection, args []string) error {
 			rest, err := scope.resolveOwner(ctx, r, args)
@@ -67,6 +68,8 @@ func variableRow(v v1.Variable) []string {
 	}
 	if v.ApplyOnly {
 		phases = "applies"
+	} else if isWithheld(v) {
+		phases = "reviewed"
 	}
 	if v.HCL {
 		v.Category += " (HCL)"
@@ -87,12 +90,17 @@ repository and the project. --set changes a variable set.
 Give NAME=VALUE pairs, a --file with one on each line, or NAME and VALUE. Without
 VALUE, read it from standard input, which keeps a secret out of the process list.
 A single line loses its newline. The limits are 256 KiB a value (128,000 bytes
-with --env), and 200 variables and 1 MiB a command.`
+with --env), and 200 variables and 1 MiB a command.
+
+A variable that is named like a secret is sensitive without --sensitive=false.
+The plan of a pull request that needs a sensitive variable waits for an approval,
+unless the variable has --pull-requests. A new value keeps that choice.`
 
 func newVariableSetCmd(g *globals) *cobra.Command {
 	var scope variableScope
 	var options v1.VariableValue
 	var file string
+	var pullRequests bool
 	var cmd *cobra.Command
 	cmd = g.newCommand(commandSpec{use: "set [STACK] {NAME [VALUE] | NAME=VALUE... | --file FILE}", short: "Set variables", args: cobra.ArbitraryArgs,
 		long: variableSetHelp,
@@ -108,6 +116,8 @@ func newVariableSetCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			options.Readable = cmd.Flags().Changed("sensitive") && !options.Sensitive
+			options.PullRequests = ifChanged(cmd, pullRequestsFlag, &pullRequests)
 			var values []v1.VariableValue
 			for _, a := range assignments {
 				options.Key, options.Value = a.name, a.value
@@ -126,6 +136,7 @@ func newVariableSetCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&options.Sensitive, "sensitive", false, "never show the values again, and mask them in logs")
 	cmd.Flags().BoolVar(&options.HCL, "hcl", false, "read the values as HCL, for lists and maps; an HCL variable stays one without --hcl=false")
 	cmd.Flags().BoolVar(&options.ApplyOnly, "apply-only", false, "give the values to applies, and never to plans")
+	cmd.Flags().BoolVar(&pullRequests, pullRequestsFlag, false, "give sensitive values to the plans of unapproved pull requests, and so to everyone who can push")
 	cmd.MarkFlagsMutuallyExclusive("env", "hcl")
 	return cmd
 }
@@ -142,6 +153,9 @@ func (g *globals) setVariables(ctx context.Context, r *connection, scope variabl
 		if v.HCL {
 			v.Key += " (HCL)"
 		}
+		if v.Sensitive && !values[0].Sensitive {
+			v.Key += " (sensitive)"
+		}
 		names = append(names, v.Key)
 	}
 	var document any = set
@@ -151,13 +165,14 @@ func (g *globals) setVariables(ctx context.Context, r *connection, scope variabl
 	target := scope.name
 	if values[0].ApplyOnly {
 		target += ", for applies only"
+	} else if slices.ContainsFunc(set, func(v v1.Variable) bool { return v.PullRequests }) {
+		target += ", for unapproved pull requests too"
 	}
 	if err := printResult(g, r, document, "Set %s on %s.", strings.Join(names, ", "), target); err != nil {
 		return err
 	}
-	r.warnOfVariableReaders(ctx, scope.owner, set)
-	if r.JSON {
-		return nil
+	if err := scope.noteSharingRepositories(ctx, r, set); err != nil || r.JSON {
+		return err
 	}
 	return scope.warnOfMistakes(ctx, r, set)
 }

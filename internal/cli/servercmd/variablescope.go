@@ -23,8 +23,8 @@ type variableScope struct {
 	repository, pattern, project, set string // the values of the flags
 	changed                           func(flag string) bool
 
-	owner any // a v1.Stack, v1.Repository, v1.Project or v1.VariableSet
-	name  string
+	owner    any // a v1.Stack, v1.Repository, v1.Project or v1.VariableSet
+	id, name string
 }
 
 func (s *variableScope) addFlags(cmd *cobra.Command) {
@@ -50,14 +50,14 @@ func (s *variableScope) resolveOwner(ctx context.Context, r *connection, args []
 		return nil, problem.New(api.Invalid, "--stacks needs a pattern and a repository").WithHint("--repository acme/infra --stacks 'prod/**'")
 	case s.changed("repository"):
 		found, err := r.findRepository(ctx, s.repository)
-		s.owner, s.name = found, found.Name
+		s.owner, s.id, s.name = found, found.ID, found.Name
 		if s.pattern != "" {
 			s.name = s.pattern + " in " + found.Name
 		}
 		return args, err
 	case s.changed("set"):
 		found, err := r.variableSet(ctx, s.set)
-		s.owner, s.name = found, "variable set "+found.Name
+		s.owner, s.id, s.name = found, found.ID, "variable set "+found.Name
 		return args, err
 	case s.changed("project"):
 		in, err := r.ResolveOrganisation(ctx)
@@ -65,13 +65,13 @@ func (s *variableScope) resolveOwner(ctx context.Context, r *connection, args []
 			return nil, err
 		}
 		found, err := r.findProject(ctx, in, s.project)
-		s.owner, s.name = found, "project "+found.Name
+		s.owner, s.id, s.name = found, found.ID, "project "+found.Name
 		return args, err
 	case len(args) == 0 || strings.Contains(args[0], "="): // the error does not quote the argument, which can hold a secret
 		return nil, problem.New(api.Invalid, "no stack was named").WithHint("name a stack first, or use --repository OWNER/NAME, --project PROJECT or --set SET")
 	}
 	found, err := r.findStack(ctx, args[0])
-	s.owner, s.name = found, found.Name
+	s.owner, s.id, s.name = found, found.ID, found.Name
 	return args[1:], err
 }
 

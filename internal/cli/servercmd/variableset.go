@@ -157,10 +157,6 @@ func (g *globals) variableSetCommand(a commandSpec, request func(context.Context
 		if detach, ok := change.(v1.DetachVariableSet); ok && err == nil {
 			return r.requireDetached(ctx, s, detach.Stacks)
 		}
-		_, attaches := change.(v1.AttachVariableSet)
-		if err == nil && (attaches || s.Global && !was.Global) {
-			return r.warnOfSetReaders(ctx, s)
-		}
 		return err
 	}
 	return g.newCommand(a)

@@ -32,12 +32,13 @@ type Loaded struct {
 // A loader stores secrets at the destination. It caches lists, so that it requests each collection only once.
 type loader struct {
 	Destination
-	lists map[string][]origin.Resource
+	lists        map[string][]origin.Resource
+	pullRequests bool
 }
 
 // LoadSecrets sets the values of a template. An entry that fails stops no other.
 func (d Destination) LoadSecrets(ctx context.Context, t Template) ([]Loaded, error) {
-	l := &loader{Destination: d, lists: map[string][]origin.Resource{}}
+	l := &loader{Destination: d, lists: map[string][]origin.Resource{}, pullRequests: t.PullRequests}
 	results := []Loaded{}
 	for _, entry := range t.Entries {
 		result := Loaded{Secret: entry.Secret}
@@ -112,7 +113,11 @@ func (l *loader) loadVariable(ctx context.Context, e Entry) (string, error) {
 		if err := checkValue(v, e.value()); err != nil {
 			return "", err
 		}
-		return SecretSet, l.patchResource(ctx, joinPath(owner+"/vars", v.ID), "vars", map[string]any{"value": e.value(), "sensitive": true})
+		attributes := map[string]any{"value": e.value(), "sensitive": true}
+		if l.pullRequests {
+			attributes["assize-pull-requests"] = true
+		}
+		return SecretSet, l.patchResource(ctx, joinPath(owner+"/vars", v.ID), "vars", attributes)
 	case v.Flag(attributeMissing):
 		return SecretMissing, nil
 	}
@@ -155,6 +160,9 @@ func (l *loader) loadSSHKey(ctx context.Context, e Entry, result *Loaded) error 
 		result.Outcome = SecretPresent
 	case err == nil:
 		err = l.Ask(ctx, v1.ReplaceSSHKey{Key: key.ID, Value: e.value()}, nil)
+	}
+	if err == nil && l.pullRequests && e.value() != "" {
+		err = l.Ask(ctx, v1.ChangeSSHKey{Key: key.ID, PullRequests: true}, nil)
 	}
 	if err == nil {
 		result.Detail, err = l.assignWhereUnset(ctx, key.ID, e.Stacks)

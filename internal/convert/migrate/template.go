@@ -64,6 +64,7 @@ func (s Secret) isValid() bool {
 type Template struct {
 	Organisation string
 	Entries      []Entry
+	PullRequests bool // the plans of unapproved pull requests get the loaded values
 }
 
 // An Entry is one secret in a template. Its value is "" until the user fills it in.

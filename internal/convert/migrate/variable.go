@@ -79,7 +79,7 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	missing = stored.Flag(attributeMissing)
 	switch {
 	case !v.Flag("sensitive"):
-		o.Attributes["value"] = v.Text("value")
+		o.Attributes["value"], o.Attributes["sensitive"] = v.Text("value"), false
 		if err := checkValue(v, v.Text("value")); err != nil {
 			p.addWarning("Variable " + name + " fails every run that uses it: " + problem.Line(err) + ".")
 		}

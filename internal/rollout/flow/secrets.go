@@ -6,18 +6,30 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// WithholdsSecrets reports whether the rollout's plans must run without sensitive variables, because the
+// WithholdsSecrets reports whether the rollout's plans must run without any secret, because the
 // pull request is not approved yet (docs/reference/secrets.md#withholding-secrets-until-approval).
 func (st *State) WithholdsSecrets() bool {
-	return st.Repository.WithholdsSecrets && st.Kind == v1.RolloutPullRequest && !st.Rollout.PlanApproved
+	return st.Repository.WithholdsSecrets && st.plansUnreviewedCode()
 }
 
-// releaseSecrets lets the stacks that wait for sensitive variables start their plans, once
-// the pull request is approved or the repository stops withholding secrets.
+// WithholdsUnchosenSecrets reports whether the rollout's plans may get only the secrets that were chosen for pull requests.
+func (st *State) WithholdsUnchosenSecrets() bool {
+	return !st.Repository.SharesSecrets && !st.Repository.WithholdsSecrets && st.plansUnreviewedCode()
+}
+
+func (st *State) plansUnreviewedCode() bool {
+	return st.Kind == v1.RolloutPullRequest && !st.Rollout.PlanApproved
+}
+
+// releaseSecrets lets the stacks that wait for secrets try again, once the pull request is approved or the repository's
+// setting changes.
 func (st *State) releaseSecrets() {
-	if !st.WithholdsSecrets() {
-		st.Rollout.ReleaseSecrets()
-	}
+	st.Rollout.ReleaseSecrets(func(m *hosted.Member) bool {
+		if len(m.WithheldSecrets) > 0 {
+			return st.WithholdsUnchosenSecrets()
+		}
+		return st.WithholdsSecrets()
+	})
 }
 
 // requireSecretsApproval adds a refusal if the repository withholds secrets and the pull request has no approval.

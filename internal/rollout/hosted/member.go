@@ -96,6 +96,8 @@ type Requirements struct {
 	AppliedFrom  string      `json:"-"` // the stack's environment branch; "" for the default branch
 	NeedsSecrets bool        `json:"-"` // the stack's plan would get a secret that is withheld until an approval
 
+	WithheldSecrets []run.WithheldSecret `json:"withheld_secrets,omitempty"` // the reason for NeedsSecrets, unless all secrets are withheld
+
 	Inherits require.Set `json:"inherits,omitzero"` // the requirements that the branch's unapplied changes still impose
 	// Uninherited holds the stack's requirements (Requires) without those that it inherits from the branch's unapplied
 	// changes (Inherits). It is nil if the stack inherits nothing.

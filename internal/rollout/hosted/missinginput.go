@@ -19,8 +19,8 @@ func (r *Rollout) AdviseOnMissingInputs(members Members) string {
 	set := "`assize variable set --repository " + cmp.Or(r.RepositoryName, "OWNER/NAME")
 	switch {
 	case hasFailure(diagnostic.LacksCredentials):
-		return "The plan found no credentials, and runs inherit none from the server. Have an owner add them with " +
-			set + " --env --sensitive --file FILE`, or `assize credential add`."
+		return "The plan found no credentials, and runs inherit none from the server. Have an owner add read-only keys with " +
+			set + " --env --sensitive --file FILE --pull-requests`, and keys that can write with `--apply-only` instead. Or use `assize credential add`."
 	case hasFailure(diagnostic.LacksValue):
 		return "A variable has no value, and runs inherit none from the server. Push the value in a `.auto.tfvars` file, or have an owner store a secret with " +
 			set + " NAME --sensitive`."

@@ -95,10 +95,7 @@ func (r *Rollout) onlyWaits() bool {
 
 func (r *Rollout) holdVerdict() (verdict, next string) {
 	verdict = "Waiting to plan " + countStacks(r.Held())
-	reason := ""
-	if slices.ContainsFunc(r.Members, func(m *Member) bool { return m.NeedsSecrets }) {
-		reason = " Until the approval, sensitive variables and the states of other stacks are withheld."
-	}
+	reason := r.explainSecrets()
 	switch {
 	case !slices.ContainsFunc(r.Members, r.awaitsApproval):
 		return verdict, "Comment `assize plan`."

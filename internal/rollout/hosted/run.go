@@ -1,7 +1,6 @@
 package hosted
 
 import (
-	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -41,19 +40,6 @@ func showNewRun(s v1.RolloutStack, id, url string) v1.RolloutStack {
 
 // ObservePause notes that the stack's run cannot start while the server's runs are paused.
 func (m *Member) ObservePause() { m.Error = "" }
-
-// AwaitSecrets holds back the stack's first plan, because it would get a secret that is withheld until an approval.
-func (m *Member) AwaitSecrets() {
-	m.Error = ""
-	m.NeedsSecrets = true
-}
-
-// ReleaseSecrets lets the plans start that [Member.AwaitSecrets] has held back.
-func (r *Rollout) ReleaseSecrets() {
-	for _, m := range slices.Concat(r.Members, r.DestroyPreview.Members) {
-		m.NeedsSecrets = false
-	}
-}
 
 // FailToStart fails a stack whose run could not be created.
 func (m *Member) FailToStart(reason string) {

@@ -3,6 +3,7 @@ package commits
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -101,7 +102,9 @@ func (p policyReplay) replayRecent(ctx context.Context) error {
 			p.out.Note = "The time ran out before all recent plans were evaluated."
 			break
 		}
-		if err != nil {
+		if errors.Is(err, control.ErrSecretsWithheld) {
+			p.out.Note = "Some recent plans were not evaluated, because they hold secrets that are withheld from unreviewed code."
+		} else if err != nil {
 			p.Log.Warn("cannot replay a plan", "run", plan.Run, "error", err)
 			p.out.Note = "Some recent plans could not be read."
 		}
@@ -126,6 +129,9 @@ func (p policyReplay) replayPlan(ctx context.Context, plan postgres.RecentPlan) 
 		return errBase
 	}
 	x, err := p.Control.Run(ctx, postgres.Server(), plan.Run)
+	if err == nil && !p.repository.SharesSecrets {
+		err = p.Control.CheckUnreviewedReader(ctx, x)
+	}
 	if err != nil {
 		return err
 	}

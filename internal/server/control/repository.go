@@ -46,8 +46,8 @@ func (c *Control) connectRepository(ctx context.Context, who identity.Principal,
 	if executor != forge.Sandbox && (executor != forge.Actions || f.Kind != forge.GitHub) {
 		return r, problem.New(api.Invalid, "invalid executor %.40q: must be sandbox or, on GitHub, actions", executor)
 	}
-	if !slices.Contains([]string{"", v1.SecretsAlways, v1.SecretsAfterApproval}, in.Secrets) {
-		return r, problem.New(api.Invalid, "invalid secrets %.40q: must be always or after-approval", in.Secrets)
+	if !slices.Contains([]string{"", v1.SecretsChosen, v1.SecretsAlways, v1.SecretsAfterApproval}, in.Secrets) {
+		return r, problem.New(api.Invalid, "invalid secrets %.40q: must be chosen, always or after-approval", in.Secrets)
 	}
 	listed, err := f.Host.Repositories(ctx)
 	if err != nil {
@@ -79,6 +79,7 @@ func (c *Control) connectRepository(ctx context.Context, who identity.Principal,
 		r.ID, r.Organisation, r.Connection = old.ID, o.ID, f.ID
 		r.Project, r.Executor = cmp.Or(in.Project, old.Project), cmp.Or(in.Executor, old.Executor)
 		r.WithholdsSecrets = in.Secrets == v1.SecretsAfterApproval || in.Secrets == "" && old.WithholdsSecrets
+		r.SharesSecrets = in.Secrets == v1.SecretsAlways || in.Secrets == "" && old.SharesSecrets
 		if r.PlanOnly = *cmp.Or(in.PlanOnly, &old.PlanOnly); r.PlanOnly && old.ID != "" && !old.PlanOnly {
 			return problem.New(api.Conflict, "%s already applies its pull requests, which may hold locks and unmerged changes", r.Name).
 				WithHint("assize repo disconnect allows it, but deletes the repository's variables, and leaves its drift issues for you to close")

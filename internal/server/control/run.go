@@ -37,6 +37,9 @@ type NewRun struct {
 	Ignores   check.Ignores              // see [attempt.Inputs.Ignores]
 	// WithholdSecrets refuses a run whose plan would get a secret, with [ErrSecretsWithheld].
 	WithholdSecrets bool
+	// Unreviewed refuses a run that would get a secret which was not chosen for pull requests, with a [WithheldError].
+	Unreviewed  bool
+	FormerStack string // the ID of the stack whose state the pull request gives to this one
 }
 
 const runInputsMax = 8 << 20 // bytes of all variables together

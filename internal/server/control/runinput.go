@@ -19,19 +19,45 @@ import (
 // ErrSecretsWithheld refuses a whole run, because a plan that lacks a variable can be wrong without failing.
 var ErrSecretsWithheld = problem.New(api.Refused, "its sensitive variables are withheld until the pull request is approved")
 
+// A WithheldError is an [ErrSecretsWithheld] that names the secrets.
+type WithheldError struct{ Secrets []run.WithheldSecret }
+
+func (WithheldError) Error() string { return ErrSecretsWithheld.Error() }
+func (WithheldError) Unwrap() error { return ErrSecretsWithheld }
+
+// readInputs returns a stack's stored inputs, or a [WithheldError].
+func (c *Control) readInputs(ctx context.Context, who identity.Principal, stack string, n NewRun) (stored postgres.RunInputs, err error) {
+	key, reads := "", []string{n.FormerStack}
+	if n.Rollout != nil {
+		key = n.Rollout.Key
+		for _, upstream := range n.Rollout.Upstream {
+			reads = append(reads, upstream.ID)
+		}
+	}
+	var withheld []run.WithheldSecret
+	err = c.store.ViewByKey(ctx, func(v *postgres.View) (err error) {
+		if stored, err = v.RunInputs(ctx, who, stack, key); err == nil && n.Unreviewed {
+			withheld, err = v.WithheldSecrets(ctx, stack, stored, reads)
+		}
+		return err
+	})
+	if err == nil && len(withheld) > 0 {
+		err = WithheldError{Secrets: withheld}
+	}
+	return stored, err
+}
+
+// CheckUnreviewedReader returns a [WithheldError] if unreviewed code must not read the plan of a rollout's run.
+func (c *Control) CheckUnreviewedReader(ctx context.Context, r *postgres.Run) error {
+	_, err := c.readInputs(ctx, postgres.Server(), r.Stack.ID, NewRun{Unreviewed: true, Rollout: &postgres.RolloutInputs{Membership: *r.Rollout}})
+	return err
+}
+
 // collectInputs decrypts a stack's variables and merges the run's own variables into them. As in Terraform Cloud, a
 // run's variable replaces a stored variable unless that belongs to a priority variable set.
 func (c *Control) collectInputs(ctx context.Context, who identity.Principal, stack string, n NewRun) (attempt.Inputs, error) {
 	inputs := attempt.Inputs{Salt: rand.Text()}
-	key := ""
-	if n.Rollout != nil {
-		key = n.Rollout.Key
-	}
-	var stored postgres.RunInputs
-	err := c.store.ViewByKey(ctx, func(v *postgres.View) (err error) {
-		stored, err = v.RunInputs(ctx, who, stack, key)
-		return err
-	})
+	stored, err := c.readInputs(ctx, who, stack, n)
 	if err != nil {
 		return inputs, err
 	}

@@ -32,12 +32,33 @@ func normaliseSSHKey(text string) (string, error) {
 
 // ImportSSHKey validates and stores a new SSH key. The server's Terraform Cloud API uses [Control.CreateSSHKey]
 // instead, which stores any text.
-func (c *Control) ImportSSHKey(ctx context.Context, who identity.Principal, organisation, name, text string) (postgres.SSHKey, error) {
+func (c *Control) ImportSSHKey(ctx context.Context, who identity.Principal, k postgres.SSHKey, text string) (postgres.SSHKey, error) {
 	value, err := normaliseSSHKey(text)
 	if err != nil {
 		return postgres.SSHKey{}, err
 	}
-	return c.CreateSSHKey(ctx, who, organisation, name, value)
+	return c.storeSSHKey(ctx, who, k, value)
+}
+
+// CreateSSHKey stores a private key for an organisation. It is never shown again.
+func (c *Control) CreateSSHKey(ctx context.Context, who identity.Principal, organisation, name, value string) (postgres.SSHKey, error) {
+	return c.storeSSHKey(ctx, who, postgres.SSHKey{Organisation: organisation, Name: name}, value)
+}
+
+func (c *Control) storeSSHKey(ctx context.Context, who identity.Principal, k postgres.SSHKey, value string) (_ postgres.SSHKey, err error) {
+	if value == "" {
+		return postgres.SSHKey{}, problem.New(api.Invalid, "invalid SSH key: must not be empty")
+	}
+	k.ID = postgres.NewSSHKeyID()
+	if k.Value, err = sealed.Encrypt(ctx, c.keys, sealed.Location{ID: k.ID, Field: postgres.SSHKeyValue}, []byte(value)); err != nil {
+		return postgres.SSHKey{}, err
+	}
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.SSHKey, error) { return u.CreateSSHKey(ctx, who, k) })
+}
+
+// ChooseSSHKey stores whether the plans of unapproved pull requests get a key.
+func (c *Control) ChooseSSHKey(ctx context.Context, who identity.Principal, id string, pullRequests bool) (postgres.SSHKey, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.SSHKey, error) { return u.ChooseSSHKey(ctx, who, id, pullRequests) })
 }
 
 // ReplaceSSHKey validates and stores a new value for a key.

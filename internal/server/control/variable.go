@@ -8,7 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -155,15 +157,11 @@ func (c *Control) encryptValue(ctx context.Context, variable, value string) ([]b
 	return sealed.Encrypt(ctx, c.keys, valueOf(variable), []byte(value))
 }
 
-// CreateSSHKey stores a private key for an organisation. It is never shown again.
-func (c *Control) CreateSSHKey(ctx context.Context, who identity.Principal, organisation, name, value string) (postgres.SSHKey, error) {
-	k := postgres.SSHKey{ID: postgres.NewSSHKeyID(), Organisation: organisation, Name: name}
-	if value == "" {
-		return postgres.SSHKey{}, problem.New(api.Invalid, "invalid SSH key: must not be empty")
-	}
-	var err error
-	if k.Value, err = sealed.Encrypt(ctx, c.keys, sealed.Location{ID: k.ID, Field: postgres.SSHKeyValue}, []byte(value)); err != nil {
-		return postgres.SSHKey{}, err
-	}
-	return updateResult(ctx, c, func(u *postgres.Update) (postgres.SSHKey, error) { return u.CreateSSHKey(ctx, who, k) })
+// namesSomethingElse matches the names that identify or configure a secret, and those of dynamic credentials' settings.
+var namesSomethingElse = lazy.Regexp(`(?i)^TFC_|_(name|id|arn|path|file|ttl|version|type|length|days|count|prefix)s?$`)
+
+// IsNamedLikeSecret reports whether a variable is sensitive unless the user says otherwise.
+func IsNamedLikeSecret(key, value string) bool {
+	isSwitch := value == "true" || value == "false"
+	return redact.Setting.IsSecret(key) && !namesSomethingElse().MatchString(key) && !isSwitch
 }

@@ -24,7 +24,7 @@ func (c *Control) OwnedVariables(ctx context.Context, who identity.Principal, ow
 	return c.decryptVariables(ctx, all...)
 }
 
-// ChangeVariables makes all of the changes or none, and returns the variables that it set.
+// ChangeVariables makes all of the changes or none, and returns the variables that it set, allowed or disallowed.
 // pattern limits a repository's variables to some of its stacks.
 func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, owner postgres.VariableOwner, pattern string, in v1.VariableChanges) ([]Variable, error) {
 	existing, err := Read(ctx, c, who, (*postgres.View).OwnedVariables, owner)
@@ -34,13 +34,25 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 	if err := checkVariableChanges(in); err != nil {
 		return nil, err
 	}
-	var set, remove []postgres.Variable
+	var batch postgres.VariableBatch
+	for _, name := range slices.Concat(in.Allow, in.Disallow) {
+		x := findVariable(existing, pattern, name)
+		if x.ID == "" {
+			return nil, missingVariable(x)
+		}
+		allowed := slices.Contains(in.Allow, name)
+		if !x.Sensitive && !allowed {
+			return nil, problem.New(api.Invalid, "variable %.100q is not sensitive, so every plan gets it", x.Key).WithHint("set it again with --sensitive")
+		}
+		x.PullRequests = allowed && x.Sensitive
+		batch.Choose = append(batch.Choose, x)
+	}
 	for _, name := range in.Delete {
 		x := findVariable(existing, pattern, name)
 		if x.ID == "" {
 			return nil, missingVariable(x)
 		}
-		remove = append(remove, x)
+		batch.Remove = append(batch.Remove, x)
 	}
 	for _, wanted := range in.Set {
 		if wanted.ApplyOnly && owner.Set != "" {
@@ -51,29 +63,43 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 			x.ID = postgres.NewVariableID()
 			x.Stack, x.Project, x.Repository, x.Set = owner.Stack, owner.Project, owner.Repository, owner.Set
 		}
-		x.HCL, x.Sensitive, x.Missing = wanted.HCL, x.Sensitive || wanted.Sensitive, false
+		x.HCL, x.Missing = wanted.HCL, false
+		x.Sensitive = x.Sensitive || wanted.Sensitive || !wanted.Readable && IsNamedLikeSecret(x.Key, wanted.Value)
+		if wanted.PullRequests != nil {
+			x.PullRequests = *wanted.PullRequests && x.Sensitive
+		}
 		if err := CheckVariableValue(x, wanted.Value); err != nil {
 			return nil, err
 		}
 		if x.Value, err = c.encryptValue(ctx, x.ID, wanted.Value); err != nil {
 			return nil, problem.New(problem.Code(err), "variable %.100q: %w", x.Key, err).WithHintOf(err)
 		}
-		set = append(set, x)
+		batch.Set = append(batch.Set, x)
 	}
-	if err := c.Update(ctx, func(u *postgres.Update) error { return u.SaveVariables(ctx, who, owner, set, remove) }); err != nil {
+	if err := c.Update(ctx, func(u *postgres.Update) error { return u.SaveVariables(ctx, who, owner, batch) }); err != nil {
 		return nil, err
 	}
-	return c.decryptVariables(ctx, set...)
+	return c.decryptVariables(ctx, slices.Concat(batch.Set, batch.Choose)...)
 }
 
 func checkVariableChanges(in v1.VariableChanges) error {
-	names := slices.Clone(in.Delete)
+	names := slices.Concat(in.Delete, in.Allow, in.Disallow)
+	allowed := slices.Clone(in.Allow)
 	for _, v := range in.Set {
+		if v.PullRequests != nil && *v.PullRequests {
+			allowed = append(allowed, v.VariableName)
+		}
 		if v.ApplyOnly && v.Env && (workload.IsVariable(v.Key) || v.Key == attempt.GitCredentialsVariable) {
 			return problem.New(api.Invalid, "variable %.100q cannot be limited to applies: the plan needs it", v.Key).
 				WithHint("set it for all phases; a credential profile can give applies another cloud identity")
 		}
 		names = append(names, v.VariableName)
+	}
+	for _, name := range allowed {
+		if name.ApplyOnly {
+			return problem.New(api.Invalid, "variable %.100q is for applies only, so no pull request's plan can get it", name.Key).
+				WithHint("give plans their own value: set it with --pull-requests, and without --apply-only")
+		}
 	}
 	if len(names) == 0 || len(names) > variableChangesMax {
 		return problem.New(api.Invalid, "invalid number of variables %d: must be from 1 to %d", len(names), variableChangesMax)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -126,7 +125,5 @@ func (setup forgeSetup) describe(w io.Writer, poll time.Duration) {
 			break // print only one problem, since the repositories usually share its cause
 		}
 	}
-	if slices.ContainsFunc(setup.connected, func(r forge.Repository) bool { return !r.WithholdsSecrets }) {
-		say("Everyone who can push a branch can read the variables of its plans; see docs/reference/secrets.md#withholding-secrets-until-approval.")
-	}
+
 }

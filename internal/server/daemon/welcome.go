@@ -48,7 +48,8 @@ func (s *Server) describeRepositorySteps(w io.Writer) {
 	if s.adminFile != "" {
 		fmt.Fprintf(w, "  assize login %s --token-file %s\n", s.URL(), problem.ShellWord(s.adminFile))
 	}
-	fmt.Fprintf(w, "  assize variable set --repository %s --env --sensitive --file FILE\n\n", problem.ShellWord(splitList(s.settings.Forge.Repositories)[0]))
+	set := "  assize variable set --repository " + problem.ShellWord(splitList(s.settings.Forge.Repositories)[0]) + " --env --sensitive"
+	fmt.Fprintf(w, "%s --pull-requests --file READ_ONLY_KEYS\n%[1]s --apply-only --file WRITING_KEYS\n\n", set)
 }
 
 // describeStateSteps is for a user who runs the tool against the server.

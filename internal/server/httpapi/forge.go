@@ -29,9 +29,11 @@ func forgeDocument(c forge.Connection) v1.Forge {
 }
 
 func repositoryDocument(r forge.Repository) v1.Repository {
-	secrets := v1.SecretsAlways
+	secrets := v1.SecretsChosen
 	if r.WithholdsSecrets {
 		secrets = v1.SecretsAfterApproval
+	} else if r.SharesSecrets {
+		secrets = v1.SecretsAlways
 	}
 	return v1.Repository{ID: r.ID, Name: r.Name, URL: r.URL, Forge: r.Connection, Project: r.Project, Executor: r.Executor, Inaccessible: r.Inaccessible, Secrets: secrets, PlanOnly: r.PlanOnly}
 }

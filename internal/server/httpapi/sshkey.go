@@ -14,12 +14,13 @@ func (s *server) sshKeys() []endpoint {
 		newEndpoint("List SSH keys", identity.SSHKeyRead, s.listSSHKeys),
 		newCreateEndpoint("Store an SSH key", identity.SSHKeyAdmin, s.createSSHKey),
 		newEndpoint("Replace the value of an SSH key", identity.SSHKeyAdmin, s.replaceSSHKey),
+		newEndpoint("Choose whether unapproved pull requests get an SSH key", identity.SSHKeyAdmin, s.changeSSHKey),
 		newEndpoint("Delete an SSH key", identity.SSHKeyAdmin, s.deleteSSHKey),
 	}
 }
 
 func sshKey(k postgres.SSHKey) v1.SSHKey {
-	return v1.SSHKey{ID: k.ID, Name: k.Name, Created: k.Created.UTC()}
+	return v1.SSHKey{ID: k.ID, Name: k.Name, Created: k.Created.UTC(), PullRequests: k.PullRequests}
 }
 
 func (s *server) listSSHKeys(ctx context.Context, who identity.Principal, in v1.ListSSHKeys) (v1.Page[v1.SSHKey], error) {
@@ -44,12 +45,17 @@ func (s *server) createSSHKey(ctx context.Context, who identity.Principal, in v1
 	if err != nil {
 		return v1.SSHKey{}, err
 	}
-	k, err := s.control.ImportSSHKey(ctx, who, id, in.Name, in.Value)
+	k, err := s.control.ImportSSHKey(ctx, who, postgres.SSHKey{Organisation: id, Name: in.Name, PullRequests: in.PullRequests}, in.Value)
 	return sshKey(k), err
 }
 
 func (s *server) replaceSSHKey(ctx context.Context, who identity.Principal, in v1.ReplaceSSHKey) (v1.SSHKey, error) {
 	k, err := s.control.ReplaceSSHKey(ctx, who, in.Key, in.Value)
+	return sshKey(k), err
+}
+
+func (s *server) changeSSHKey(ctx context.Context, who identity.Principal, in v1.ChangeSSHKey) (v1.SSHKey, error) {
+	k, err := s.control.ChooseSSHKey(ctx, who, in.Key, in.PullRequests)
 	return sshKey(k), err
 }
 

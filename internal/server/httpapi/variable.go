@@ -19,13 +19,13 @@ func (s *server) variableEndpoints() []endpoint {
 		newEndpoint("Set and delete variables of a project", identity.VariableWrite, s.changeProjectVariables),
 		newEndpoint("List a repository's variables", identity.VariableRead, s.listRepositoryVariables),
 		newEndpoint("Set and delete variables of a repository", identity.VariableWrite, s.changeRepositoryVariables),
-		newEndpoint("Show whose unapproved pull requests get an object's secrets", identity.VariableRead, s.showSecretReaders),
+		newEndpoint("Show whose unapproved pull requests get all of an object's secrets", identity.VariableRead, s.showSecretReaders),
 	}
 }
 
 func variableDocument(v control.Variable) v1.Variable {
 	out := v1.Variable{Key: v.Key, Category: v.Category, Value: v.Shown, HCL: v.HCL, Sensitive: v.Sensitive, ApplyOnly: v.ApplyOnly,
-		Set: v.Set, Repository: v.Repository, Stacks: v.Pattern, Missing: v.Missing}
+		Set: v.Set, Repository: v.Repository, Stacks: v.Pattern, Missing: v.Missing, PullRequests: v.PullRequests}
 	if v.OfProject() {
 		out.Project = v.Project
 	}
@@ -65,7 +65,8 @@ func (s *server) listRepositoryVariables(ctx context.Context, who identity.Princ
 }
 
 func (s *server) setVariable(ctx context.Context, who identity.Principal, in v1.SetVariable) (v1.Variable, error) {
-	value := v1.VariableValue{VariableName: v1.VariableName{Key: in.Key, Env: in.Env}, Value: in.Value, HCL: in.HCL, Sensitive: in.Sensitive}
+	value := v1.VariableValue{VariableName: v1.VariableName{Key: in.Key, Env: in.Env}, Value: in.Value, HCL: in.HCL, Sensitive: in.Sensitive,
+		Readable: in.Readable, PullRequests: in.PullRequests}
 	out, err := s.changeVariables(ctx, who, postgres.VariableOwner{Stack: in.Stack}, "", v1.VariableChanges{Set: []v1.VariableValue{value}})
 	if err != nil {
 		return v1.Variable{}, err

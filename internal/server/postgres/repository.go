@@ -27,7 +27,7 @@ func connectedCall(who identity.Principal, action string, needs identity.Permiss
 }
 
 const sqlRepository = `
-	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible, withholds_secrets, plan_only FROM repositories WHERE id = @id`
+	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible, withholds_secrets, shares_secrets, plan_only FROM repositories WHERE id = @id`
 
 // Repository returns a connected repository.
 func (v *View) Repository(ctx context.Context, who identity.Principal, id string) (forge.Repository, error) {
@@ -49,7 +49,7 @@ func (v *View) Repository(ctx context.Context, who identity.Principal, id string
 }
 
 const sqlRepositories = `
-	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible, withholds_secrets, plan_only FROM repositories
+	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible, withholds_secrets, shares_secrets, plan_only FROM repositories
 	WHERE organisation = @organisation ORDER BY lower(name)`
 
 // Repositories lists the repositories of the projects whose runs who can read.
@@ -72,10 +72,10 @@ func (v *View) Repositories(ctx context.Context, who identity.Principal, organis
 }
 
 const sqlConnectRepository = `
-	INSERT INTO repositories (id, organisation, project, connection, name, url, executor, remote_id, installation, withholds_secrets, plan_only)
-	VALUES (@id, @organisation, @project, @connection, @name, @url, @executor, @remote, @installation, @withholds, @plan_only)
+	INSERT INTO repositories (id, organisation, project, connection, name, url, executor, remote_id, installation, withholds_secrets, shares_secrets, plan_only)
+	VALUES (@id, @organisation, @project, @connection, @name, @url, @executor, @remote, @installation, @withholds, @shares, @plan_only)
 	ON CONFLICT (id) DO UPDATE SET name = excluded.name, url = excluded.url, executor = excluded.executor, installation = excluded.installation, inaccessible = false,
-		withholds_secrets = excluded.withholds_secrets, plan_only = excluded.plan_only
+		withholds_secrets = excluded.withholds_secrets, shares_secrets = excluded.shares_secrets, plan_only = excluded.plan_only
 	WHERE repositories.organisation = excluded.organisation AND repositories.project = excluded.project`
 
 // ConnectRepository stores a repository, or updates it if it has an ID.
@@ -83,11 +83,12 @@ func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, 
 	r.ID = cmp.Or(r.ID, newID(repositoryID))
 	c := connectedCall(who, "connect", identity.OrganisationAdmin, r)
 	c.detail["withholds_secrets"] = strconv.FormatBool(r.WithholdsSecrets)
+	c.detail["shares_secrets"] = strconv.FormatBool(r.SharesSecrets)
 	c.detail["plan_only"] = strconv.FormatBool(r.PlanOnly)
 	return r, u.guardChange(ctx, c, func() error {
 		tag, err := u.tx.Exec(ctx, sqlConnectRepository, pgx.NamedArgs{"id": r.ID, "organisation": r.Organisation, "project": r.Project,
 			"connection": r.Connection, "name": r.Name, "url": r.URL, "executor": r.Executor, "remote": r.RemoteID, "installation": r.Installation,
-			"withholds": r.WithholdsSecrets, "plan_only": r.PlanOnly})
+			"withholds": r.WithholdsSecrets, "shares": r.SharesSecrets, "plan_only": r.PlanOnly})
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Conflict, "repository %s is already connected to another project", r.Name).WithHint("omit --project, or disconnect it first")
 		}

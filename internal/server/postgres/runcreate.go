@@ -57,7 +57,7 @@ func (u *Update) DefaultExecutionMode(ctx context.Context, who identity.Principa
 }
 
 const sqlStackSSHKey = `
-	SELECT k.id, k.value FROM stacks s JOIN ssh_keys k ON k.organisation = s.organisation AND k.id = s.settings->>'ssh-key-id'
+	SELECT k.id, k.name, k.value, k.pull_requests FROM stacks s JOIN ssh_keys k ON k.organisation = s.organisation AND k.id = s.settings->>'ssh-key-id'
 	WHERE s.id = @of`
 
 const sqlPrioritySets = `
@@ -83,7 +83,7 @@ func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack, key
 		return in, err
 	}
 	args := pgx.NamedArgs{"of": stack, "organisation": s.Organisation}
-	if err := v.tx.QueryRow(ctx, sqlStackSSHKey, args).Scan(&in.SSHKey.ID, &in.SSHKey.Value); err != nil && !errors.Is(err, pgx.ErrNoRows) {
+	if err := v.tx.QueryRow(ctx, sqlStackSSHKey, args).Scan(&in.SSHKey.ID, &in.SSHKey.Name, &in.SSHKey.Value, &in.SSHKey.PullRequests); err != nil && !errors.Is(err, pgx.ErrNoRows) {
 		return in, err
 	}
 	if err := v.tx.QueryRow(ctx, sqlPrioritySets, args).Scan(&in.PrioritySets); err != nil {

@@ -695,6 +695,7 @@ TABLE repositories
   sources text[] NOT NULL DEFAULT '{}'::text[]
   withholds_secrets boolean NOT NULL DEFAULT false
   plan_only boolean NOT NULL DEFAULT false
+  shares_secrets boolean NOT NULL DEFAULT false
   CONSTRAINT repositories_executor_check CHECK ((executor = ANY (ARRAY['sandbox'::text, 'actions'::text])))
   CONSTRAINT repositories_id_check CHECK ((id ~ '^rep_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT repositories_on_forge UNIQUE (connection, remote_id)
@@ -904,6 +905,7 @@ TABLE ssh_keys
   name text NOT NULL
   value bytea NOT NULL
   created_at timestamp with time zone NOT NULL
+  pull_requests boolean NOT NULL DEFAULT false
   CONSTRAINT ssh_keys_id_check CHECK ((id ~ '^ssh_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT ssh_keys_name_check CHECK ((name ~ '^[^[:cntrl:]]{1,90}$'::text))
   CONSTRAINT ssh_keys_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
@@ -1315,6 +1317,7 @@ TABLE variables
   pattern text NOT NULL DEFAULT ''::text
   apply_only boolean NOT NULL DEFAULT false
   missing boolean NOT NULL DEFAULT false
+  pull_requests boolean NOT NULL DEFAULT false
   CONSTRAINT variables_category_check CHECK ((category = ANY (ARRAY['terraform'::text, 'env'::text])))
   CONSTRAINT variables_description_check CHECK ((length(description) <= 512))
   CONSTRAINT variables_id_check CHECK ((id ~ '^var_[0-9A-Za-z]{22}$'::text))
@@ -1334,6 +1337,7 @@ TABLE variables
   CREATE INDEX variables_by_project ON public.variables USING btree (project)
   CREATE INDEX variables_by_repository ON public.variables USING btree (repository, pattern)
   CREATE INDEX variables_by_set ON public.variables USING btree (variable_set)
+  CREATE INDEX variables_withheld ON public.variables USING btree (organisation) WHERE (sensitive AND (NOT pull_requests) AND (NOT apply_only))
   CREATE TRIGGER explorer_enqueue AFTER INSERT OR UPDATE OF sensitive, value ON public.variables FOR EACH ROW WHEN (new.sensitive) EXECUTE FUNCTION explorer_enqueue_variable()
 TABLE vcs_links
   target text NOT NULL
@@ -1414,7 +1418,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(64, 65, '[]') $function$
+AS $function$ SELECT int8range(64, 66, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// sqlSecretReaders lists the repositories that withhold no secrets, and plan a stack that an owner's variables reach.
+// sqlSecretReaders lists the repositories that share every secret, and plan a stack that an owner's variables reach.
 // Every repository of a reached project counts, because its pull requests can add stacks to that project.
 const sqlSecretReaders = `
 	WITH reached_projects AS (
@@ -21,14 +21,14 @@ const sqlSecretReaders = `
 		SELECT id, settings FROM stacks WHERE organisation = @organisation AND (id = @stack
 			OR project IN (SELECT id FROM reached_projects) OR id IN (SELECT stack FROM variable_set_stacks WHERE variable_set = @set))
 	)
-	SELECT name, project FROM repositories WHERE organisation = @organisation AND NOT withholds_secrets AND (id = @repository
+	SELECT name, project FROM repositories WHERE organisation = @organisation AND shares_secrets AND NOT withholds_secrets AND (id = @repository
 		OR project IN (SELECT id FROM reached_projects)
 		OR id IN (SELECT repository FROM repository_stacks k JOIN reached_stacks s ON s.id = k.stack)
 		OR id IN (SELECT repository FROM vcs_links l JOIN reached_stacks s ON s.id = l.stack WHERE s.settings->>'speculative-enabled' IS DISTINCT FROM 'false'))
 	ORDER BY lower(name)`
 
-// SecretReaders returns the repositories whose unapproved pull requests get the secrets of a stack, project, repository
-// or variable set (docs/reference/secrets.md#keeping-secrets-from-unreviewed-code).
+// SecretReaders returns the repositories whose unapproved pull requests get all secrets of a stack, project, repository
+// or variable set, whatever their own choices (docs/reference/secrets.md#keeping-secrets-from-unreviewed-code).
 func (v *View) SecretReaders(ctx context.Context, who identity.Principal, of string) (v1.SecretReaders, error) {
 	readers := v1.SecretReaders{Repositories: []string{}}
 	owner := ownerWithID(of)

@@ -25,6 +25,7 @@ type SSHKey struct {
 	Name         string
 	Value        []byte // encrypted (docs/guides/secrets.md)
 	Created      time.Time
+	PullRequests bool // the plans of unapproved pull requests get it
 }
 
 func sshKeyCall(who identity.Principal, action string, needs identity.Permission, k SSHKey) call {
@@ -33,16 +34,21 @@ func sshKeyCall(who identity.Principal, action string, needs identity.Permission
 }
 
 const sqlInsertSSHKey = `
-	INSERT INTO ssh_keys (id, organisation, name, value, created_at) VALUES (@id, @organisation, @name, @value, @at)`
+	INSERT INTO ssh_keys (id, organisation, name, value, pull_requests, created_at) VALUES (@id, @organisation, @name, @value, @pull_requests, @at)`
 
 // CreateSSHKey stores an organisation's key.
 func (u *Update) CreateSSHKey(ctx context.Context, who identity.Principal, k SSHKey) (SSHKey, error) {
 	k.Created = u.at
-	err := u.guardChange(ctx, sshKeyCall(who, "ssh_key:create", identity.SSHKeyAdmin, k), func() error {
+	c := sshKeyCall(who, "ssh_key:create", identity.SSHKeyAdmin, k)
+	if k.PullRequests {
+		c.detail["pull_requests"] = "true"
+	}
+	err := u.guardChange(ctx, c, func() error {
 		if err := checkLabel("SSH key", k.Name); err != nil {
 			return err
 		}
-		_, err := u.tx.Exec(ctx, sqlInsertSSHKey, pgx.NamedArgs{"id": k.ID, "organisation": k.Organisation, "name": k.Name, "value": k.Value, "at": u.at})
+		_, err := u.tx.Exec(ctx, sqlInsertSSHKey, pgx.NamedArgs{"id": k.ID, "organisation": k.Organisation, "name": k.Name, "value": k.Value,
+			"pull_requests": k.PullRequests, "at": u.at})
 		return err
 	})
 	return k, err
@@ -85,6 +91,24 @@ func (u *Update) ReplaceSSHKey(ctx context.Context, who identity.Principal, id s
 	})
 }
 
+const sqlChooseSSHKey = `
+	UPDATE ssh_keys SET pull_requests = @pull_requests WHERE id = @id`
+
+// ChooseSSHKey stores whether the plans of unapproved pull requests get a key.
+func (u *Update) ChooseSSHKey(ctx context.Context, who identity.Principal, id string, pullRequests bool) (SSHKey, error) {
+	k, err := u.sshKey(ctx, id)
+	if err != nil {
+		return SSHKey{}, err
+	}
+	k.PullRequests = pullRequests
+	c := sshKeyCall(who, "ssh_key:change", identity.SSHKeyAdmin, k)
+	c.detail["pull_requests"] = strconv.FormatBool(pullRequests)
+	return k, u.guardChange(ctx, c, func() error {
+		_, err := u.tx.Exec(ctx, sqlChooseSSHKey, pgx.NamedArgs{"id": id, "pull_requests": pullRequests})
+		return err
+	})
+}
+
 const sqlDeleteSSHKey = `
 	DELETE FROM ssh_keys WHERE id = @id`
 
@@ -113,7 +137,7 @@ func (u *Update) DeleteSSHKey(ctx context.Context, who identity.Principal, id st
 }
 
 const sqlSSHKey = `
-	SELECT id, organisation, name, value, created_at FROM ssh_keys WHERE id = @id`
+	SELECT id, organisation, name, value, created_at, pull_requests FROM ssh_keys WHERE id = @id`
 
 // sshKey loads a key by ID, without a permission check.
 func (v *View) sshKey(ctx context.Context, id string) (SSHKey, error) {
@@ -137,7 +161,7 @@ func (v *View) SSHKey(ctx context.Context, who identity.Principal, id string) (S
 }
 
 const sqlSSHKeys = `
-	SELECT id, organisation, name, value, created_at FROM ssh_keys WHERE organisation = @organisation ORDER BY lower(name)`
+	SELECT id, organisation, name, value, created_at, pull_requests FROM ssh_keys WHERE organisation = @organisation ORDER BY lower(name)`
 
 // SSHKeys returns an organisation's keys.
 func (v *View) SSHKeys(ctx context.Context, who identity.Principal, organisation string) ([]SSHKey, error) {

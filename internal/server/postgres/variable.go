@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"strconv"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
@@ -38,6 +39,7 @@ type Variable struct {
 	Pattern      string // selects the repository's stacks by key; "" for all
 	ApplyOnly    bool   // plans do not get it
 	Missing      bool   // it awaits a value, and runs that would get it are refused
+	PullRequests bool   // it is sensitive, and the plans of unapproved pull requests get it
 }
 
 // OfProject reports whether the variable is set on its project itself.
@@ -66,6 +68,9 @@ func variableCall(who identity.Principal, action string, needs identity.Permissi
 	}
 	if x.ApplyOnly {
 		detail["apply_only"] = "true"
+	}
+	if x.PullRequests {
+		detail["pull_requests"] = "true"
 	}
 	switch {
 	case x.Set != "" && needs == identity.VariableRead:
@@ -98,8 +103,8 @@ func (x Variable) validate() error {
 }
 
 const sqlInsertVariable = `
-	INSERT INTO variables (id, organisation, stack, variable_set, category, key, description, hcl, sensitive, value, missing, version, created_at)
-	VALUES (@id, @organisation, @stack, @set, @category, @key, @description, @hcl, @sensitive, @value, @missing, 1, @at)`
+	INSERT INTO variables (id, organisation, stack, variable_set, category, key, description, hcl, sensitive, value, missing, pull_requests, version, created_at)
+	VALUES (@id, @organisation, @stack, @set, @category, @key, @description, @hcl, @sensitive, @value, @missing, @pull_requests, 1, @at)`
 
 // CreateVariable creates a variable in a stack or variable set. It overwrites the organisation, project, stack
 // and set of x.
@@ -109,13 +114,14 @@ func (u *Update) CreateVariable(ctx context.Context, who identity.Principal, of 
 		return Variable{}, err
 	}
 	x.Organisation, x.Project, x.Stack, x.Set, x.Version = owner.Organisation, owner.Project, owner.Stack, owner.Set, 1
+	x.PullRequests = x.PullRequests && x.Sensitive
 	err = u.guardChange(ctx, variableCall(who, "variable:create", identity.VariableWrite, x), func() error {
 		if err := x.validate(); err != nil {
 			return err
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertVariable, pgx.NamedArgs{"id": x.ID, "organisation": x.Organisation, "stack": nullIfEmpty(x.Stack),
 			"set": nullIfEmpty(x.Set), "category": x.Category, "key": x.Key, "description": x.Description, "hcl": x.HCL,
-			"sensitive": x.Sensitive, "value": x.Value, "missing": x.Missing, "at": u.at})
+			"sensitive": x.Sensitive, "value": x.Value, "missing": x.Missing, "pull_requests": x.PullRequests, "at": u.at})
 		return err
 	})
 	return x, err
@@ -125,6 +131,7 @@ func (u *Update) CreateVariable(ctx context.Context, who identity.Principal, of 
 type VariableChange struct {
 	Category, Key, Description *string
 	HCL, Sensitive             *bool
+	PullRequests               *bool
 	Value                      []byte // encrypted
 	Missing                    bool   // marks the variable as awaiting a value; Value then only erases the old value
 }
@@ -140,6 +147,8 @@ func (c VariableChange) applyTo(x Variable) (Variable, error) {
 	assignIfSet(&x.Description, c.Description)
 	assignIfSet(&x.HCL, c.HCL)
 	assignIfSet(&x.Sensitive, c.Sensitive)
+	assignIfSet(&x.PullRequests, c.PullRequests)
+	x.PullRequests = x.PullRequests && x.Sensitive
 	if c.Value != nil {
 		x.Value, x.Missing = c.Value, c.Missing
 	}
@@ -156,7 +165,7 @@ func assignIfSet[T any](it, with *T) {
 
 const sqlChangeVariable = `
 	UPDATE variables SET category = @category, key = @key, description = @description, hcl = @hcl, sensitive = @sensitive,
-		value = @value, missing = @missing, version = @version
+		value = @value, missing = @missing, pull_requests = @pull_requests, version = @version
 	WHERE id = @id`
 
 // ChangeVariable changes a variable of a stack or of a set.
@@ -169,12 +178,15 @@ func (u *Update) ChangeVariable(ctx context.Context, who identity.Principal, of,
 	if c.Key != nil && *c.Key != x.Key {
 		change.detail["now"] = *c.Key
 	}
+	if c.PullRequests != nil && *c.PullRequests != x.PullRequests {
+		change.detail["pull_requests"] = strconv.FormatBool(*c.PullRequests)
+	}
 	err = u.guardChange(ctx, change, func() (err error) {
 		if x, err = c.applyTo(x); err != nil {
 			return err
 		}
 		_, err = u.tx.Exec(ctx, sqlChangeVariable, pgx.NamedArgs{"id": id, "category": x.Category, "key": x.Key, "description": x.Description,
-			"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "missing": x.Missing, "version": x.Version})
+			"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "missing": x.Missing, "pull_requests": x.PullRequests, "version": x.Version})
 		return err
 	})
 	return x, err
@@ -197,7 +209,7 @@ func (u *Update) DeleteVariable(ctx context.Context, who identity.Principal, of,
 
 const sqlVariable = `
 	SELECT v.id, v.organisation, coalesce(k.project, s.project, ''), coalesce(v.stack, ''), coalesce(v.variable_set, ''),
-		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only, v.missing
+		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only, v.missing, v.pull_requests
 	FROM variables v LEFT JOIN stacks k ON k.id = v.stack LEFT JOIN variable_sets s ON s.id = v.variable_set
 	WHERE v.id = @id AND coalesce(v.stack, v.variable_set) = @of`
 
@@ -224,7 +236,7 @@ func (v *View) Variable(ctx context.Context, who identity.Principal, of, id stri
 
 const sqlVariables = `
 	SELECT v.id, v.organisation, coalesce(k.project, s.project, ''), coalesce(v.stack, ''), coalesce(v.variable_set, ''),
-		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only, v.missing
+		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only, v.missing, v.pull_requests
 	FROM variables v LEFT JOIN stacks k ON k.id = v.stack LEFT JOIN variable_sets s ON s.id = v.variable_set
 	WHERE coalesce(v.stack, v.variable_set) = @of ORDER BY v.created_at, v.id`
 

@@ -78,7 +78,7 @@ func (w world) variableCalls(ctx context.Context, who identity.Principal) map[st
 		},
 		"SecretReaders": func(u *postgres.Update) error { _, err := u.SecretReaders(ctx, who, w.stack.ID); return err },
 		"SaveVariables": func(u *postgres.Update) error {
-			return u.SaveVariables(ctx, who, postgres.VariableOwner{Project: w.project.Project}, []postgres.Variable{newVariable("zone")}, nil)
+			return u.SaveVariables(ctx, who, postgres.VariableOwner{Project: w.project.Project}, postgres.VariableBatch{Set: []postgres.Variable{newVariable("zone")}})
 		},
 		"DeleteVariable": func(u *postgres.Update) error { return u.DeleteVariable(ctx, who, w.stack.ID, w.variable) },
 		"VariableSet":    func(u *postgres.Update) error { _, err := u.VariableSet(ctx, who, w.set); return err },

@@ -44,7 +44,7 @@ func (v *View) ownerScope(ctx context.Context, who identity.Principal, o Variabl
 
 const sqlOwnedVariables = `
 	SELECT id, organisation, @scope::text, coalesce(stack, ''), coalesce(variable_set, ''), category, key, description, hcl, sensitive, value, version,
-		coalesce(repository, ''), pattern, apply_only, missing
+		coalesce(repository, ''), pattern, apply_only, missing, pull_requests
 	FROM variables WHERE stack = @stack OR project = @project OR repository = @repository OR variable_set = @set ORDER BY category, key, pattern, apply_only`
 
 // OwnedVariables returns the variables that are set on a stack, project or repository itself.
@@ -66,21 +66,31 @@ func (v *View) OwnedVariables(ctx context.Context, who identity.Principal, o Var
 }
 
 const sqlSaveVariable = `
-	INSERT INTO variables AS v (id, organisation, stack, project, repository, variable_set, pattern, apply_only, category, key, description, hcl, sensitive, value, version, created_at)
-	VALUES (@id, @organisation, @stack, @project, @repository, @set, @pattern, @apply_only, @category, @key, '', @hcl, @sensitive, @value, 1, @at)
+	INSERT INTO variables AS v (id, organisation, stack, project, repository, variable_set, pattern, apply_only, category, key, description, hcl, sensitive, value, pull_requests, version, created_at)
+	VALUES (@id, @organisation, @stack, @project, @repository, @set, @pattern, @apply_only, @category, @key, '', @hcl, @sensitive, @value, @pull_requests, 1, @at)
 	ON CONFLICT (id) DO UPDATE SET hcl = excluded.hcl, sensitive = v.sensitive OR excluded.sensitive, value = excluded.value,
-		missing = false, version = v.version + 1
+		pull_requests = excluded.pull_requests, missing = false, version = v.version + 1
 	WHERE v.stack = @stack OR v.project = @project OR v.repository = @repository OR v.variable_set = @set`
 
 const sqlDeleteOwnedVariable = `
 	DELETE FROM variables WHERE id = @id AND (stack = @stack OR project = @project OR repository = @repository OR variable_set = @set)`
 
+const sqlChooseVariable = `
+	UPDATE variables SET pull_requests = @pull_requests
+	WHERE id = @id AND (stack = @stack OR project = @project OR repository = @repository OR variable_set = @set)`
+
 const sqlCountOwnedVariables = `
 	SELECT count(*) FROM variables WHERE stack = @stack OR project = @project OR repository = @repository OR variable_set = @set`
 
-// SaveVariables creates or replaces the variables in set and deletes those in remove, all by ID.
-// A new variable has version 0.
-func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o VariableOwner, set, remove []Variable) error {
+// A VariableBatch lists changes to one owner's variables, all by ID.
+type VariableBatch struct {
+	Set    []Variable // created if the version is 0, and otherwise replaced
+	Choose []Variable // only PullRequests is stored
+	Remove []Variable
+}
+
+// SaveVariables makes the changes of a batch.
+func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o VariableOwner, batch VariableBatch) error {
 	scope, err := u.ownerScope(ctx, who, o)
 	if err != nil {
 		return err
@@ -96,16 +106,21 @@ func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o Va
 			}
 			_, err := u.tx.Exec(ctx, query, pgx.NamedArgs{"id": x.ID, "organisation": x.Organisation, "stack": nullIfEmpty(o.Stack), "project": nullIfEmpty(o.Project),
 				"repository": nullIfEmpty(o.Repository), "set": nullIfEmpty(o.Set), "pattern": x.Pattern, "apply_only": x.ApplyOnly, "category": x.Category, "key": x.Key,
-				"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "at": u.at})
+				"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "pull_requests": x.PullRequests, "at": u.at})
 			return err
 		})
 	}
-	for _, x := range remove {
+	for _, x := range batch.Remove {
 		if err := write("variable:delete", sqlDeleteOwnedVariable, x); err != nil {
 			return err
 		}
 	}
-	for _, x := range set {
+	for _, x := range batch.Choose {
+		if err := write("variable:change", sqlChooseVariable, x); err != nil {
+			return err
+		}
+	}
+	for _, x := range batch.Set {
 		action := "variable:change"
 		if x.Version == 0 {
 			action = "variable:create"
@@ -118,7 +133,7 @@ func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o Va
 	if err := u.tx.QueryRow(ctx, sqlCountOwnedVariables, o.args()).Scan(&count); err != nil {
 		return err
 	}
-	if len(set) > 0 && count > ownedVariablesMax {
+	if len(batch.Set) > 0 && count > ownedVariablesMax {
 		return problem.New(api.TooLarge, "a stack, project, repository or set can have at most %d variables", ownedVariablesMax).
 			WithHint("set shared values once, for a pattern of stacks")
 	}

@@ -46,7 +46,7 @@ const sqlReachingVariables = `
 		WHERE k.id = @of GROUP BY s.id
 	)
 	SELECT v.id, v.organisation, k.project, coalesce(v.stack, ''), coalesce(v.variable_set, ''),
-		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, coalesce(v.repository, ''), v.pattern, v.apply_only, v.missing
+		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, coalesce(v.repository, ''), v.pattern, v.apply_only, v.missing, v.pull_requests
 	FROM stacks k JOIN LATERAL (
 		SELECT *, 0 AS rank, NULL::text AS legacy_name, '' AS set_name FROM variables WHERE stack = k.id
 		UNION ALL SELECT *, 4, NULL::text, '' FROM variables WHERE repository = @repository AND pattern = ANY (@patterns)

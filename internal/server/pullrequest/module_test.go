@@ -21,7 +21,7 @@ func TestPrivateModulesAndApplyOnlyVariables(t *testing.T) {
 	w.gh.Repository("acme/inner").Commit("main", files{"main.tf": `resource "terraform_data" "x" { input = "from-inner" }`})
 	w.gh.Repository("acme/outer").Commit("main", files{"m/main.tf": fmt.Sprintf(`module "inner" { source = "git::%s/acme/inner.git" }`, w.gh.URL)})
 	w.allowSources("acme/outer")
-	w.runAssize("variable set --repository acme/infra --env --sensitive KEY=reading")
+	w.runAssize("variable set --repository acme/infra --env --sensitive --pull-requests KEY=reading")
 	w.runAssize("variable set --repository acme/infra --env --sensitive --apply-only KEY=canary-writing")
 
 	p := w.openPull("change", files{"db/main.tf": fmt.Sprintf(`terraform {

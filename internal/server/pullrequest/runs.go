@@ -88,7 +88,8 @@ func (p *pass) startRuns(ctx context.Context, members []*hosted.Member) (map[str
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
-			m.AwaitSecrets()
+			withheld, _ := errors.AsType[control.WithheldError](err)
+			m.AwaitSecrets(withheld.Secrets)
 		case errors.Is(err, postgres.ErrRunsPaused):
 			m.ObservePause()
 			paused[m.Key] = err
@@ -144,6 +145,8 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 	n.PlanOnly = !n.SavePlan
 	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
 	n.WithholdSecrets = p.state.WithholdsSecrets()
+	n.Unreviewed = p.state.WithholdsUnchosenSecrets()
+	n.FormerStack = p.state.Stacks[m.MovedFrom].Stack
 	n.Rollout.PastMoves = p.state.ListPastMoves(m)
 	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {

@@ -103,7 +103,7 @@ checks:
 	p.awaitComment("Checks deny 1 stack", "no exception or override lifts it", "SCAN_KEY --env --sensitive")
 
 	// A plan fails if it has the secret in its environment, even that of a stack without the check.
-	w.runAssize("variable set --repository acme/infra --env --sensitive SCAN_KEY=canary-scan-key")
+	w.runAssize("variable set --repository acme/infra --env --sensitive --pull-requests SCAN_KEY=canary-scan-key")
 	p.pushChanges(files{"dns/env.tf": `resource "terraform_data" "env" {
   lifecycle {
     precondition {

@@ -64,7 +64,7 @@ func TestTakenOverStatesWaitForApproval(t *testing.T) {
 func TestRotatedSecretStaysMasked(t *testing.T) {
 	const code = "variable \"key\" {}\nresource \"terraform_data\" \"a\" { input = var.key }\n"
 	w := newUnreviewedTofuWorld(t)
-	w.runAssize("variable set --repository acme/infra --sensitive key=Kx81-first")
+	w.runAssize("variable set --repository acme/infra --sensitive --pull-requests key=Kx81-first")
 	w.openPull("create", files{"dns/key.tf": code}).applyAndMerge("Applied 1")
 
 	w.runAssize("variable set --repository acme/infra --sensitive key=Kx81-second")

@@ -45,7 +45,7 @@ func TestStateSharedThroughVariables(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			code := strings.Replace(stackFile("a1", ""), `"local" {}`, c.backend, 1) + "\nvariable \"k\" {}\n"
 			w := newWorld(t, files{"a/main.tf": code})
-			set := "variable set --repository acme/infra " + c.variable
+			set := "variable set --pull-requests --repository acme/infra " + c.variable
 			w.runAssize(set)
 			p := w.openPull("copy", files{"b/main.tf": code})
 			p.assertLacks(p.awaitComment("not ready", "b shares its state with a"), "private")

@@ -106,7 +106,7 @@ func TestStacksByKey(t *testing.T) {
 func TestFormerSecretStaysMasked(t *testing.T) {
 	w := newWorld(t, nil)
 	w.runAssize("variable set --repository acme/infra --stacks dns --stacks net x=1", "error", "one pattern")
-	w.runAssize("variable set --repository acme/infra --stacks dns --sensitive pw=canary_value")
+	w.runAssize("variable set --repository acme/infra --stacks dns --sensitive --pull-requests pw=canary_value")
 	p := w.openPull("change", setDNS("canary_value"))
 	p.awaitComment("Ready")
 	p.postComment("ann", "assize apply")
@@ -120,7 +120,7 @@ func TestFormerSecretStaysMasked(t *testing.T) {
 
 func TestSecretOfADependencyStaysMasked(t *testing.T) {
 	w := newWorld(t, nil)
-	w.runAssize("variable set --repository acme/infra --stacks net --sensitive pw=canary_value")
+	w.runAssize("variable set --repository acme/infra --stacks net --sensitive --pull-requests pw=canary_value")
 	if body := w.openPull("change", setNet("canary_value")).awaitComment("Ready to apply 2"); strings.Contains(body, "canary_value") {
 		t.Errorf("the comment has the secret:\n%s", body)
 	}
@@ -129,7 +129,7 @@ func TestSecretOfADependencyStaysMasked(t *testing.T) {
 func TestSecretsWaitForApproval(t *testing.T) {
 	w := newWorld(t, nil)
 	w.runAssize("repo connect acme/infra --secrets never", "error", "always or after-approval")
-	w.runAssize("repo connect acme/infra", "before any review", "--secrets after-approval")
+	w.runAssize("repo connect acme/infra", "only the secrets that you store with --pull-requests")
 	w.runAssize("repo connect acme/infra --secrets after-approval")
 	w.runAssize("repo connect acme/infra", "once the pull request is approved")
 	w.runAssize("variable set --repository acme/infra --stacks net --env --sensitive KEY=canary")

@@ -24,17 +24,18 @@ func variableRoutes() []route {
 
 // A variableDoc is a variable.
 type variableDoc struct {
-	ID          string        `jsonapi:"primary,vars"`
-	Key         string        `jsonapi:"attr,key"`
-	Value       *string       `jsonapi:"attr,value"` // null if sensitive
-	Description string        `jsonapi:"attr,description"`
-	Category    string        `jsonapi:"attr,category"`
-	HCL         bool          `jsonapi:"attr,hcl"`
-	Sensitive   bool          `jsonapi:"attr,sensitive"`
-	VersionID   string        `jsonapi:"attr,version-id"`
-	Missing     bool          `jsonapi:"attr,value-missing,omitempty"`
-	Workspace   *workspaceRef `jsonapi:"relation,configurable,omitempty"`
-	Set         *varsetRef    `jsonapi:"relation,varset,omitempty"`
+	ID           string        `jsonapi:"primary,vars"`
+	Key          string        `jsonapi:"attr,key"`
+	Value        *string       `jsonapi:"attr,value"` // null if sensitive
+	Description  string        `jsonapi:"attr,description"`
+	Category     string        `jsonapi:"attr,category"`
+	HCL          bool          `jsonapi:"attr,hcl"`
+	Sensitive    bool          `jsonapi:"attr,sensitive"`
+	VersionID    string        `jsonapi:"attr,version-id"`
+	Missing      bool          `jsonapi:"attr,value-missing,omitempty"`
+	PullRequests bool          `jsonapi:"attr,assize-pull-requests,omitempty"`
+	Workspace    *workspaceRef `jsonapi:"relation,configurable,omitempty"`
+	Set          *varsetRef    `jsonapi:"relation,varset,omitempty"`
 }
 
 // A workspaceRef points to a workspace.
@@ -55,7 +56,7 @@ type variableRef struct {
 
 func newVariableDoc(x control.Variable) *variableDoc {
 	d := &variableDoc{ID: x.ID, Key: x.Key, Description: x.Description, Category: x.Category, HCL: x.HCL, Sensitive: x.Sensitive,
-		Missing: x.Missing, VersionID: fmt.Sprintf("%s-%d", x.ID, x.Version)}
+		Missing: x.Missing, PullRequests: x.PullRequests, VersionID: fmt.Sprintf("%s-%d", x.ID, x.Version)}
 	if !x.Sensitive {
 		d.Value = &x.Shown
 	}
@@ -87,11 +88,17 @@ type variableChange struct {
 	HCL         *bool   `jsonapi:"attr,hcl"`
 	Sensitive   *bool   `jsonapi:"attr,sensitive"`
 	Missing     bool    `jsonapi:"attr,value-missing"` // the variable awaits a value; ignored if a value is sent
+
+	PullRequests *bool `jsonapi:"attr,assize-pull-requests"`
 }
 
 func (c variableChange) toVariable() postgres.Variable {
-	return postgres.Variable{Key: valueOrZero(c.Key), Description: valueOrZero(c.Description), Category: valueOrZero(c.Category), HCL: valueOrZero(c.HCL), Sensitive: valueOrZero(c.Sensitive),
-		Missing: c.Missing && c.Value == nil}
+	x := postgres.Variable{Key: valueOrZero(c.Key), Description: valueOrZero(c.Description), Category: valueOrZero(c.Category), HCL: valueOrZero(c.HCL),
+		Sensitive: valueOrZero(c.Sensitive), Missing: c.Missing && c.Value == nil, PullRequests: valueOrZero(c.PullRequests)}
+	if c.Sensitive == nil {
+		x.Sensitive = control.IsNamedLikeSecret(x.Key, valueOrZero(c.Value))
+	}
+	return x
 }
 
 func listVariables(r *request) (apiResponse, error) {
@@ -131,7 +138,7 @@ func updateVariable(r *request) (apiResponse, error) {
 	if err := r.decodeBody(&c); err != nil {
 		return apiResponse{}, err
 	}
-	with := postgres.VariableChange{Category: c.Category, Key: c.Key, Description: c.Description, HCL: c.HCL, Sensitive: c.Sensitive}
+	with := postgres.VariableChange{Category: c.Category, Key: c.Key, Description: c.Description, HCL: c.HCL, Sensitive: c.Sensitive, PullRequests: c.PullRequests}
 	if c.Missing && c.Value == nil {
 		with.Missing, c.Value = true, new("")
 	}

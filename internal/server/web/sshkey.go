@@ -10,6 +10,7 @@ func (s *server) sshKeyRoutes() []route {
 	return []route{
 		getRoute(list, s.listSSHKeys),
 		postRoute(list, s.createSSHKey, s.listSSHKeys),
+		postRoute(list+"/{sshkey}/choose", s.chooseSSHKey, s.listSSHKeys),
 		postRoute(list+"/{sshkey}/delete", s.deleteSSHKey, s.listSSHKeys),
 	}
 }
@@ -23,8 +24,14 @@ func (s *server) listSSHKeys(r *request) error {
 }
 
 func (s *server) createSSHKey(r *request) error {
-	_, err := s.control.ImportSSHKey(r.ctx, r.who, r.org.ID, r.formField("name"), r.formText("private_key"))
+	k := postgres.SSHKey{Organisation: r.org.ID, Name: r.formField("name"), PullRequests: r.isChecked("pull_requests")}
+	_, err := s.control.ImportSSHKey(r.ctx, r.who, k, r.formText("private_key"))
 	return r.finishForm(err, "/ssh-keys", "SSH key added. Select it in a stack’s settings.")
+}
+
+func (s *server) chooseSSHKey(r *request) error {
+	_, err := s.control.ChooseSSHKey(r.ctx, r.who, r.PathValue("sshkey"), r.isChecked("pull_requests"))
+	return r.finishForm(err, "/ssh-keys", "SSH key saved.")
 }
 
 func (s *server) deleteSSHKey(r *request) error {

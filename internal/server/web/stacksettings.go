@@ -10,7 +10,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -177,11 +176,7 @@ func (s *server) saveStackSettings(r *request, k stackPage) error {
 		x.AutoApply, x.AutoApplyRunTrigger = r.isChecked("auto_apply"), r.isChecked("auto_apply_triggered")
 		x.WorkingDirectory, x.AssessmentsEnabled = r.formField("directory"), r.isChecked("drift")
 	})
-	notice := "Settings saved."
-	if key := r.formField("ssh_key"); err == nil && key != "" && key != r.loadedValues().Get("ssh_key") {
-		notice += s.describeSecretReaders(r, k.ID, "the SSH key", report.SSHKey)
-	}
-	return k.finishForm(err, "/settings", notice)
+	return k.finishForm(err, "/settings", "Settings saved.")
 }
 
 func (s *server) lockStack(r *request, k stackPage) error {

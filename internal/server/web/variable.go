@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/support/manual"
 )
 
 func (s *server) variableRoutes() []route {
@@ -54,7 +51,8 @@ type variableRow struct {
 func (s *server) variableEditor(r *request, owner, id string) editor {
 	e := editor{action: "/save", fields: []editField{{name: "key", label: "Key"}, {name: "category", label: "Kind"},
 		{name: "value", label: "Value", secretIf: "sensitive"}, {name: "revision", label: "Sensitive value", hidden: true},
-		{name: "description", label: "Description"}, {name: "hcl", label: "HCL"}, {name: "sensitive", label: "Sensitive"}}}
+		{name: "description", label: "Description"}, {name: "hcl", label: "HCL"}, {name: "sensitive", label: "Sensitive"},
+		{name: "pull_requests", label: "Unapproved pull requests"}, {name: "readable", label: "Readable"}}}
 	if id == "" {
 		return e
 	}
@@ -66,7 +64,7 @@ func (s *server) variableEditor(r *request, owner, id string) editor {
 			// edited.
 			values.Set("revision", "revision "+shortFingerprint(x.Value))
 		}
-		return withChecks(values, map[string]bool{"hcl": x.HCL, "sensitive": x.Sensitive}), err
+		return withChecks(values, map[string]bool{"hcl": x.HCL, "sensitive": x.Sensitive, "pull_requests": x.PullRequests}), err
 	}
 	return e
 }
@@ -124,7 +122,7 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		}
 	}
 	x := postgres.Variable{Category: r.formField("category"), Key: r.formField("key"), Description: r.editedLine("description", stored.Description),
-		HCL: r.isChecked("hcl"), Sensitive: r.isChecked("sensitive")}
+		HCL: r.isChecked("hcl"), Sensitive: r.isChecked("sensitive"), PullRequests: r.isChecked("pull_requests")}
 	value := new(r.editedText("value", stored.Shown))
 	keepsValue := id != "" && (x.Sensitive || stored.Missing) && *value == ""
 	if !keepsValue {
@@ -132,23 +130,25 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 			return err
 		}
 	}
-	var readers string
-	if x.Sensitive {
-		readers = s.describeSecretReaders(r, owner.ID, "this variable", owner.secretKind())
-	}
 	if id == "" {
+		byName := !x.Sensitive && !r.isChecked("readable") && control.IsNamedLikeSecret(x.Key, *value)
+		x.Sensitive = x.Sensitive || byName
 		if _, err := s.control.CreateVariable(r.ctx, r.who, owner.ID, x, *value); err != nil {
 			return err
 		}
 		if x.Sensitive && *value == "" {
 			return r.redirectTo(owner.List, "Variable added with an empty value.")
 		}
-		return r.redirectTo(owner.List, "Variable added."+readers)
+		if byName {
+			return r.redirectTo(owner.List, "Variable added as sensitive, because it is named like a secret.")
+		}
+		return r.redirectTo(owner.List, "Variable added.")
 	}
 	if keepsValue {
 		value = nil
 	}
-	change := postgres.VariableChange{Category: &x.Category, Key: &x.Key, Description: &x.Description, HCL: &x.HCL, Sensitive: &x.Sensitive}
+	change := postgres.VariableChange{Category: &x.Category, Key: &x.Key, Description: &x.Description, HCL: &x.HCL, Sensitive: &x.Sensitive,
+		PullRequests: &x.PullRequests}
 	if !x.Sensitive && r.loadedValues().Get("sensitive") == "" {
 		// Leave Sensitive unchanged, so that a variable that has become sensitive since the page was opened causes a
 		// conflict.
@@ -158,12 +158,12 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		return err
 	}
 	if x.Sensitive && r.loadedValues().Get("sensitive") == "" {
-		return r.redirectTo(owner.List, "Variable saved. Earlier runs now mask it, but states, rollouts and pull request comments may still show it: rotate the secret."+readers)
+		return r.redirectTo(owner.List, "Variable saved. Earlier runs now mask it, but states, rollouts and pull request comments may still show it: rotate the secret.")
 	}
 	if keepsValue {
 		return r.redirectTo(owner.List, "Variable saved. Its value is unchanged.")
 	}
-	return r.redirectTo(owner.List, "Variable saved."+readers)
+	return r.redirectTo(owner.List, "Variable saved.")
 }
 
 func (s *server) deleteVariable(r *request, owner variableOwner) error {
@@ -175,23 +175,3 @@ func (s *server) deleteVariable(r *request, owner variableOwner) error {
 
 // OfStack reports whether the owner is a stack.
 func (o variableOwner) OfStack() bool { return identity.IsID(identity.StackID, o.ID) }
-
-func (o variableOwner) secretKind() report.SecretKind {
-	if o.OfStack() {
-		return report.OwnVariable
-	}
-	return report.SetVariable
-}
-
-// describeSecretReaders returns the end of a notice that says who can read a secret of owner, or "".
-func (s *server) describeSecretReaders(r *request, owner, subject string, kind report.SecretKind) string {
-	readers, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).SecretReaders, owner)
-	if err != nil {
-		return " Assize cannot tell who can read " + subject + "."
-	}
-	var text string
-	for _, line := range report.DescribeSecretReaders(subject, kind, readers) {
-		text += " " + strings.TrimSuffix(manual.WithCommands(line), ".") + "."
-	}
-	return text
-}

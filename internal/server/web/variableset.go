@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -125,12 +124,7 @@ func (s *server) saveVariableSet(r *request, set postgres.VariableSet) error {
 		_, err := u.ChangeVariableSet(r.ctx, r.who, set.ID, change)
 		return err
 	})
-	notice := "Variable set saved."
-	variables, _ := control.Read(r.ctx, s.control, r.who, (*postgres.View).Variables, set.ID) // a failure costs only the remark
-	if slices.ContainsFunc(variables, func(v postgres.Variable) bool { return v.Sensitive }) {
-		notice += s.describeSecretReaders(r, set.ID, "its sensitive variables", report.SetVariable)
-	}
-	return r.finishForm(err, "/variable-sets/"+set.ID, notice)
+	return r.finishForm(err, "/variable-sets/"+set.ID, "Variable set saved.")
 }
 
 func (s *server) deleteVariableSet(r *request, set postgres.VariableSet) error {

@@ -205,7 +205,7 @@ func (w *world) changesOtherReader(base *commit, planned tree) bool {
 // ruleApproves reports whether the rule may stand in for the reviews of an apply. An apply without a time stands for any.
 func (w *world) ruleApproves(a apply, p *pull, t moment) bool {
 	q := w.branches[mainBranch].at(t).routine
-	if q == noRule || w.WithholdSecrets || p.hasObjection(t) || !p.hasOwnCommits(q, t) {
+	if q == noRule || w.withholdsAllSecrets() || p.hasObjection(t) || !p.hasOwnCommits(q, t) {
 		return false
 	}
 	base, planned := w.findRoutineBase(p, t)

@@ -427,7 +427,7 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return "consent: named check"
 	case need.FourEyes && p.hasPusher(a.requester, t):
 		return "consent: four eyes"
-	case w.WithholdSecrets && len(w.listApprovers(a, p, need, t)) == 0:
+	case w.withholdsAllSecrets() && len(w.listApprovers(a, p, need, t)) == 0:
 		return "consent: secrets"
 	}
 	return w.findUnmetReview(a, p, need, t)

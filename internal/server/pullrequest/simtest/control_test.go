@@ -66,11 +66,21 @@ func (c controller) StateIsEmpty(_ context.Context, id string) (empty, seen bool
 	return false, false, nil
 }
 
-// CreateRun treats every stack as having a secret.
+// checkSecretsOf treats every stack as having a secret, which is chosen for pull requests unless the world withholds it.
+func (c controller) checkSecretsOf(n control.NewRun) error {
+	switch {
+	case n.WithholdSecrets:
+		return control.ErrSecretsWithheld
+	case n.Unreviewed && c.WithholdSecrets:
+		return control.WithheldError{Secrets: []run.WithheldSecret{{Name: "token", Of: run.SecretOwner{Kind: run.OfRepository, Name: "acme/infra"}}}}
+	}
+	return nil
+}
+
 func (c controller) CreateRun(_ context.Context, _ identity.Principal, stack string, n control.NewRun) (*postgres.Run, error) {
-	if n.WithholdSecrets {
+	if err := c.checkSecretsOf(n); err != nil {
 		c.count("outcome", "secrets withheld")
-		return nil, control.ErrSecretsWithheld
+		return nil, err
 	}
 	c.beforeCall()
 	defer c.afterWrite()
@@ -132,8 +142,8 @@ func (c controller) OverrideRun(_ context.Context, who identity.Principal, id, r
 
 // HasSameInputs knows the applies and the previews, which are all that can change here.
 func (c controller) HasSameInputs(_ context.Context, x *postgres.Run, n control.NewRun) (bool, error) {
-	if n.WithholdSecrets {
-		return false, control.ErrSecretsWithheld
+	if err := c.checkSecretsOf(n); err != nil {
+		return false, err
 	}
 	p := c.planOf(x)
 	if c.Moves && p.slot <= app && (c.lastApply(partnerOf(p.slot)).at > p.finished || !reflect.DeepEqual(p.moves, c.planMoves(p))) {

@@ -65,6 +65,7 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	var w *world
 	s := generateSetup(r)
 	s.Environments = seed%3 == 0
+	s.PerSecret = seed/7%2 == 0
 	ruleChoices := addRule(seed, &s)
 	causeChoices := addCauses(seed, &s)
 	issueChoices := addIssues(seed, &s)

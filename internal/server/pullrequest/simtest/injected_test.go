@@ -105,6 +105,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "return st.Repository.WithholdsSecrets",
 		new:  "return !FAULT && st.Repository.WithholdsSecrets",
 	},
+	{name: "a secret needs no choice", file: "flow/secrets.go", old: "return !st.Repository.SharesSecrets", new: "return !FAULT && !st.Repository.SharesSecrets"},
 	{
 		name: "a plan beyond its preview is applied",
 		file: "flow/comparison.go",

@@ -96,7 +96,7 @@ var conditions = []condition{
 	{name: "approval: of a stack that only its branch has", refusal: "these plans need", setup: ownApprovals,
 		steps: "close; direct-push stack=job variant=9; push stack=job; review; dismiss"},
 	{name: "code owner", refusal: "a code owner must approve", setup: `{"Rules":{"Owners":true}}`, steps: "dismiss; approve user=bob"},
-	{name: "secrets", refusal: "withholds secrets", setup: `{"WithholdSecrets":true,"DNSApprovals":0,"Rules":{"Approvals":0,"Owners":false}}`,
+	{name: "secrets", refusal: "withholds secrets", setup: `{"WithholdSecrets":true,"PerSecret":false,"DNSApprovals":0,"Rules":{"Approvals":0,"Owners":false}}`,
 		steps: "dismiss"},
 	{name: "required check: failed", refusal: "required checks failed", setup: `{"Rules":{"Checks":true}}`, steps: "ci variant=2"},
 	{name: "required check: unreported", refusal: "required checks have not finished", setup: `{"WaitForChecks":false,"Rules":{"Checks":true}}`,

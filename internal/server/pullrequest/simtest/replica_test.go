@@ -146,7 +146,7 @@ type store struct {
 
 func (s store) ConnectedRepository(ctx context.Context, id string) (forge.Repository, error) {
 	r, err := s.db.ConnectedRepository(ctx, id)
-	r.WithholdsSecrets, r.PlanOnly = s.WithholdSecrets, s.onTrial
+	r.WithholdsSecrets, r.PlanOnly = s.withholdsAllSecrets(), s.onTrial
 	return r, err
 }
 

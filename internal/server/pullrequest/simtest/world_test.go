@@ -40,6 +40,10 @@ type setup struct {
 
 	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks, GitLab, KeepPlans, Moves, UpToDate, KeepApprovals bool `json:",omitzero"`
 
+	// PerSecret counts only with WithholdSecrets. The repository then has the default, and every stack has a secret that
+	// nobody has chosen for pull requests, so plans wait for an approval, but applies and rules do not.
+	PerSecret bool `json:",omitzero"`
+
 	MergeWhenReady bool `json:",omitzero"` // counts only with AutoMerge
 
 	// Each stack is in an environment of its own, by which comments name it. After then stands for promotion.
@@ -336,3 +340,6 @@ func (w *world) resumed() moment {
 func (w *world) isForgotten(m moment) bool {
 	return slices.ContainsFunc(w.restores, func(r restoration) bool { return r.backup <= m && m <= r.resumed })
 }
+
+// withholdsAllSecrets reports whether the repository is connected with --secrets after-approval.
+func (s setup) withholdsAllSecrets() bool { return s.WithholdSecrets && !s.PerSecret }
