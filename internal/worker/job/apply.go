@@ -154,7 +154,9 @@ func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decisio
 	if err != nil {
 		return err
 	}
+	stopSnapshots := ph.uploadSnapshots()
 	err = ph.stack.ApplyRemote(ctx, saved, decision, guard)
+	stopSnapshots()
 	guard.finishOutput()
 	var errEncrypt error
 	if err == nil {

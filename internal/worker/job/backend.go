@@ -20,8 +20,9 @@ import (
 
 // A localState is the file of a local backend, which the server stores between runs.
 type localState struct {
-	path   string
-	before []byte
+	path     string
+	before   []byte
+	uploaded stateStamp // of the last snapshot that was uploaded during the apply
 }
 
 // attachState finds out where a repository stack keeps its state, and fetches the local
@@ -97,14 +98,21 @@ func (ph *applyPhase) storeLocalState() error {
 	if (err == nil || errors.Is(err, fs.ErrNotExist)) && bytes.Equal(state, ph.local.before) {
 		return nil
 	}
+	// An encrypted state differs each time that it is written, and the server would refuse the same serial again.
+	if ph.local.uploaded.Encryption != "" && readStamp(state) == ph.local.uploaded {
+		return nil
+	}
 	if err == nil {
-		err = ph.server.doWithRetry(request{route: "POST /state/", name: ph.Organisation + "/" + ph.Stack, token: ph.server.toolToken, body: newSection(state)})
-		if err == nil {
+		if err = ph.postState(state); err == nil {
 			return nil
 		}
 		err = errors.Join(err, ph.uploadFile(run.FileEmergency, state))
 	}
 	return fmt.Errorf("cannot store the state: %w", err)
+}
+
+func (ph *applyPhase) postState(state []byte) error {
+	return ph.server.doWithRetry(request{route: "POST /state/", name: ph.Organisation + "/" + ph.Stack, token: ph.server.toolToken, body: newSection(state)})
 }
 
 // backUpState uploads a copy of a state before objects are moved into or out of it. A state that the server stores needs

@@ -73,6 +73,35 @@ func TestRepositoryWithLocalState(t *testing.T) {
 	}
 }
 
+// TestLocalStateIsUploadedDuringApply has an apply that cannot end before the server has a snapshot. It uses Terraform,
+// which writes its file after each resource.
+func TestLocalStateIsUploadedDuringApply(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "terraform", map[string]string{"app/main.tf": `
+terraform {
+  backend "local" {}
+}
+resource "terraform_data" "early" {}
+resource "terraform_data" "slow" {
+  depends_on = [terraform_data.early]
+  provisioner "local-exec" { command = "sleep 120" }
+}`})
+	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app", Mode: "plan"}
+	s.runPlanPhases("2 to add")
+
+	var snapshot []byte
+	s.fault = func(*http.Request) int {
+		if snapshot == nil && strings.Contains(string(s.stored["app"]), `"early"`) {
+			snapshot, s.cancelOn = s.stored["app"], "terraform_data.early"
+		}
+		return 0
+	}
+	s.expectPhase(run.PhaseApply, run.OutcomeCanceled)
+	if first, last := readStamp(snapshot), readStamp(s.stored["app"]); first.Lineage != last.Lineage || first.Serial >= last.Serial {
+		t.Errorf("the final state %+v does not follow the snapshot %+v", last, first)
+	}
+}
+
 func TestRepositoryPreview(t *testing.T) {
 	s := newRepository(t, "tofu")
 	pending := func(output plan.Output) {
