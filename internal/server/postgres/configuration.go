@@ -51,9 +51,9 @@ func configurationCall(who identity.Principal, action string, needs identity.Per
 
 const sqlInsertConfiguration = `
 	INSERT INTO configurations (id, organisation, stack, speculative, provisional, auto_queue_runs, source,
-		creator_kind, creator_id, creator_name, creator_organisation, upload_digest, status, created_at)
+		creator_kind, creator_id, creator_name, creator_organisation, upload_digest, status, created_at, upload_run)
 	VALUES (@id, @organisation, @stack, @speculative, @provisional, @auto_queue_runs, @source,
-		@kind, @who, @name, @of, @upload, 'pending', @at)`
+		@kind, @who, @name, @of, @upload, 'pending', @at, CASE WHEN @kind <> 'server' THEN '' END)`
 
 // CreateConfiguration creates a version without an archive and returns the upload secret. Only the
 // secret's digest is stored. It uses only the flags and source of c.
@@ -189,6 +189,40 @@ const sqlAdoptConfiguration = `
 func (u *Update) adoptConfiguration(q run.Request) {
 	if (q.Source == run.FromUI || q.Source == run.FromAPI) && !q.PlanOnly && !q.SavePlan {
 		u.tx.queueStatement(sqlAdoptConfiguration, pgx.NamedArgs{"id": q.Configuration})
+	}
+}
+
+// sqlSetUploadRun records the run that was started for an upload. An upload that a run first takes as the stack's current
+// version has no run of its own: it may describe resources that exist, as after a migration.
+const sqlSetUploadRun = `
+	UPDATE configurations SET upload_run = CASE WHEN @named THEN @run ELSE nullif(upload_run, '') END WHERE id = @id AND upload_run IS NOT NULL`
+
+// setUploadRun follows the creation of a run. named says whether its request named the configuration.
+func (u *Update) setUploadRun(r *Run, named bool) {
+	if r.Request.Configuration != "" && !r.Request.PlanOnly {
+		u.tx.queueStatement(sqlSetUploadRun, pgx.NamedArgs{"id": r.Request.Configuration, "run": r.ID, "named": named})
+	}
+}
+
+const sqlWithdrawUpload = `
+	UPDATE configurations SET provisional = true WHERE id = @id AND upload_run = @run`
+
+const sqlSettleUpload = `
+	UPDATE configurations SET upload_run = NULL WHERE id = @id AND upload_run IS NOT NULL`
+
+// settleUpload restores the stack's former configuration if the run of an upload is discarded. That is ruled out once any
+// run has started to apply the upload, or has found nothing to change, because the former one could then destroy resources.
+func (u *Update) settleUpload(r *Run) {
+	if r.Request.Configuration == "" || r.Request.PlanOnly {
+		return
+	}
+	for _, e := range r.Events[r.saved:] {
+		switch run.Stage(e.Action) {
+		case run.StageDiscarded:
+			u.tx.queueStatement(sqlWithdrawUpload, pgx.NamedArgs{"id": r.Request.Configuration, "run": r.ID})
+		case run.StageApplying, run.StageFinished:
+			u.tx.queueStatement(sqlSettleUpload, pgx.NamedArgs{"id": r.Request.Configuration})
+		}
 	}
 }
 

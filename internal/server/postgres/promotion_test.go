@@ -39,16 +39,17 @@ func TestAppliedConfigurationIsCurrent(t *testing.T) {
 		})
 		return c
 	}
-	apply := func(q run.Request, end run.Stage) {
-		id := start(q).ID
+	finish := func(id string, event, end run.Stage) {
 		mustUpdate(t, store, func(u *postgres.Update) error {
 			_, err := u.ChangeRun(ctx, w.owner, id, "run:cancel", identity.RunApply, func(r *postgres.Run, by run.Actor) error {
-				r.Stage, r.Events = end, append(r.Events, run.Event{Action: string(run.StageApplying), At: by.At, By: by.Principal})
+				r.Stage, r.Events = end, append(r.Events, run.Event{Action: string(event), At: by.At, By: by.Principal})
 				return nil
 			})
 			return err
 		})
 	}
+	apply := func(q run.Request, end run.Stage) { finish(start(q).ID, run.StageApplying, end) }
+	discard := func(q run.Request) { finish(start(q).ID, run.StageDiscarded, run.StageDiscarded) }
 	expect := func(when string, want postgres.Configuration) {
 		t.Helper()
 		mustUpdate(t, store, func(u *postgres.Update) error {
@@ -91,5 +92,19 @@ func TestAppliedConfigurationIsCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("after the migration", failed)
-	expect("after an upload", upload(false))
+	migrated := upload(false)
+	expect("after an upload", migrated)
+
+	discard(run.Request{})
+	discard(run.Request{Configuration: migrated.ID})
+	expect("after discarded runs of an upload that had no run of its own", migrated)
+	unwanted := upload(false)
+	discard(run.Request{Configuration: unwanted.ID})
+	expect("after the discarded run of an upload", migrated)
+	retry := start(run.Request{Configuration: unwanted.ID, Source: run.FromUI})
+	discard(run.Request{})
+	expect("after a retry, and another run's discard", unwanted)
+	apply(run.Request{}, run.StageFailed)
+	finish(retry.ID, run.StageDiscarded, run.StageDiscarded)
+	expect("after the discarded run of an upload that was partly applied", unwanted)
 }

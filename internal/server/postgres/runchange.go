@@ -119,6 +119,7 @@ func (u *Update) saveRun(ctx context.Context, r *Run) error {
 	u.wakeLinks(r)
 	u.syncAttempts(r)
 	u.promoteConfiguration(r)
+	u.settleUpload(r)
 	for _, e := range r.Events[r.saved:] {
 		u.notifyListeners(r.ID)
 		if err := u.recordEvent(ctx, r, e); err != nil {

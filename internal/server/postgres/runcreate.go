@@ -204,6 +204,7 @@ func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, i
 		}
 	}
 	u.adoptConfiguration(r.Request)
+	u.setUploadRun(r, q.Configuration != "")
 	if err := u.saveRun(ctx, r); err != nil {
 		return nil, err
 	}
