@@ -111,7 +111,7 @@ type ListRepositories struct {
 // Route returns the method and path.
 func (ListRepositories) Route() string { return "GET /v1/organisations/{organisation}/repositories" }
 
-// DisconnectRepository deletes a repository's rollouts. Its stacks and state remain.
+// DisconnectRepository deletes a repository's rollouts. Its stacks, state and variables remain.
 type DisconnectRepository struct {
 	Repository string `path:"repository" json:"-" doc:"ID of the repository"`
 	Force      bool   `query:"force" json:"-" doc:"also if pull requests hold locks"`

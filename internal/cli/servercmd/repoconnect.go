@@ -144,7 +144,7 @@ func newRepoDisconnectCmd(g *globals) *cobra.Command {
 	var force bool
 	cmd := g.newCommand(commandSpec{
 		use: "disconnect OWNER/NAME", short: "Stop automating a repository and delete its rollouts", args: command.RequireOneArg("repository", example),
-		long: "Its stacks, runs and state remain. Variables set with --repository are deleted.", example: "  " + example,
+		long: "Its stacks, runs and state remain. Variables set with --repository return when\nyou connect it again.", example: "  " + example,
 		do: func(ctx context.Context, r *connection, args []string) error {
 			found, err := r.findRepository(ctx, args[0])
 			if err == nil {

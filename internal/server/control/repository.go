@@ -82,7 +82,7 @@ func (c *Control) connectRepository(ctx context.Context, who identity.Principal,
 		r.SharesSecrets = in.Secrets == v1.SecretsAlways || in.Secrets == "" && old.SharesSecrets
 		if r.PlanOnly = *cmp.Or(in.PlanOnly, &old.PlanOnly); r.PlanOnly && old.ID != "" && !old.PlanOnly {
 			return problem.New(api.Conflict, "%s already applies its pull requests, which may hold locks and unmerged changes", r.Name).
-				WithHint("assize repo disconnect allows it, but deletes the repository's variables, and leaves its drift issues for you to close")
+				WithHint("assize repo disconnect allows it, but leaves its drift issues for you to close")
 		}
 		if _, err = u.Project(ctx, who, r.Project); err == nil {
 			r, err = u.ConnectRepository(ctx, who, r)

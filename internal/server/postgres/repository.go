@@ -78,8 +78,14 @@ const sqlConnectRepository = `
 		withholds_secrets = excluded.withholds_secrets, shares_secrets = excluded.shares_secrets, plan_only = excluded.plan_only
 	WHERE repositories.organisation = excluded.organisation AND repositories.project = excluded.project`
 
-// ConnectRepository stores a repository, or updates it if it has an ID.
+const sqlReturnVariables = `
+	WITH former AS (DELETE FROM disconnected_repositories WHERE organisation = @organisation AND origin = repository_origin(@id) RETURNING id)
+	UPDATE variables SET repository = @id WHERE repository IN (SELECT id FROM former)`
+
+// ConnectRepository stores a repository, or updates it if it has an ID. A repository that was connected before gets its
+// variables back.
 func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, r forge.Repository) (forge.Repository, error) {
+	isNew := r.ID == ""
 	r.ID = cmp.Or(r.ID, newID(repositoryID))
 	c := connectedCall(who, "connect", identity.OrganisationAdmin, r)
 	c.detail["withholds_secrets"] = strconv.FormatBool(r.WithholdsSecrets)
@@ -92,6 +98,9 @@ func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, 
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Conflict, "repository %s is already connected to another project", r.Name).WithHint("omit --project, or disconnect it first")
 		}
+		if isNew {
+			u.tx.queueStatement(sqlReturnVariables, pgx.NamedArgs{"id": r.ID, "organisation": r.Organisation})
+		}
 		u.bindVCSLinks(r.Organisation, r.Name)
 		return err
 	})
@@ -100,7 +109,12 @@ func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, 
 const sqlDisconnectRepository = `
 	DELETE FROM repositories WHERE id = @id AND (@force OR NOT EXISTS (SELECT FROM repository_stacks WHERE repository = @id AND locked_by <> 0))`
 
-// DisconnectRepository deletes a repository and its rollouts. Its stacks and state remain.
+// sqlKeepVariables records the origin of a repository that has variables, by which [sqlReturnVariables] finds them.
+const sqlKeepVariables = `
+	INSERT INTO disconnected_repositories SELECT @organisation, repository_origin(@id), @id WHERE EXISTS (SELECT FROM variables WHERE repository = @id)
+	ON CONFLICT (organisation, origin) DO UPDATE SET id = excluded.id`
+
+// DisconnectRepository deletes a repository and its rollouts. Its stacks, state and variables remain.
 func (u *Update) DisconnectRepository(ctx context.Context, who identity.Principal, id string) error {
 	return u.disconnectRepository(ctx, who, id, false)
 }
@@ -116,6 +130,7 @@ func (u *Update) disconnectRepository(ctx context.Context, who identity.Principa
 		return err
 	}
 	return u.guardChange(ctx, connectedCall(who, "disconnect", identity.OrganisationAdmin, r), func() error {
+		u.tx.queueStatement(sqlKeepVariables, pgx.NamedArgs{"id": id, "organisation": r.Organisation})
 		tag, err := u.tx.Exec(ctx, sqlDisconnectRepository, pgx.NamedArgs{"id": id, "force": force})
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Conflict, "pull requests of %s hold locks", r.Name).WithHint("merge, close or unlock them, or run: assize repo disconnect --force")

@@ -44,3 +44,34 @@ func TestForgesAreHiddenFromStrangers(t *testing.T) {
 		}
 	}
 }
+
+func TestVariablesReturnWithTheirRepository(t *testing.T) {
+	t.Parallel()
+	store, w := policyWorld(t)
+	ctx := t.Context()
+	_, repository, _ := newRollout(t, store, w)
+	secret := postgres.Variable{ID: "var_0000000000000000000001", Category: "env", Key: "TOKEN", Sensitive: true, Value: []byte("SEALED\x00value")}
+	mustUpdate(t, store, func(u *postgres.Update) error {
+		return u.SaveVariables(ctx, w.owner, postgres.VariableOwner{Repository: repository.ID}, []postgres.Variable{secret}, nil)
+	})
+
+	// The second repository has the first one's name, but is another on the forge.
+	for _, next := range []struct {
+		remoteID  int64
+		variables int
+	}{{repository.RemoteID + 1, 0}, {repository.RemoteID, 1}, {repository.RemoteID, 1}} {
+		mustUpdate(t, store, func(u *postgres.Update) error { return u.DisconnectRepository(ctx, w.owner, repository.ID) })
+		wanted := repository
+		wanted.ID, wanted.RemoteID = "", next.remoteID
+		var found []postgres.Variable
+		mustUpdate(t, store, func(u *postgres.Update) (err error) {
+			if repository, err = u.ConnectRepository(ctx, w.owner, wanted); err == nil {
+				found, err = u.OwnedVariables(ctx, w.owner, postgres.VariableOwner{Repository: repository.ID})
+			}
+			return err
+		})
+		if len(found) != next.variables {
+			t.Errorf("repository %d has %d variables, want %d", next.remoteID, len(found), next.variables)
+		}
+	}
+}
