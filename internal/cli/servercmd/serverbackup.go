@@ -17,18 +17,25 @@ import (
 )
 
 func newServerBackupCmd(g *globals) *cobra.Command {
-	return maintenanceCmd(g, &cobra.Command{
+	var copyKey string
+	cmd := maintenanceCmd(g, &cobra.Command{
 		Use:   "backup LOCATION",
 		Short: "Back up the database and artifacts",
 		Long: `Write a consistent, encrypted backup to an empty directory or S3 prefix. Run it
 with the server's settings; servers can keep running.
 
 The backup does not contain the encryption keys, and cannot be restored without
-them. See docs/operations/backup.md.`,
-		Example: `  assize server backup /backups/monday --data /srv/assize
+them. If the server generated its own key, the first backup needs --copy-key.
+See docs/operations/backup.md.`,
+		Example: `  assize server backup /backups/monday --data /srv/assize --copy-key ~/assize.key
   assize server backup 's3://backups/monday?region=eu-central-1'`,
 		Args: command.RequireOneArg("backup location", "assize server backup /backups/monday"),
-	}, "Backed up", daemon.Maintenance.Backup)
+	}, "Backed up", func(m daemon.Maintenance, ctx context.Context, location string) (*backup.Report, error) {
+		m.CopyKey = copyKey
+		return m.Backup(ctx, location)
+	})
+	cmd.Flags().StringVar(&copyKey, "copy-key", "", "copy the server's generated encryption key to `FILE`, which a restore needs")
+	return cmd
 }
 
 func newServerRestoreCmd(g *globals) *cobra.Command {

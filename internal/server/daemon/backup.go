@@ -19,6 +19,7 @@ import (
 type Maintenance struct {
 	Settings Settings
 	Progress func(done, total int) // counts artifacts; may be nil
+	CopyKey  string                // the file to which a backup copies the key that the server generated
 }
 
 // Backup writes a backup to an empty directory or S3 prefix.
@@ -27,6 +28,9 @@ func (m Maintenance) Backup(ctx context.Context, location string) (*backup.Repor
 		return nil, err
 	}
 	return m.run(ctx, OpenArtifacts, func(in backup.Installation) (*backup.Report, error) {
+		if err := m.secureKeys(ctx, in.Keys, location); err != nil {
+			return nil, err
+		}
 		to, err := createArtifacts(ctx, location, in.Keys)
 		if err != nil {
 			return nil, err
@@ -66,6 +70,15 @@ func (m Maintenance) Verify(ctx context.Context) (*backup.Report, error) {
 
 // checkLocation refuses a backup inside the artifact store, where it would share the store's fate.
 func (m Maintenance) checkLocation(location string) error {
+	if location == "" || isInside(location, m.Settings.artifactLocation()) {
+		return problem.New(api.Invalid, "invalid backup location: must be a directory or S3 prefix outside the artifact store").
+			WithHint("use another disk or bucket")
+	}
+	return nil
+}
+
+// isInside reports whether a path or S3 URL is the same as parent, or below it.
+func isInside(location, parent string) bool {
 	normalise := func(location string) string {
 		if u, err := url.Parse(location); err == nil && inBucket(location) {
 			location = u.Query().Get("endpoint") + " " + u.Host + u.Path
@@ -74,11 +87,7 @@ func (m Maintenance) checkLocation(location string) error {
 		}
 		return strings.TrimRight(location, "/") + "/"
 	}
-	if location == "" || strings.HasPrefix(normalise(location), normalise(m.Settings.artifactLocation())) {
-		return problem.New(api.Invalid, "invalid backup location: must be a directory or S3 prefix outside the artifact store").
-			WithHint("use another disk or bucket")
-	}
-	return nil
+	return strings.HasPrefix(normalise(location), normalise(parent))
 }
 
 type storeOpener func(context.Context, string, artifact.Keys) (*artifact.Store, error)

@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
@@ -193,6 +194,30 @@ func TestBackup(t *testing.T) {
 	}
 }
 
+// checkKeyCopies backs up a running server that has a private Postgres and a generated key.
+func checkKeyCopies(t *testing.T, settings daemon.Settings) {
+	t.Helper()
+	backUp := func(copyKey, want string) {
+		t.Helper()
+		_, err := daemon.Maintenance{Settings: settings, CopyKey: copyKey}.Backup(t.Context(), t.TempDir())
+		wantError(t, err, want)
+	}
+	original, copied := filepath.Join(settings.Data, "artifact-key"), filepath.Join(t.TempDir(), "key")
+	backUp("", "no known copy")
+	backUp(original, "outside the data directory")
+	backUp(copied, "")
+	run(t, "cmp", original, copied)
+	backUp(copied, "")
+	backUp("", "")
+
+	// A new key needs a new copy, which must not replace the old one.
+	text, err := os.ReadFile(original)
+	wantError(t, err, "")
+	wantError(t, os.WriteFile(original, []byte(artifact.NewKey()+"\n"+string(text)), 0o600), "")
+	backUp("", "no known copy")
+	backUp(copied, "does not hold the server's keys")
+}
+
 // TestCopiedDataDirectoryStarts copies the data of a stopped server.
 func TestCopiedDataDirectoryStarts(t *testing.T) {
 	t.Parallel()
@@ -218,9 +243,7 @@ func TestCopiedDataDirectoryStarts(t *testing.T) {
 	for serial := range 3 {
 		w.writeVersion(serial + 1)
 	}
-	if _, err := (daemon.Maintenance{Settings: settings}).Backup(t.Context(), t.TempDir()); err != nil {
-		t.Errorf("backing up a running private Postgres: %v", err)
-	}
+	checkKeyCopies(t, settings)
 	if err := first.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ const (
 	fileAuthority    = "ca.pem"
 	fileAuthorityKey = "ca-key.pem"
 	fileArtifactKey  = "artifact-key"
+	fileCopiedKeys   = "artifact-key.copied" // the IDs of the keys that a backup has copied elsewhere
 	fileAdminToken   = "admin-token"
 	dirPostgres      = "postgres"
 	dirArtifacts     = "artifacts"
