@@ -53,7 +53,7 @@ func openTree(dir string, keys Keys) (*Store, error) {
 		return nil, problem.New(api.Unavailable, "cannot store artifacts in %s: %w", dir, err)
 	}
 	s := New(bucket, keys)
-	s.dir = dir
+	s.dir, s.dirs.root = dir, dir
 	if s.root, err = os.Stat(dir); err != nil {
 		return nil, problem.New(api.Unavailable, "cannot access the artifact store: %w", err)
 	}
@@ -105,13 +105,14 @@ func (d *durable) abort() {
 	d.Writer.Close()
 }
 
-// depth is the number of directories above an object, including the root: tree/header/KIND/OWNER. A write may have
-// created any of them.
+// depth is the most directories above an object, including the root: tree/header/KIND/OWNER. A write may have created
+// any of them.
 const depth = 4
 
 // A directories records the directories whose path from the tree's root is already synced to disk. Directories are
 // never removed, so they need not be synced again for each object, which would be half the cost of a small write.
 type directories struct {
+	root   string // of the tree
 	mu     sync.Mutex
 	synced map[string]bool
 }
@@ -134,6 +135,9 @@ func (d *directories) syncDirectory(dir string) error {
 			break
 		}
 		safe = append(safe, dir)
+		if dir == d.root {
+			break
+		}
 		dir = filepath.Dir(dir)
 	}
 	d.markSynced(safe)

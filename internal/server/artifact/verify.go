@@ -46,7 +46,7 @@ func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error)
 			s.verifyArtifact(ctx, name, &v, orphans, found)
 		case bodies().MatchString(o.key):
 			orphans[o.key] = true
-		default:
+		case o.key != claimKey:
 			v.Unrecognised++
 			found(problem.New(api.Internal, "unrecognised object %q in the artifact store", o.key))
 		}

@@ -200,11 +200,15 @@ func (s *Store) checkBodySize(ctx context.Context, name Name, h header) error {
 
 // replaceHeader writes the header of an artifact in one step. It returns the error of the gocloud library unchanged.
 func (s *Store) replaceHeader(ctx context.Context, name Name, h header, onlyNew bool) error {
-	w, err := s.createObject(ctx, name.headerKey(), onlyNew)
+	return s.writeObject(ctx, name.headerKey(), h.encode(), onlyNew)
+}
+
+func (s *Store) writeObject(ctx context.Context, key string, data []byte, onlyNew bool) error {
+	w, err := s.createObject(ctx, key, onlyNew)
 	if err != nil {
 		return err
 	}
-	if _, err := w.Write(h.encode()); err != nil {
+	if _, err := w.Write(data); err != nil {
 		w.abort()
 		return err
 	}

@@ -62,11 +62,11 @@ func (c *Control) openArtifact(ctx context.Context, name artifact.Name) (*artifa
 }
 
 // Sweep deletes the artifacts whose references were released, and the unreferenced artifacts that are older than grace.
-// It does nothing while another process holds the maintenance lease.
+// It does nothing while another process holds the maintenance lease, or another database may use the store.
 func (c *Control) Sweep(ctx context.Context, grace time.Duration) (artifact.Swept, error) {
 	var swept artifact.Swept
 	now := time.Now()
-	err := c.store.Maintain(ctx, func(ctx context.Context, m *postgres.Maintenance) (err error) {
+	err := c.collectGarbage(ctx, func(ctx context.Context, m *postgres.Maintenance) (err error) {
 		swept, err = c.artifacts.Sweep(ctx, now, grace, func(ctx context.Context, n artifact.Name) (bool, error) {
 			unreferenced, err := m.MarkUnreferenced(ctx, postgres.Reference(n), now.Add(-grace))
 			return !unreferenced, err
@@ -86,7 +86,7 @@ func (c *Control) Sweep(ctx context.Context, grace time.Duration) (artifact.Swep
 // call. Nothing is deleted while other maintenance is running.
 func (c *Control) DeleteReleased(ctx context.Context) (int, error) {
 	deleted := map[postgres.Reference]bool{}
-	err := c.store.Maintain(ctx, func(ctx context.Context, m *postgres.Maintenance) error {
+	err := c.collectGarbage(ctx, func(ctx context.Context, m *postgres.Maintenance) error {
 		return m.EachReleased(ctx, func(r postgres.Reference) (bool, error) {
 			gone, err := c.artifacts.Collect(ctx, time.Now(), artifact.Name(r))
 			if gone {

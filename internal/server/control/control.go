@@ -23,6 +23,9 @@ import (
 type Control struct {
 	labelled sync.Map // IDs of the stacks whose label this process has stored
 
+	claims    singleflight.Group // see startClaim
+	claimedAs string             // the database ID in the last claim that this process wrote; guarded by claims
+
 	store     *postgres.Store
 	artifacts *artifact.Store
 	keys      artifact.Keys // encrypt the secrets in the database

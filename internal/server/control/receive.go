@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5" // the checksum that the state protocol requires
 	"encoding/hex"
@@ -52,6 +53,7 @@ func (r *receivedState) completeWrite(w state.Write) state.Write {
 // receiveState streams a state into an artifact and parses it on the way, using little memory. The
 // artifact is not referenced yet.
 func (c *Control) receiveState(ctx context.Context, stack string, body io.Reader, most int64) (receivedState, error) {
+	claim := c.startClaim(ctx) // so that a database from before this state finds the store ahead
 	sum := md5.New()
 	read, write := io.Pipe()
 	type skimmed struct {
@@ -67,7 +69,7 @@ func (c *Control) receiveState(ctx context.Context, stack string, body io.Reader
 	name, size, err := c.addArtifact(ctx, stateKind, stack, io.TeeReader(&limit{from: body, left: most, over: TooLarge()}, io.MultiWriter(sum, write)))
 	write.Close()
 	s := <-done
-	if err == nil {
+	if err = cmp.Or(err, (<-claim).Err); err == nil {
 		err = c.labelStack(ctx, stack)
 	}
 	if err != nil {

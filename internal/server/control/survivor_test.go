@@ -50,6 +50,7 @@ func TestSurvivingState(t *testing.T) {
 	w.expectCode(api.Refused)(w.CreateRun(ctx, w.owner, w.stack, control.NewRun{}))
 	old := time.Now().Add(-2 * control.SweepGrace)
 	w.must(filepath.WalkDir(w.dir, func(path string, _ fs.DirEntry, _ error) error { return os.Chtimes(path, old, old) }))
+	resumeAgo(t, w.url, 25*time.Hour)
 	w.must(w.Sweep(ctx, control.SweepGrace))
 
 	adopt := v1.AdoptSurvivingState{State: found[0].ID}

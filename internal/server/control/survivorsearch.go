@@ -53,10 +53,13 @@ func (c *Control) relabelStack(ctx context.Context, job postgres.LabelStack) err
 const searchParallel = 8
 
 // FindSurvivingStates searches the artifact store for states that are newer than the database, and puts a hold on their
-// stacks. It returns the latest surviving states that still await a decision. It does nothing unless a restore has
-// paused the server.
+// stacks. It returns the latest surviving states that still await a decision. It searches only if a restore has
+// paused the server, and first checks for such a restore.
 func (c *Control) FindSurvivingStates(ctx context.Context) ([]v1.SurvivingState, error) {
-	if err := c.store.CheckResumed(ctx); err == nil || problem.Code(err) != api.Refused {
+	switch held, err := c.ClaimStore(ctx); {
+	case held:
+		return nil, nil
+	case err != nil:
 		return nil, err
 	}
 	states, err := c.listByOwner(ctx, stateKind)

@@ -32,6 +32,7 @@ type Server struct {
 	administrator identity.Principal
 	forgeSetup    forgeSetup // outcome of the first attempt to connect the configured forge
 	rejections    rejections
+	searched      bool // the search for surviving states has run during the present pause
 
 	cluster   *cluster.Cluster // nil with an external database
 	store     *postgres.Store

@@ -47,7 +47,7 @@ func queryText(t *testing.T, database, sql string) (text string) {
 
 const everythingStored = `SELECT string_agg(line, E'\n' ORDER BY line) FROM (
 	SELECT query_to_xml(format('SELECT t::text FROM %I t ORDER BY 1', tablename), true, true, '')::text
-		FROM pg_tables WHERE schemaname = 'public' AND tablename !~ '^(river_|Operator|launch_controls)'
+		FROM pg_tables WHERE schemaname = 'public' AND tablename !~ '^(river_|Operator|launch_controls|store_claim)'
 	UNION ALL SELECT concat(conname, pg_get_constraintdef(oid)) FROM pg_constraint WHERE contype = 'f'
 	UNION ALL SELECT concat(tgname, tgenabled) FROM pg_trigger WHERE NOT tgisinternal
 	UNION ALL SELECT concat(sequencename, last_value) FROM pg_sequences WHERE sequencename !~ '^(river_|Operator)') s (line)`

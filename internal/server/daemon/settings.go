@@ -110,7 +110,7 @@ func (s *Settings) Table() []Setting {
 		{Flag: "artifact-key-file", Variable: "ASSIZE_ARTIFACT_KEY_FILE", Value: text(&s.ArtifactKeyFile, "FILE"), Meaning: "file of encryption keys, plain or protected by AWS KMS", Default: "DIR/artifact-key"},
 		{Variable: "ASSIZE_ARTIFACT_KEY", Value: text(&s.ArtifactKey, "KEYS"), secret: true, Meaning: "encryption keys, instead of a key file"},
 		{Flag: "allow-missing-artifacts", Variable: "ASSIZE_ALLOW_MISSING_ARTIFACTS", Value: boolValue{&s.AllowMissingArtifacts}, Meaning: "start, back up or restore although artifacts are lost"},
-		{Flag: "restore-id", Variable: "ASSIZE_RESTORE_ID", Value: text(&s.RestoreID, "ID"), Meaning: "start paused after a restore with other tools, once for each new ID"},
+		{Flag: "restore-id", Variable: "ASSIZE_RESTORE_ID", Value: text(&s.RestoreID, "ID"), Meaning: "start paused after other tools restored both the database and the artifacts, once for each new ID"},
 		{Flag: "organisation", Variable: "ASSIZE_ORGANISATION", Value: text(&s.Organisation, "NAME"), Meaning: "organisation to create in a new database, and to which --forge and --repositories belong"},
 		{Flag: "new-admin-token", Variable: "ASSIZE_NEW_ADMIN_TOKEN", Value: boolValue{&s.NewAdminToken}, Meaning: "replace DIR/admin-token and revoke the old token"},
 		{Flag: "shorten-old-ids", Variable: "ASSIZE_SHORTEN_OLD_IDS", Value: boolValue{&s.ShortenOldIDs}, Meaning: "show ws-, varset- and polset- IDs in /api/v2 also for objects that were created with a long ID"},

@@ -44,12 +44,26 @@ func (s *Server) checkStore(ctx context.Context, installation string) error {
 	return nil
 }
 
-// holdOutdatedStacks searches the artifact store for states that a restored database lacks, and blocks their stacks. It
-// runs before the server accepts any work.
+// holdOutdatedStacks renews the database's claim on the artifact store. At the start of a pause after a restore, it
+// searches the store for states that the database lacks, and blocks their stacks. It first runs before the server
+// accepts any work.
 func (s *Server) holdOutdatedStacks(ctx context.Context) error {
+	held, err := s.control.ClaimStore(ctx)
+	if held {
+		s.searched = false
+		if err != nil && ctx.Err() == nil { // a server with a full disk must start, so that it can free space
+			s.log.Warn("cannot renew the claim on the artifact store", "error", withCause(err))
+		}
+		return nil
+	}
+	if err != nil || s.searched {
+		return withCause(err)
+	}
+	s.log.Warn("paused: the database was restored, or another database uses the artifact store; see assize run resume --dry-run")
 	found, err := s.control.FindSurvivingStates(ctx)
 	for _, x := range found {
 		s.log.Warn("a state is newer than the restored database; see assize state surviving list", "stack", x.Name, "serial", x.Serial)
 	}
+	s.searched = err == nil
 	return err
 }

@@ -30,6 +30,7 @@ func (s *Server) runBackgroundJobs(ctx context.Context) {
 			}
 		}
 	})
+	s.repeatTask(ctx, "claim the artifact store", control.ClaimInterval, s.holdOutdatedStacks)
 	s.working.Go(func() { s.runIndexer(ctx) })
 	s.working.Go(func() { s.releaseMemory(ctx) })
 	s.working.Go(func() {

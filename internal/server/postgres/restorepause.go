@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -35,8 +36,13 @@ const sqlWithdrawConsent = `
 	UPDATE rollout_subjects SET hinted = true, commands = jsonb_path_query_array(commands, '$[*] ? (@.verb != "apply" && @.verb != "unlock")')
 	WHERE commands <> '[]' OR coalesce(leased_until, due_at) IS NOT NULL`
 
+// An execer is a transaction, with or without a pipeline.
+type execer interface {
+	Exec(context.Context, string, ...any) (pgconn.CommandTag, error)
+}
+
 // pauseRestored starts the pause, unless one has been started with the same non-empty id.
-func pauseRestored(ctx context.Context, tx pgx.Tx, id string, backup *time.Time) error {
+func pauseRestored(ctx context.Context, tx execer, id string, backup *time.Time) error {
 	tag, err := tx.Exec(ctx, sqlPauseRestored, pgx.NamedArgs{"id": id, "backup": backup})
 	if err != nil || tag.RowsAffected() == 0 {
 		return err

@@ -185,6 +185,7 @@ TABLE configurations
   archived_at timestamp with time zone
   promoted_at timestamp with time zone
   earlier_source boolean NOT NULL DEFAULT false
+  upload_run text
   CONSTRAINT configurations_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT configurations_id_check CHECK ((id ~ '^cfg_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT configurations_pkey PRIMARY KEY (id)
@@ -284,6 +285,12 @@ TABLE deposits
   CONSTRAINT deposits_team FOREIGN KEY (organisation, team) REFERENCES teams(organisation, id) ON DELETE CASCADE
   CREATE INDEX deposits_by_place ON public.deposits USING btree (place, kind, created_at)
   CREATE UNIQUE INDEX deposits_name ON public.deposits USING btree (place, kind, lower(name))
+TABLE disconnected_repositories
+  organisation text NOT NULL
+  origin text NOT NULL
+  id text NOT NULL
+  CONSTRAINT disconnected_repositories_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT disconnected_repositories_pkey PRIMARY KEY (organisation, origin)
 TABLE dispatches
   id text NOT NULL
   repository text NOT NULL
@@ -1109,6 +1116,14 @@ TABLE state_versions
   CREATE TRIGGER explorer_enqueue AFTER UPDATE ON public.state_versions FOR EACH ROW WHEN ((new.status = 'finalized'::text)) EXECUTE FUNCTION explorer_enqueue()
   CREATE TRIGGER state_append_only BEFORE DELETE OR UPDATE ON public.state_versions FOR EACH ROW EXECUTE FUNCTION state_append_only()
   CREATE TRIGGER state_no_truncate BEFORE TRUNCATE ON public.state_versions FOR EACH STATEMENT EXECUTE FUNCTION state_append_only()
+TABLE store_claim
+  single boolean NOT NULL DEFAULT true
+  id text NOT NULL DEFAULT (gen_random_uuid())::text
+  generation bigint NOT NULL DEFAULT 0
+  renewals bigint NOT NULL DEFAULT 0
+  replaces bytea NOT NULL DEFAULT '\x'::bytea
+  CONSTRAINT store_claim_pkey PRIMARY KEY (single)
+  CONSTRAINT store_claim_single_check CHECK (single)
 TABLE surviving_states
   id text NOT NULL
   owner text NOT NULL
@@ -1328,7 +1343,6 @@ TABLE variables
   CONSTRAINT variables_pattern CHECK (((pattern = ''::text) OR (repository IS NOT NULL)))
   CONSTRAINT variables_pkey PRIMARY KEY (id)
   CONSTRAINT variables_project FOREIGN KEY (organisation, project) REFERENCES projects(organisation, id) ON DELETE CASCADE
-  CONSTRAINT variables_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
   CONSTRAINT variables_set FOREIGN KEY (organisation, variable_set) REFERENCES variable_sets(organisation, id) ON DELETE CASCADE
   CONSTRAINT variables_stack FOREIGN KEY (organisation, stack) REFERENCES stacks(organisation, id) ON DELETE CASCADE
   CONSTRAINT variables_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
@@ -1418,7 +1432,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(64, 66, '[]') $function$
+AS $function$ SELECT int8range(64, 69, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
