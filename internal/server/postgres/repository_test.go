@@ -52,7 +52,7 @@ func TestVariablesReturnWithTheirRepository(t *testing.T) {
 	_, repository, _ := newRollout(t, store, w)
 	secret := postgres.Variable{ID: "var_0000000000000000000001", Category: "env", Key: "TOKEN", Sensitive: true, Value: []byte("SEALED\x00value")}
 	mustUpdate(t, store, func(u *postgres.Update) error {
-		return u.SaveVariables(ctx, w.owner, postgres.VariableOwner{Repository: repository.ID}, []postgres.Variable{secret}, nil)
+		return u.SaveVariables(ctx, w.owner, postgres.VariableOwner{Repository: repository.ID}, postgres.VariableBatch{Set: []postgres.Variable{secret}})
 	})
 
 	// The second repository has the first one's name, but is another on the forge.
