@@ -69,7 +69,7 @@ func (s *pipelineSite) useAct(workflow string, args ...string) {
 		if s.inputs != nil {
 			name, event["inputs"] = "workflow_dispatch", s.inputs
 		}
-		event["repository"] = object{"default_branch": "main", "full_name": "acme/infra"}
+		event["repository"] = object{"default_branch": "main", "private": true, "full_name": "acme/infra"}
 		text, err := json.Marshal(event)
 		s.check(err)
 		return s.newCommand(s.t.Context(), "../.bin/e2e/act", append([]string{name, "-C", clone, "-e", s.writeFile("event.json", string(text))}, args...)...).CombinedOutput()

@@ -31,6 +31,11 @@ func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("/user", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(user) })
+	for _, pattern := range []string{"/repos/a/b", "/projects/{project}"} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprint(w, `{"private": true, "visibility": "private"}`)
+		})
+	}
 	for _, pattern := range []string{"/repos/a/b/pulls/{n}", "/projects/{project}/merge_requests/{n}"} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			head, _ := os.ReadFile(filepath.Join(work, "head-"+r.PathValue("n")))

@@ -142,6 +142,7 @@ func runScripts(t *testing.T, scripts []string) {
 				e.Setenv("TF_CLI_CONFIG_FILE", providers.Config)
 			}
 			e.Setenv("DATA", data)
+			e.Setenv("GITHUB_EVENT_PATH", filepath.Join(data, "private-event.json"))
 			e.Setenv("CHECKPOINT_DISABLE", "1")
 			e.Setenv("TF_DISABLE_PLUGIN_TLS", "1") // see the Makefile
 			e.Setenv("GOGC", "800")                // short processes spend a third of their time collecting

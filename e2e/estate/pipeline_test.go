@@ -205,7 +205,7 @@ func (p *pipeline) applyMain(t *testing.T, planFlags ...string) {
 
 // newRunner returns a shallow clone of a commit, with the variables of a job. Runners share only a cache, as in the generated pipelines.
 func (p *pipeline) newRunner(t *testing.T, commit, eventName string, event object) *checkout {
-	event["repository"] = object{"default_branch": "main"}
+	event["repository"] = object{"default_branch": "main", "private": true}
 	text, err := json.Marshal(event)
 	check(t, err)
 	eventFile := filepath.Join(t.TempDir(), "event.json")

@@ -248,7 +248,7 @@ func startRoutineTeam(t *testing.T) routineTeam {
 	check(t, err)
 	t.Cleanup(func() { r.gitea.Stop() })
 	for _, name := range []string{"shop", "service"} {
-		check(t, r.gitea.Call("admin", "POST /user/repos", object{"name": name, "default_branch": "main"}, nil))
+		check(t, r.gitea.Call("admin", "POST /user/repos", object{"name": name, "default_branch": "main", "private": true}, nil))
 	}
 	for login, permission := range map[string]string{"assize": "admin", bot: "write", amiBot: "write"} {
 		check(t, r.gitea.AddUser(login))

@@ -115,7 +115,7 @@ func startBotTeam(t *testing.T) *botTeam {
 	t.Cleanup(func() { b.gitea.Stop() })
 
 	for _, name := range []string{"shop", "marker"} {
-		check(t, b.gitea.Call("admin", "POST /user/repos", object{"name": name, "default_branch": "main"}, nil))
+		check(t, b.gitea.Call("admin", "POST /user/repos", object{"name": name, "default_branch": "main", "private": true}, nil))
 	}
 	for login, permission := range map[string]string{"assize": "admin", bot: "write"} {
 		check(t, b.gitea.AddUser(login))

@@ -64,6 +64,10 @@ type Driver struct {
 
 	// InPipeline is set in a job of assize ci. Its hints then name steps that need no command in this checkout.
 	InPipeline bool
+	// MayBePublic is set in a CI job whose repository is not known to be private.
+	MayBePublic bool
+	// OpenLog is set in a CI job whose log everyone can read.
+	OpenLog bool
 
 	// Histories says which stacks are behind the base branch, if a pipeline's record tells.
 	Histories map[stack.Key]cause.History
@@ -216,10 +220,19 @@ func (j *Job) pathFromRoot(file string) string {
 	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator)))
 }
 
+// SummaryOnly reports whether what is published about the stack must leave out the values of its plan.
+func (j *Job) SummaryOnly() bool {
+	effective, _, err := j.Config.Effective(j.Key)
+	return err != nil || effective.SummaryOnly(!j.driver.MayBePublic)
+}
+
+// HidesOutput reports whether the tool's output, which has the plan's values, must stay out of the CI job's log.
+func (j *Job) HidesOutput() bool { return j.PublicLog && j.driver.OpenLog && j.SummaryOnly() }
+
 // publishedReport returns the tool's diagnostics so far, without their values if the settings forbid publishing them.
 func (j *Job) publishedReport() diagnostic.Report {
-	if j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
-		// In GitHub Actions, the diagnostics are published as annotations and in the job summary.
+	// In GitHub Actions, the diagnostics are published as annotations and in the job summary.
+	if j.HidesOutput() || slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") && j.SummaryOnly() {
 		return j.Stack.Report().WithoutValues()
 	}
 	return j.Stack.Report()

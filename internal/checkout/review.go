@@ -22,11 +22,9 @@ func (j *Job) DescribePlan(p *plan.Plan, verdicts []api.Verdict, diffs group.Dif
 	secrets := p.ExceptClearText(j.Stack.Secrets.Given())
 	masked := p.WithSecrets(secrets)
 	items := review.Items(masked, nil, review.Options{Folds: true, Scrub: plan.Scrubber(secrets, masked)})
-	effective, _, err := j.Config.Effective(j.Key)
-	summaryOnly := err != nil || effective.PlanOutput == "summary"
 
 	s := v1.RolloutStack{Key: j.Key.String(), Status: api.StackPlanned, Summary: new(p.Summary()), Moves: p.Flags.Moves, Cost: api.CostOf(verdicts)}
-	s.Review = &v1.StackReview{Changes: diffs.Add(items, summaryOnly)}
+	s.Review = &v1.StackReview{Changes: diffs.Add(items, j.SummaryOnly())}
 	if len(items) == 0 {
 		s.Status = api.StackUnchanged
 	}

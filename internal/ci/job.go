@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/lazy"
@@ -63,6 +64,8 @@ type Job struct {
 	mayBeByHand   bool   // the service does not say how the pipeline was started
 	awaitsDefault bool   // the job's work depends on the default branch, which the service does not name
 	disposable    bool   // the runner is known to end with the job
+	inCI          bool
+	visibility    git.Visibility // of the repository that the job comments on, if the service says
 	defaultBranch string
 	pushed        string // the pushed branch, which the job applies only if the branches setting lists it
 	branches      []settings.Branch
@@ -76,6 +79,10 @@ func (j *Job) Detect(getenv func(string) string) (err error) {
 	j.Branch = strings.TrimPrefix(j.Branch, branchPrefix)
 	j.Target = strings.TrimPrefix(j.Target, branchPrefix)
 	s := detectService(getenv)
+	j.inCI = j.event.InCI || s.forge.Kind != ""
+	if j.Forge.Repository == "" || j.Forge.Repository == s.forge.Repository {
+		j.visibility = j.event.Visibility
+	}
 	// These services can build another repository than the one that their variables describe, so --branch wins over a push.
 	if s.event.Name == pullEvent || s.event.Name != "" && j.Branch == "" {
 		j.event = s.event
@@ -101,6 +108,20 @@ func (j *Job) Detect(getenv func(string) string) (err error) {
 		Token:      strings.TrimSpace(getenv(TokenVariable)),
 	}
 	return j.Forge.connect()
+}
+
+// MayBePublic reports whether the job publishes its reports in a repository that is not known to be private. It asks
+// the forge if the CI service does not say. Outside CI and without a token, nothing is published.
+func (j *Job) MayBePublic(ctx context.Context) (bool, error) {
+	if j.visibility != git.UnknownVisibility || j.Forge.client == nil {
+		return j.inCI && j.visibility != git.Private, nil
+	}
+	private := false
+	err := forgehttp.Retry(ctx, func() (err error) {
+		private, err = j.Forge.client.IsPrivate(ctx)
+		return err
+	})
+	return !private, err
 }
 
 // chooseWork decides whether the job applies a branch or plans a change to one.

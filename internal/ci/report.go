@@ -25,10 +25,11 @@ import (
 // A Report is the outcome of a job.
 type Report struct {
 	v1.Rollout
-	Verdicts   map[string][]api.Verdict  // by stack
-	Shown      map[string][]shown.Change // the changes that the job shows for review, by stack
-	Variables  shown.Variables
-	HasNotices bool // a change is not planned, which deserves a comment even without stacks
+	Verdicts    map[string][]api.Verdict  // by stack
+	Shown       map[string][]shown.Change // the changes that the job shows for review, by stack
+	Variables   shown.Variables
+	HasNotices  bool // a change is not planned, which deserves a comment even without stacks
+	HidesOutput bool // the job's log lacks the plan of a stack
 
 	// The following fields are for a job after the merge.
 	Stage    Stage
@@ -37,6 +38,13 @@ type Report struct {
 
 func (r Report) hasNews() bool {
 	return r.HasNotices || len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed)+len(r.Diagnostics) > 0
+}
+
+func (r Report) render(limit int) string {
+	if r.HidesOutput {
+		return comment.PullRequestWithoutLog(r.Rollout, limit)
+	}
+	return comment.PullRequestWithin(r.Rollout, limit)
 }
 
 // MaskMessages applies mask to the report's errors and warnings.
@@ -94,7 +102,7 @@ func (j *Job) WriteReports(dir string, r Report) error {
 		}
 	}
 
-	markdown := j.Manual.LinkMarkdown(comment.PullRequest(r.Rollout), comment.LinkedMax)
+	markdown := j.Manual.LinkMarkdown(r.render(comment.PullRequestMax), comment.LinkedMax)
 	err := os.WriteFile(filepath.Join(dir, "comment.md"), []byte(gitlab.WithoutQuickActions(markdown)), 0o644)
 	for name, value := range map[string]any{"terraform.json": counts, "codequality.json": issues} {
 		text, errEncode := json.Marshal(value)
@@ -157,7 +165,7 @@ func (j *Job) marker(commit string) string {
 
 // renderComment returns the visible part of a comment whose hidden lines have a number of bytes.
 func (j *Job) renderComment(r Report, hidden int) string {
-	return j.Manual.LinkMarkdown(comment.PullRequestWithin(r.Rollout, comment.PullRequestMax-hidden), comment.LinkedMax-hidden)
+	return j.Manual.LinkMarkdown(r.render(comment.PullRequestMax-hidden), comment.LinkedMax-hidden)
 }
 
 // commitsSince returns the branch's newest commits after base, or without a base only the newest.

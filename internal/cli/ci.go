@@ -47,6 +47,7 @@ type ciCommand struct {
 	report ci.Report
 	silent bool // write no pull request comment, because another job owns the comment
 
+	mayBePublic  bool   // see [ci.Job.MayBePublic]
 	applyCommand string // the command that applies the plans of this job
 	nextStep     string // the advice after a failure that neither a fix nor another pipeline would resolve
 
@@ -171,6 +172,10 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 	if err := c.job.Fetch(ctx, c.choice.dir); err != nil {
 		return err
 	}
+	var unknown error
+	if c.mayBePublic, unknown = c.job.MayBePublic(ctx); unknown != nil {
+		c.g.printWarnings("cannot tell whether the repository is private, so plan_output defaults to summary: " + unknown.Error())
+	}
 	if named := splitList(c.stacks); len(named) > 0 && c.job.Branch != "" { // such a run has comments of its own
 		c.job.Selection += formatFlag("--stacks", rollout.ShortDigest(named))
 		c.report.Audience.NamesStacks = true
@@ -199,7 +204,7 @@ func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *r
 		c.withheld = ci.ExceptStackNames(c.withheld, keyNames(r.Repository.Keys()))
 		r.overview.withheld = c.withheld
 		r.secrets = c.variables.StoredSecrets(c.withheld)
-		r.Driver.InPipeline = true
+		r.Driver.InPipeline, r.Driver.MayBePublic = true, c.mayBePublic
 		r.overview.inPipeline = true
 		return do(ctx, r)
 	})
@@ -247,6 +252,7 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		r.Diffs, r.Cost = recorded.Diffs, recorded.Cost
 	}
 
+	r.HidesOutput = r.HidesOutput || o.hidesOutput
 	r.Verdicts, r.Shown = map[string][]api.Verdict{}, map[string][]shown.Change{}
 	r.Variables = shown.NewVariables(c.variables.Names(), o.listVariables(results))
 	for i, result := range results {

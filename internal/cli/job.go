@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/credentials"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
@@ -23,8 +24,10 @@ import (
 )
 
 func (g *globals) newDriver() *checkout.Driver {
+	event, _ := git.ReadEvent(os.Getenv) // an unreadable event names no visibility
 	return &checkout.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode, FindToken: credentials.FindTofuToken, ReportPlan: g.reportPlan,
 		Request: g.describeRequest(), AskServer: g.askServerForApply,
+		MayBePublic: event.InCI && event.Visibility != git.Private, OpenLog: event.Visibility == git.Public,
 		Tools: tofu.Digests{Persistent: true}, Named: g.selection.namedKeys(), OneStack: g.selection.isSingleStack(), IgnoreDependents: g.selection.ignoreDependents}
 }
 

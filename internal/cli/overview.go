@@ -39,6 +39,8 @@ type overview struct {
 	diffs  grouping.Diffs
 	stacks map[string]*overviewStack
 
+	hidesOutput bool // the job's log lacks the plan of a stack
+
 	withheld secret.Catalog        // possibly secret values, which the overview masks although the tool's own output shows them
 	scanPlan func(planJSON []byte) // is called with each plan that it records; may be nil
 }
@@ -54,13 +56,10 @@ type overviewStack struct {
 // watchJob records the findings of a job and, if changes is true, its plan. Call it after setting j.Emit. published
 // means that the readers of a pull request will see the recorded data, for example in a job summary.
 func (o *overview) watchJob(j *checkout.Job, changes, published bool) {
-	s := &overviewStack{}
-	if published {
-		effective, _, err := j.Config.Effective(j.Key)
-		s.summaryOnly = err != nil || effective.PlanOutput == "summary"
-	}
+	s := &overviewStack{summaryOnly: published && j.SummaryOnly()}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.hidesOutput = o.hidesOutput || j.HidesOutput()
 	if o.stacks == nil {
 		o.diffs, o.stacks = grouping.Diffs{}, map[string]*overviewStack{}
 	}
@@ -175,7 +174,9 @@ func (o *overview) writeJobSummary(g *globals, results []api.StackResult, quiet 
 		return nil
 	}
 	elsewhere := "this step's log"
-	if quiet {
+	if o.hidesOutput {
+		elsewhere = comment.InCheckout
+	} else if quiet {
 		elsewhere = "this step's log after a run without `--quiet`"
 	}
 	if room < least {

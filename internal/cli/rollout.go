@@ -104,6 +104,12 @@ func (r *rolloutCommand) Progress(e api.RolloutEvent) {
 }
 
 func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
+	// A drift check usually runs as a scheduled job, so its log counts as published.
+	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift
+	if j.HidesOutput() {
+		fmt.Fprintln(output, "The tool's output is not shown, because this log is public. To show it, set plan_output: full.")
+		output = io.Discard
+	}
 	printer := &jobPrinter{job: j, look: r.g.ReportOptions()}
 	if !r.json {
 		printer.closing = r.closing.outputOf(j.Key.String())
@@ -116,8 +122,6 @@ func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
 	console.Plain = r.g.isColorless(r.g.Out)
 	console.Terse = true
 	console.Force = r.force
-	// A drift check usually runs as a scheduled job, so its log counts as published.
-	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
 	j.Emit = func(event checkout.Event) error {
 		if w, ok := event.(checkout.Waiting); ok && r.board != nil {

@@ -117,6 +117,7 @@ type Remote struct {
 	URL           string
 	Authorization string // value of the HTTP header
 	DefaultBranch string
+	Private       bool // the forge says that the repository is private or internal
 }
 
 // A PullRequest is the current state of a pull request. People are named by login.

@@ -13,6 +13,8 @@ const (
 
 // A JobClient is the part of a forge that a CI job uses, with the job's token.
 type JobClient interface {
+	// IsPrivate reports whether the forge says that the repository is private or internal.
+	IsPrivate(ctx context.Context) (bool, error)
 	// PullRequest sets at least Number, Head, Open and Merged. Head may be abbreviated; see [IsCommit].
 	PullRequest(ctx context.Context, number int) (PullRequest, error)
 	// MergedBy returns the merged pull requests that have added a commit.

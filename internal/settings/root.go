@@ -143,7 +143,7 @@ func (r *reader) readRoot() *Root {
 	root.Tool = r.readWord("tool", "", tools...)
 	root.ToolVersion = r.readOptional("tool_version")
 	root.ProviderHost = r.readWord("provider_host", "auto", providerHostModes...)
-	root.PlanOutput = r.readWord("plan_output", "full", planOutputs...)
+	root.PlanOutput = r.readWord("plan_output", "", planOutputs...)
 	r.readShared(&root.Layer)
 	root.Stacks = r.readStacks()
 	root.ModulePaths = r.childReader("modules", "paths").readGlobs("paths", "modules/**")

@@ -136,7 +136,7 @@ var meanings = map[string]string{
 	"tool_options.upgrade":              "Upgrade modules and providers before each plan.",
 	"env":                               "Environment variables for the tool and hooks. A value is a string, or an object with `plan`, `apply` and `drift`.",
 	"watch":                             "Additional files, directories or globs whose changes affect the stack, relative to this file.",
-	"plan_output":                       "Level of plan detail to publish. Server only.",
+	"plan_output":                       "Level of plan detail to publish. The default is full in a private repository, and otherwise summary.",
 	"plan":                              "Requirements for planning a pull request. Server only.",
 	"branches":                          "Environment branches: for each branch, the keys, directories or globs of the stacks that are applied from pull requests into it. Server only.",
 	"trusted_bots":                      "Logins of bots whose merges, commands and approvals count like a writer's, such as `renovate[bot]`. Server only.",

@@ -45,7 +45,7 @@ type Effective struct {
 	Inputs         []stack.Input // the entries of the inputs setting, sorted by variable name
 	Moved          []statemove.Entry
 	AbandonStates  []string
-	PlanOutput     string // the plan_output setting: full or summary
+	PlanOutput     string // the plan_output setting: full, summary, or "" if it is not set; see [Effective.SummaryOnly]
 	AllowedTeams   []string
 	Requirements   Requirements
 	Terragrunt     UnitSettings
@@ -58,6 +58,12 @@ type Effective struct {
 	// Origins maps each key (tool, env.NAME) to its value's source, with one per entry for a list.
 	// Unlisted keys have their defaults.
 	Origins map[string][]string
+}
+
+// SummaryOnly reports whether reviews leave out the values of the stack's plans. Unless plan_output is set, they do so
+// wherever the repository is not known to be private.
+func (e Effective) SummaryOnly(private bool) bool {
+	return e.PlanOutput == "summary" || e.PlanOutput == "" && !private
 }
 
 // PerMode is a value for each mode; nil leaves the variable as it is.

@@ -65,7 +65,7 @@ func TestDefaults(t *testing.T) {
 	t.Parallel()
 	requirements := settings.Requirements{Mergeable: settings.Positioned[bool]{Value: true}}
 	want := &settings.Root{
-		Layer: settings.Layer{PlanOutput: settings.Text{Value: "full"}, Env: map[string]settings.Variable{}, Requirements: requirements},
+		Layer: settings.Layer{Env: map[string]settings.Variable{}, Requirements: requirements},
 		Stacks: settings.Stacks{
 			Ignore: []string{"**/*.md", "**/README", "**/README.{adoc,rst,txt}"},
 		},

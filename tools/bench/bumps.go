@@ -92,7 +92,7 @@ func (t *bumpTeam) connectRepository() {
 	for _, login := range []string{"assize", "author", "reviewer"} {
 		t.err = cmp.Or(t.err, t.gitea.AddUser(login))
 	}
-	t.err = cmp.Or(t.err, t.gitea.Call("assize", "POST /user/repos", map[string]any{"name": "infra", "default_branch": "main", "auto_init": true}, nil))
+	t.err = cmp.Or(t.err, t.gitea.Call("assize", "POST /user/repos", map[string]any{"name": "infra", "default_branch": "main", "auto_init": true, "private": true}, nil))
 	for _, login := range []string{"author", "reviewer"} {
 		t.call("assize", "PUT /collaborators/"+login, map[string]any{"permission": "write"}, nil)
 	}

@@ -155,6 +155,7 @@ func (s *service) forgeHandler() http.Handler {
 		})
 	}
 	handle("GET /user", func(*http.Request, *pullRequest) any { return self })
+	handle("GET /repos/a/b", func(*http.Request, *pullRequest) any { return document{"private": true} })
 	handle("GET /repos/a/b/pulls/{number}", func(_ *http.Request, p *pullRequest) any { return document{"head": document{"sha": p.head}} })
 	handle("GET /repos/a/b/issues/{number}/comments", func(_ *http.Request, p *pullRequest) any { return p.comments })
 	handle("POST /repos/a/b/issues/{number}/comments", func(r *http.Request, p *pullRequest) any {

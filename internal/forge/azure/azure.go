@@ -57,6 +57,13 @@ func (c *client) call(ctx context.Context, method, path string, in object, out a
 	return err
 }
 
+// IsPrivate reads the visibility of the project, because a repository has none of its own.
+func (c *client) IsPrivate(ctx context.Context) (bool, error) {
+	var r struct{ Project struct{ Visibility string } }
+	err := c.call(ctx, http.MethodGet, "", nil, &r)
+	return r.Project.Visibility == "private" || r.Project.Visibility == "organization", err
+}
+
 type pullRequest struct {
 	PullRequestID         int
 	Status                string

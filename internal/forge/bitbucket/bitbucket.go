@@ -49,6 +49,14 @@ func (c *client) call(ctx context.Context, method, path string, in object, out a
 	return err
 }
 
+func (c *client) IsPrivate(ctx context.Context) (bool, error) {
+	var r struct {
+		IsPrivate bool `json:"is_private"`
+	}
+	err := c.call(ctx, http.MethodGet, "", nil, &r)
+	return r.IsPrivate, err
+}
+
 // A page is a part of a list. Its link to the next one is not followed, so that the token goes to no other address.
 type page[T any] struct {
 	Values []T

@@ -40,7 +40,7 @@ func (c client) Remote(ctx context.Context) (forge.Remote, error) {
 	}
 	// Gitea's LFS routes accept an access token only as a password.
 	basic := base64.StdEncoding.EncodeToString([]byte(c.connection.Account + ":" + c.secrets.Token))
-	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "Basic " + basic, DefaultBranch: r.DefaultBranch}, nil
+	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "Basic " + basic, DefaultBranch: r.DefaultBranch, Private: r.isPrivate()}, nil
 }
 
 type pullRequest struct {

@@ -41,7 +41,11 @@ type repository struct {
 	ID            int64
 	FullName      string `json:"full_name"`
 	DefaultBranch string `json:"default_branch"`
+	Private       bool
+	Internal      bool // the repository is public, but its owner is private
 }
+
+func (r repository) isPrivate() bool { return r.Private || r.Internal }
 
 // callAPI sends one request. Either of in and out may be nil.
 func (h *host) callAPI(ctx context.Context, method, path string, in object, out any) error {

@@ -23,6 +23,12 @@ func NewJobClient(a forge.JobAccess, transport http.RoundTripper) (forge.JobClie
 	return jobClient{client{host: h, repository: forge.Repository{Name: a.Repository, URL: web + "/" + a.Repository}}}, nil
 }
 
+func (c jobClient) IsPrivate(ctx context.Context) (bool, error) {
+	var r repository
+	err := c.callAPI(ctx, "GET", c.repositoryPath(""), nil, &r)
+	return r.isPrivate(), err
+}
+
 func (c jobClient) MergedBy(ctx context.Context, commit string) ([]int, error) {
 	var p pullRequest
 	if err := c.callAPI(ctx, "GET", c.repositoryPath("/commits/%s/pull", commit), nil, &p); err != nil {

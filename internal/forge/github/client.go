@@ -53,7 +53,7 @@ func (c *Client) Remote(ctx context.Context) (forge.Remote, error) {
 		return forge.Remote{}, forgehttp.Replaced(c.repository)
 	}
 	token, err := c.app.gitToken(ctx, c.repository.Installation, c.tokenOptions(gh.InstallationPermissions{Contents: new("read")}))
-	return forge.Remote{URL: c.repository.URL + ".git", DefaultBranch: r.GetDefaultBranch(),
+	return forge.Remote{URL: c.repository.URL + ".git", DefaultBranch: r.GetDefaultBranch(), Private: r.GetPrivate(),
 		Authorization: "Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+token))}, err
 }
 

@@ -32,6 +32,11 @@ func NewJobClient(a forge.JobAccess, transport http.RoundTripper) (forge.JobClie
 	return &jobClient{Client: &Client{app: &App{}, owner: owner, name: name, rest: rest}}, nil
 }
 
+func (c *jobClient) IsPrivate(ctx context.Context) (bool, error) {
+	r, _, err := c.rest.Repositories.Get(ctx, c.owner, c.name)
+	return r.GetPrivate(), describeError(err)
+}
+
 func (c *jobClient) MergedBy(ctx context.Context, commit string) (numbers []int, _ error) {
 	found, err := listAll(func(o gh.ListOptions) ([]*gh.PullRequest, *gh.Response, error) {
 		return c.rest.PullRequests.ListPullRequestsWithCommit(ctx, c.owner, c.name, commit, &o)

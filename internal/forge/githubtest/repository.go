@@ -50,7 +50,7 @@ func (s *Server) findRepository(name string) *Repository {
 }
 
 func (r *Repository) document() object {
-	return object{"id": r.ID, "full_name": r.Name, "default_branch": "main"}
+	return object{"id": r.ID, "full_name": r.Name, "default_branch": "main", "private": !r.public}
 }
 
 func (r *Repository) emitEvent(event string, payload object) {

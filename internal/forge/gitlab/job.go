@@ -25,6 +25,11 @@ func NewJobClient(a forge.JobAccess, transport http.RoundTripper) (forge.JobClie
 	return jobClient{client{host: h, repository: repository, project: a.Repository}}, nil
 }
 
+func (c jobClient) IsPrivate(ctx context.Context) (bool, error) {
+	p, err := c.readProject(ctx)
+	return err == nil && isPrivate(p), err
+}
+
 func (c jobClient) MergedBy(ctx context.Context, commit string) (numbers []int, _ error) {
 	found, res, err := c.api.Commits.ListMergeRequestsByCommit(c.project, commit, gl.WithContext(ctx))
 	for _, m := range found {

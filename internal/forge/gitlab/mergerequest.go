@@ -41,7 +41,11 @@ func (c client) Remote(ctx context.Context) (forge.Remote, error) {
 		return forge.Remote{}, forgehttp.Replaced(c.repository)
 	}
 	basic := base64.StdEncoding.EncodeToString([]byte(c.connection.Account + ":" + c.Secrets.Token))
-	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "Basic " + basic, DefaultBranch: p.DefaultBranch}, nil
+	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "Basic " + basic, DefaultBranch: p.DefaultBranch, Private: isPrivate(p)}, nil
+}
+
+func isPrivate(p *gl.Project) bool {
+	return p.Visibility == gl.PrivateVisibility || p.Visibility == gl.InternalVisibility
 }
 
 // HeadRef returns what Git must fetch for a merge request's head. After a merge it returns the head commit instead of

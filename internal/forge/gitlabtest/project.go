@@ -47,7 +47,7 @@ type hook struct {
 func (s *Server) Project(path string) *Project {
 	defer s.lock()()
 	p := &Project{Bare: gittest.New(s.t), server: s, states: map[string]json.RawMessage{}, locked: map[string]bool{},
-		Project: gl.Project{ID: s.newID(), PathWithNamespace: path, WebURL: s.URL + "/" + path, DefaultBranch: "main", MergeMethod: gl.NoFastForwardMerge}}
+		Project: gl.Project{ID: s.newID(), PathWithNamespace: path, WebURL: s.URL + "/" + path, DefaultBranch: "main", Visibility: gl.PrivateVisibility, MergeMethod: gl.NoFastForwardMerge}}
 	s.projects = append(s.projects, p)
 	return p
 }

@@ -14,6 +14,9 @@ func StartBitbucket() *Fake {
 	const pulls = " /2.0/repositories/acme/infra/pullrequests"
 	f := startFake()
 	f.JobAccess = forge.JobAccess{API: f.server.URL + "/2.0", Repository: "acme/infra", Token: "repository-access-token"}
+	f.handle("GET /2.0/repositories/acme/infra", func(call) (int, any) {
+		return http.StatusOK, object{"type": "repository", "is_private": true}
+	})
 	f.handle("GET"+pulls, func(c call) (int, any) {
 		var found []object
 		for _, p := range slices.Backward(f.pulls) {

@@ -19,9 +19,12 @@ type Repository interface {
 }
 
 // CheckClient checks all that a CI job assumes of its client. newClient returns that of a new job. The repository must
-// have a user named reviewer. others is the number of that user's comments that precede the job's, to fill pages.
+// be private, and have a user named reviewer. others is the number of that user's comments that precede the job's, to fill pages.
 func CheckClient(t T, newClient func() forge.JobClient, r Repository, others int) {
 	ctx := t.Context()
+	if private, err := newClient().IsPrivate(ctx); err != nil || !private {
+		t.Errorf("the repository is not private: %v", err)
+	}
 	number, head := r.Propose()
 	p, err := newClient().PullRequest(ctx, number)
 	if err != nil || p.Number != number || !forge.IsCommit(head, p.Head) || !p.Open || p.Merged {

@@ -26,6 +26,7 @@ func ReadEvent(getenv func(string) string) (e Event, err error) {
 		if !flagged && cmp.Or(getenv("JENKINS_URL"), getenv("TF_BUILD"), getenv("CODEBUILD_BUILD_ID"), getenv("TEAMCITY_VERSION")) == "" {
 			return e, nil
 		}
+		e.Visibility = map[string]Visibility{"true": Private, "false": Public}[getenv("BITBUCKET_REPO_IS_PRIVATE")]
 	}
 	e.InCI = true
 	return e, err
@@ -33,6 +34,11 @@ func ReadEvent(getenv func(string) string) (e Event, err error) {
 
 func gitLabEvent(getenv func(string) string) (Event, error) {
 	e := Event{Name: getenv("CI_PIPELINE_SOURCE"), DefaultBranch: getenv("CI_DEFAULT_BRANCH"), Branch: getenv("CI_COMMIT_BRANCH")}
+	e.Visibility = map[string]Visibility{"private": Private, "internal": Private, "public": Public}[getenv("CI_PROJECT_VISIBILITY")]
+	// A private fork's pipeline comments on the merge request's project, which may be public.
+	if target := getenv("CI_MERGE_REQUEST_PROJECT_PATH"); e.Visibility == Private && target != "" && target != getenv("CI_PROJECT_PATH") {
+		e.Visibility = UnknownVisibility
+	}
 	if iid := getenv("CI_MERGE_REQUEST_IID"); iid != "" {
 		e.PullRequest, _ = strconv.Atoi(iid) // 0 is refused below
 		e.Branch, e.Base = getenv("CI_MERGE_REQUEST_TARGET_BRANCH_NAME"), getenv("CI_MERGE_REQUEST_DIFF_BASE_SHA")

@@ -17,6 +17,7 @@ type Event struct {
 	Name          string // pull_request, push, ...
 	Repo          string // owner/repo
 	DefaultBranch string
+	Visibility    Visibility
 
 	PullRequest int    // the pull request's number; 0 if there is none
 	Base, Head  string // commits of the pull request
@@ -25,6 +26,16 @@ type Event struct {
 	Before string // the commit before a push; "" for a new branch
 	First  bool   // the push created the default branch, so it has no base
 }
+
+// A Visibility says who can read a repository, its pull requests and the logs of its jobs.
+type Visibility int
+
+// The visibilities. An internal repository counts as private.
+const (
+	UnknownVisibility Visibility = iota
+	Private
+	Public
+)
 
 // eventMax bounds the payload of an event; GitHub's own bound is 25 MiB.
 const eventMax = 32 << 20
@@ -46,6 +57,12 @@ func GitHubEvent(getenv func(string) string) (Event, error) {
 		return Event{}, problem.New(api.Invalid, "cannot read the GitHub Actions event (GITHUB_EVENT_PATH): %w", err)
 	}
 	e.DefaultBranch = payload.Repository.DefaultBranch
+	if r := payload.Repository; r.Private != nil {
+		e.Visibility = Public
+		if *r.Private || r.Internal {
+			e.Visibility = Private
+		}
+	}
 	switch e.Name {
 	case "pull_request", "pull_request_target", "pull_request_review":
 		pr := payload.PullRequest
@@ -74,6 +91,8 @@ type payload struct {
 	Before     string `json:"before"`
 	Repository struct {
 		DefaultBranch string `json:"default_branch"`
+		Private       *bool  `json:"private"`
+		Internal      bool   `json:"internal"` // on Gitea, the owner of a public repository is private
 	} `json:"repository"`
 	PullRequest struct {
 		Number     int `json:"number"`

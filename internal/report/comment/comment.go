@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/budget"
 	"github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/report/review"
 )
 
 // Size limits in bytes. GitHub accepts 65,536 characters in a comment and 1 MiB in a step's summary.
@@ -29,6 +30,18 @@ func PullRequest(r v1.Rollout) string { return PullRequestWithin(r, PullRequestM
 
 // PullRequestWithin is [PullRequest] with a lower limit.
 func PullRequestWithin(r v1.Rollout, limit int) string {
+	return renderPullRequest(r, linkRollout(r), limit)
+}
+
+// InCheckout is where the full plan is if a CI job's log lacks it.
+const InCheckout = "the output of `assize plan` in a checkout of this commit"
+
+// PullRequestWithoutLog is [PullRequestWithin] for a CI job whose log lacks the plans.
+func PullRequestWithoutLog(r v1.Rollout, limit int) string {
+	return renderPullRequest(r, InCheckout, limit)
+}
+
+func renderPullRequest(r v1.Rollout, elsewhere string, limit int) string {
 	withText := r.Stacks
 	if len(r.Stacks) == 1 && r.Stacks[0].Review != nil { // without a Review, the stack is from an earlier release that stored only the plan's text
 		withText = nil
@@ -40,7 +53,7 @@ func PullRequestWithin(r v1.Rollout, limit int) string {
 	l.addPlans(withText)
 	opening := report.StickyMarker + "\n" + report.Opening(r) + report.PolicyChange(r.PolicyChange)
 	return l.fitWithin(limit, func() string {
-		m := &markdown{layout: l, elsewhere: linkRollout(r)}
+		m := &markdown{layout: l, elsewhere: elsewhere}
 		m.WriteString(opening)
 		if l.isCut() {
 			m.WriteString(cutMarker)
@@ -55,9 +68,27 @@ func PullRequestWithin(r v1.Rollout, limit int) string {
 			}
 		}
 		m.toolPlans(withText)
+		if hidesValues(r) {
+			m.writeParagraph("Values are hidden by `plan_output: summary`, the default unless the repository is private. Members find the full plan %s.", locatePlan(r, elsewhere))
+		}
 		m.writeParagraph("%s", report.CommitLine(r))
 		return m.String()
 	})
+}
+
+func hidesValues(r v1.Rollout) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.Diffs)), review.HidesValues)
+}
+
+// locatePlan says where a plan's values are. On a server, the rollout's page hides them too.
+func locatePlan(r v1.Rollout, elsewhere string) string {
+	switch {
+	case slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.RunURL != "" }):
+		return "on each stack's run, which its status links to"
+	case elsewhere == InCheckout:
+		return "in " + InCheckout
+	}
+	return "in the job's log"
 }
 
 func linkRollout(r v1.Rollout) string {

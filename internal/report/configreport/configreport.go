@@ -54,7 +54,7 @@ func List(root *settings.Root, policySets []settings.PolicySet, e settings.Effec
 	l.listReferences()
 	l.addList("ignore_inferred", e.IgnoreInferred)
 	l.addList("shares_with", e.SharesWith)
-	l.addValue("plan_output", e.PlanOutput)
+	l.addValue("plan_output", cmp.Or(e.PlanOutput, "full if private"))
 	l.listRoot(root)
 	for _, policySet := range policySets {
 		l.listPolicies(policySet)

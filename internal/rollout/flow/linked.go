@@ -27,10 +27,10 @@ func (l LinkedStack) key() string {
 }
 
 // NewMember returns the rollout member for a speculative plan of the linked stack. trusted
-// are the settings that the base branch has for the stack's directory.
-func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *hosted.Member {
+// are the settings that the base branch has for the stack's directory, and private says that the repository is private.
+func (l LinkedStack) NewMember(trusted settings.Effective, private bool, archive string) *hosted.Member {
 	return &hosted.Member{
-		Basis:        hosted.Basis{SummaryOnly: trusted.PlanOutput == "summary"},
+		Basis:        hosted.Basis{SummaryOnly: trusted.SummaryOnly(private)},
 		Requirements: hosted.Requirements{Requires: require.ForPlans(trusted)},
 		Preparation:  hosted.Preparation{Archive: archive},
 		RolloutStack: v1.RolloutStack{Key: l.key(), Stack: l.ID, StackName: l.Name, Status: v1.StackPending, Linked: true,

@@ -8,17 +8,17 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-func (rd *reader) Fetch(ctx context.Context, refs ...string) (defaultBranch string, commits []string, err error) {
-	err = rd.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
-		defaultBranch = branch
-		commits, err = m.Fetch(ctx, address, append(refs, "refs/heads/"+branch)...)
+func (rd *reader) Fetch(ctx context.Context, refs ...string) (origin Origin, commits []string, err error) {
+	err = rd.withRemote(ctx, func(m *mirror, address string, o Origin) (err error) {
+		origin = o
+		commits, err = m.Fetch(ctx, address, append(refs, "refs/heads/"+o.DefaultBranch)...)
 		return err
 	})
-	return defaultBranch, commits, err
+	return origin, commits, err
 }
 
 func (rd *reader) FetchRef(ctx context.Context, ref string) (commit string, err error) {
-	err = rd.withRemote(ctx, func(m *mirror, address, _ string) error {
+	err = rd.withRemote(ctx, func(m *mirror, address string, _ Origin) error {
 		objects, err := m.Fetch(ctx, address, ref)
 		if err == nil {
 			commit, err = m.Peel(ctx, objects[0])
@@ -29,8 +29,8 @@ func (rd *reader) FetchRef(ctx context.Context, ref string) (commit string, err 
 }
 
 func (rd *reader) ListRefs(ctx context.Context) (defaultBranch string, refs git.Refs, err error) {
-	err = rd.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
-		defaultBranch = branch
+	err = rd.withRemote(ctx, func(m *mirror, address string, o Origin) (err error) {
+		defaultBranch = o.DefaultBranch
 		refs, err = m.ListRefs(ctx, address)
 		return err
 	})
@@ -38,7 +38,7 @@ func (rd *reader) ListRefs(ctx context.Context) (defaultBranch string, refs git.
 }
 
 func (rd *reader) Tips(ctx context.Context, branches []string) (tips map[string]string, err error) {
-	err = rd.withRemote(ctx, func(m *mirror, address, _ string) (err error) {
+	err = rd.withRemote(ctx, func(m *mirror, address string, _ Origin) (err error) {
 		tips, err = m.Tips(ctx, address, branches)
 		return err
 	})
@@ -46,8 +46,8 @@ func (rd *reader) Tips(ctx context.Context, branches []string) (tips map[string]
 }
 
 func (rd *reader) MergeGroups(ctx context.Context) (groups map[string]string, err error) {
-	err = rd.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
-		groups, err = m.Branches(ctx, address, "gh-readonly-queue/"+branch)
+	err = rd.withRemote(ctx, func(m *mirror, address string, o Origin) (err error) {
+		groups, err = m.Branches(ctx, address, "gh-readonly-queue/"+o.DefaultBranch)
 		return err
 	})
 	return groups, err

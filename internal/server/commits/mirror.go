@@ -75,8 +75,8 @@ func onDefaultBranch(err error) error {
 	return problem.New(problem.Code(err), "on the default branch: %w", err).WithHint("%s", problem.Hint(err))
 }
 
-// withRemote calls fn with the address and default branch of the repository on its forge.
-func (rd *reader) withRemote(ctx context.Context, fn func(m *mirror, address, branch string) error) error {
+// withRemote calls fn with the address and description of the repository on its forge.
+func (rd *reader) withRemote(ctx context.Context, fn func(m *mirror, address string, origin Origin) error) error {
 	remote, err := rd.client.Remote(ctx)
 	if err != nil {
 		return err
@@ -87,7 +87,8 @@ func (rd *reader) withRemote(ctx context.Context, fn func(m *mirror, address, br
 	}
 	defer relay.stop()
 	defer forgehttp.ExpireReads(ctx) // no later answer of the API may be older than the refs
-	if err := rd.withMirror(ctx, func(m *mirror) error { return fn(m, relay.address, remote.DefaultBranch) }); err != nil {
+	origin := Origin{DefaultBranch: remote.DefaultBranch, Private: remote.Private}
+	if err := rd.withMirror(ctx, func(m *mirror) error { return fn(m, relay.address, origin) }); err != nil {
 		return problem.New(api.Unavailable, "%s", strings.ReplaceAll(err.Error(), relay.address, remote.URL))
 	}
 	return nil

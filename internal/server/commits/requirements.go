@@ -140,13 +140,13 @@ func (r *selector) addPlanSettings(m *draft, defaultBranch *branchSettings, othe
 		}
 	}
 
-	m.SummaryOnly = trusted.PlanOutput == "summary" || own.PlanOutput == "summary"
+	m.SummaryOnly = trusted.SummaryOnly(r.Private) || own.SummaryOnly(r.Private)
 	for _, key := range otherKeys {
 		other, err := defaultBranch.declared(key)
 		if err != nil {
 			return err
 		}
-		m.SummaryOnly = m.SummaryOnly || other.PlanOutput == "summary"
+		m.SummaryOnly = m.SummaryOnly || other.SummaryOnly(r.Private)
 	}
 	return nil
 }

@@ -24,6 +24,7 @@ type Request struct {
 	hosted.Selection
 	Kind               string // the kind of rollout
 	DefaultBranch, Tip string
+	Private            bool // the repository is known to be private
 	PullRequest        forge.PullRequest
 	Applied, Skip      []string // Applied has the keys of stacks that must exist, and Skip the keys of stacks to leave out.
 	Claims             Claims
@@ -73,7 +74,7 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selectio
 	defer func() { r.ObserveStoredFiles(*files) }() // also after an error, so that the next rollout can reuse the archive
 	archive := rd.startArchive(ctx, r, files, snapshot, hooks)
 	q := scanRequest{Selection: s, HeadDir: head.Dir(), Skipped: snapshot.Skipped, Tip: cmp.Or(s.EnvBranch.Tip, rd.request.Tip), DefaultBranch: rd.request.DefaultBranch,
-		Open: rd.request.PullRequest.Open, Drift: rd.request.Kind == v1.RolloutDrift, Applied: rd.request.Applied, Skip: rd.request.Skip, Claims: rd.request.Claims, Repair: broken != nil}
+		Private: rd.request.Private, Open: rd.request.PullRequest.Open, Drift: rd.request.Kind == v1.RolloutDrift, Applied: rd.request.Applied, Skip: rd.request.Skip, Claims: rd.request.Claims, Repair: broken != nil}
 	if q.BranchDir, err = rd.checkoutEnvBranch(ctx, m, s.EnvBranch); err != nil {
 		return err
 	}

@@ -41,6 +41,7 @@ type scanRequest struct {
 	// OtherTips has the latest commit of each other environment branch, or "" if the branch does not exist.
 	OtherTips     map[string]string
 	DefaultBranch string
+	Private       bool          // the repository is known to be private
 	BaseVersion   int           // changes when BaseDir is written
 	Skipped       []string      // submodules and LFS files that HeadDir lacks on purpose
 	External      repo.External // the inputs that the server's variables supply to plans

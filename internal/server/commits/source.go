@@ -17,11 +17,17 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
+// An Origin describes a repository as its forge does.
+type Origin struct {
+	DefaultBranch string
+	Private       bool
+}
+
 // A Source reads one repository. It is not safe for concurrent use.
 type Source interface {
-	// Fetch returns the name of the default branch, and the commits of the given full refs followed by the commit of
-	// the default branch.
-	Fetch(ctx context.Context, refs ...string) (defaultBranch string, commits []string, err error)
+	// Fetch returns what the forge says about the repository, and the commits of the given full refs followed by the
+	// commit of the default branch.
+	Fetch(ctx context.Context, refs ...string) (origin Origin, commits []string, err error)
 	// FetchRef returns the commit of one full ref, which may be a tag.
 	FetchRef(ctx context.Context, ref string) (string, error)
 	// MergeGroups returns the commits of the merge queue's branches, by full ref.

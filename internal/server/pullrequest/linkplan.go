@@ -110,7 +110,7 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *hosted.Rollout, links []
 		} else if err := p.storeArchiveOnce(ctx, planned, l.Spec, &full); err != nil {
 			return err
 		}
-		r.AddLinkedStack(l.NewMember(declared[i], archive), full)
+		r.AddLinkedStack(l.NewMember(declared[i], p.state.Private, archive), full)
 	}
 	return nil
 }

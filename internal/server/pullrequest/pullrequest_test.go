@@ -195,6 +195,13 @@ func TestDeletedStackAmongManyFiles(t *testing.T) {
 	p.awaitComment("Applied 1", "another team takes them")
 }
 
+func TestPublicRepositoryHidesValues(t *testing.T) {
+	w := newWorld(t, files{"net/.assize.yaml": "plan_output: full\n"})
+	w.repository.SetPublic()
+	p := w.openPull("change", files{"dns/main.tf": stackFile("hidden-1", ""), "dns/.assize.yaml": "plan_output: full\n", "net/main.tf": stackFile("shown-1", "")})
+	p.assertLacks(p.awaitComment("Ready to apply", "shown-1", "Members find the full plan on each stack's run"), "hidden-1")
+}
+
 func TestSettingsOfTheApply(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "plan_output: summary\napply: {from_plan: false, max_parallel: 1}\n"})
 	p := w.openPull("change", files{"dns/main.tf": stackFile("private", ""), "dns/.assize.yaml": "plan_output: full\n", "net/main.tf": stackFile("n2", "")})

@@ -21,7 +21,7 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 	}
 	s.States = p.state.ListStates()
 	request := commits.Request{Selection: s, Kind: p.state.Kind, DefaultBranch: p.state.DefaultBranch, Tip: p.state.FetchedTip, PullRequest: p.state.PullRequest,
-		Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
+		Private: p.state.Private, Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
 		Link: func(r *hosted.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
 	for key, linked := range p.state.Stacks {
 		// A drift check skips a stack that a pull request has applied and still holds, because it is expected to differ
@@ -126,9 +126,9 @@ func (e *Engine) workspaceNames(states map[string]stack.State) map[string]string
 // fetchRefs fetches the default branch and records its name and tip in the pass's state. It also fetches refs, and
 // returns their commits.
 func (p *pass) fetchRefs(ctx context.Context, refs ...string) ([]string, error) {
-	branch, fetched, err := p.source.Fetch(ctx, refs...)
+	origin, fetched, err := p.source.Fetch(ctx, refs...)
 	if err == nil {
-		p.state.DefaultBranch = branch
+		p.state.DefaultBranch, p.state.Private = origin.DefaultBranch, origin.Private
 		p.state.FetchedTip = fetched[len(refs)]
 	}
 	return fetched, err

@@ -41,9 +41,9 @@ func (source) Settings(_ context.Context, _ string, directories ...string) ([]se
 	return make([]settings.Effective, len(directories)), nil
 }
 
-func (s source) Fetch(_ context.Context, refs ...string) (_ string, ids []string, _ error) {
+func (s source) Fetch(_ context.Context, refs ...string) (_ commits.Origin, ids []string, _ error) {
 	if err := s.callForge(); err != nil {
-		return "", nil, err
+		return commits.Origin{}, nil, err
 	}
 	for _, ref := range refs {
 		if branch, ok := strings.CutPrefix(ref, "refs/heads/"); ok {
@@ -53,7 +53,7 @@ func (s source) Fetch(_ context.Context, refs ...string) (_ string, ids []string
 			ids = append(ids, s.pulls[number-1].state().head.id)
 		}
 	}
-	return mainBranch, append(ids, s.tip(mainBranch).id), nil
+	return commits.Origin{DefaultBranch: mainBranch, Private: true}, append(ids, s.tip(mainBranch).id), nil
 }
 
 func (s source) FetchRef(ctx context.Context, ref string) (string, error) {
