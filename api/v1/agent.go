@@ -35,6 +35,7 @@ type AgentToken struct {
 	ID          string    `json:"id"`
 	Description string    `json:"description"`
 	Created     time.Time `json:"created"`
+	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omitted if the token never expires"`
 	Token       string    `json:"token,omitempty" doc:"only in the response that creates it"`
 }
 
@@ -94,8 +95,9 @@ func (ListAgentTokens) Route() string { return "GET /v1/agent-pools/{pool}/token
 
 // CreateAgentToken creates a token.
 type CreateAgentToken struct {
-	Pool        string `path:"pool" json:"-" doc:"id of the agent pool"`
-	Description string `json:"description,omitempty" max:"255"`
+	Pool        string    `path:"pool" json:"-" doc:"id of the agent pool"`
+	Description string    `json:"description,omitempty" max:"255"`
+	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omit for a year, within the maximum lifetime"`
 }
 
 // Route returns the method and path.

@@ -12,6 +12,8 @@ type Member struct {
 	Teams   []Named   `json:"teams"`
 	Created time.Time `json:"created"`
 	Token   string    `json:"token,omitempty" doc:"initial token; returned only when the user is created"`
+
+	TokenExpires time.Time `json:"token_expires,omitzero" doc:"expiry time of the initial token"`
 }
 
 // A Named is an ID with its name.
@@ -45,7 +47,7 @@ type CreateMember struct {
 	Organisation string    `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name         string    `json:"name" doc:"user name, without @"`
 	Teams        []string  `json:"teams,omitempty" doc:"ids of the teams to join"`
-	Expires      time.Time `json:"expires,omitzero" doc:"token expiry time; omit for no expiry"`
+	Expires      time.Time `json:"expires,omitzero" doc:"token expiry time; omit for 90 days"`
 }
 
 // Route returns the request's method and path pattern.

@@ -28,7 +28,7 @@ func (ListTokens) Route() string { return "GET /v1/tokens" }
 type CreateToken struct {
 	Owner       string    `json:"owner,omitempty" doc:"id of a user, team or organisation; defaults to the caller"`
 	Description string    `json:"description" doc:"purpose of the token"`
-	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omit for the maximum lifetime, or no expiry if there is none"`
+	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omit for 90 days for a user's token and a year for others, within the maximum lifetime"`
 	Role        string    `json:"role,omitempty" doc:"role of an organisation token: reader, state-reader, planner, applier, maintainer or owner"`
 }
 

@@ -23,6 +23,18 @@ const (
 	RunToken          TokenKind = "run"
 )
 
+// DefaultLifetime returns how long a new token of this kind lasts if its creator does not choose.
+func (k TokenKind) DefaultLifetime() time.Duration {
+	const day = 24 * time.Hour
+	if k == UserToken {
+		return 90 * day
+	}
+	return 365 * day
+}
+
+// AdminTokenDescription identifies the token that the server issues to its built-in administrator.
+const AdminTokenDescription = "the administrator's, in the file admin-token"
+
 // letters maps each kind to its letter in a token.
 var letters = map[TokenKind]string{UserToken: "u", TeamToken: "t", OrganisationToken: "o", AgentToken: "a", RunToken: "r"}
 
@@ -158,9 +170,24 @@ func (c Credential) Check(t Token, at time.Time) error {
 	case !t.Is(c.Digest) || t.kind != c.Kind:
 		return noToken("it is unknown or has been revoked")
 	case !c.Expires.IsZero() && !at.Before(c.Expires):
-		return noToken("it expired at " + c.Expires.UTC().Format(time.RFC3339))
+		return noToken("it expired at "+c.Expires.UTC().Format(time.RFC3339)).WithHint("%s", c.describeRenewal())
 	}
 	return nil
+}
+
+// describeRenewal says how the holder of an expired token gets a new one.
+func (c Credential) describeRenewal() string {
+	switch {
+	case c.Kind == AgentToken:
+		return "set ASSIZE_AGENT_TOKEN to a new token from: assize agent token create " + c.Owner
+	case c.Kind == OrganisationToken:
+		return "ask an owner for a new token: assize token create DESCRIPTION --role ROLE --owner " + c.Owner
+	case c.Kind == TeamToken:
+		return "ask an owner for a new token: assize token create DESCRIPTION --owner " + c.Owner
+	case c.Description == AdminTokenDescription:
+		return "restart the server, which writes a new admin-token, and log in with that; if DATABASE_URL is set, run assize server admin-token instead"
+	}
+	return "log in again; without single sign-on or another token, ask a site administrator for one: assize token create DESCRIPTION --owner " + c.Owner
 }
 
 // Principal returns the principal for c's token: the user with this name, or the token itself,

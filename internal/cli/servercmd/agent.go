@@ -95,15 +95,24 @@ func newAgentListCmd(g *globals) *cobra.Command {
 
 func newAgentTokenCreateCmd(g *globals) *cobra.Command {
 	var description string
+	var lasts tokenLifetime
 	cmd := g.poolCommand(commandSpec{use: "create POOL", short: "Create a token and print it once", example: "  assize agent token create datacenter"},
 		func(ctx context.Context, r *connection, pool v1.AgentPool) error {
-			var t v1.AgentToken
-			if err := r.Ask(ctx, v1.CreateAgentToken{Pool: pool.ID, Description: description}, &t); err != nil {
+			expires, err := lasts.expiry(g)
+			if err != nil {
 				return err
+			}
+			var t v1.AgentToken
+			if err := r.Ask(ctx, v1.CreateAgentToken{Pool: pool.ID, Description: description, Expires: expires}, &t); err != nil {
+				return err
+			}
+			if !r.JSON {
+				printExpiry(g, t.Expires)
 			}
 			return printResult(g, r, t, "%s", t.Token)
 		})
 	cmd.Flags().StringVar(&description, "description", "", "`TEXT` that identifies the token")
+	lasts.addFlag(cmd, "a year")
 	return cmd
 }
 
@@ -114,7 +123,9 @@ func newAgentTokenListCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printTable(g, r, all, "ID,DESCRIPTION,CREATED", func(t v1.AgentToken) []string { return []string{t.ID, t.Description, command.FormatTime(t.Created)} })
+			return printTable(g, r, all, "ID,DESCRIPTION,CREATED,EXPIRES", func(t v1.AgentToken) []string {
+				return []string{t.ID, t.Description, command.FormatTime(t.Created), command.FormatTime(t.Expires)}
+			})
 		})
 }
 

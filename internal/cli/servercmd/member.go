@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -105,13 +104,9 @@ func (r *connection) teamIDs(ctx context.Context, in string, called []string) ([
 	return ids, nil
 }
 
-// firstTokenLasts is the default lifetime of a new user's initial token. A token from a browser sign-in has the same lifetime
-// (docs/operations/server.md#browser-login).
-const firstTokenLasts = 30 * 24 * time.Hour
-
 func newMemberCreateCmd(g *globals) *cobra.Command {
 	var teams []string
-	var lasts time.Duration
+	var lasts tokenLifetime
 	cmd := g.newCommand(commandSpec{
 		use: "create NAME", short: "Create a user and an initial token",
 		args: command.RequireOneArg("user", "assize member create bob --team developers > bob.token"),
@@ -120,8 +115,9 @@ an owner of the organisation. The token is printed once, on standard output.
 Send it securely to the user, who saves it with "assize login".`,
 		example: `  assize member create bob --team developers > bob.token`,
 		do: func(ctx context.Context, r *connection, args []string) error {
-			if lasts <= 0 {
-				return problem.New(api.Invalid, "invalid --expires-in %s: must be greater than 0", lasts).WithHint("--expires-in 720h")
+			expires, err := lasts.expiry(g)
+			if err != nil {
+				return err
 			}
 			in, err := r.ResolveOrganisation(ctx)
 			if err != nil {
@@ -132,7 +128,7 @@ Send it securely to the user, who saves it with "assize login".`,
 				return err
 			}
 			var m v1.Member
-			if err := r.Ask(ctx, v1.CreateMember{Organisation: in, Name: args[0], Teams: ids, Expires: g.Now().Add(lasts)}, &m); err != nil {
+			if err := r.Ask(ctx, v1.CreateMember{Organisation: in, Name: args[0], Teams: ids, Expires: expires}, &m); err != nil {
 				return err
 			}
 			if r.JSON {
@@ -140,12 +136,13 @@ Send it securely to the user, who saves it with "assize login".`,
 			}
 			fmt.Fprintf(g.Err, "Created user %s in %s: %s\nThe token is shown only once. The user logs in with: assize login %s\n",
 				page.Visible(m.Name), page.Visible(in), m.User, r.Address())
+			printExpiry(g, m.TokenExpires)
 			_, err = fmt.Fprintln(g.Out, m.Token)
 			return err
 		},
 	})
 	teamsFlag(cmd, &teams)
-	cmd.Flags().DurationVar(&lasts, "expires-in", firstTokenLasts, "lifetime of the initial token")
+	lasts.addFlag(cmd, "90 days")
 	return cmd
 }
 

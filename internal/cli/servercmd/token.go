@@ -90,23 +90,24 @@ func isOwnerID(text string) bool {
 func newTokenCreateCmd(g *globals) *cobra.Command {
 	r := newConnection(g)
 	var in v1.CreateToken
-	var lasts time.Duration
+	var lasts tokenLifetime
 	cmd := &cobra.Command{
 		Use:   "create DESCRIPTION",
 		Short: "Create an API token",
 		Long: `Create a token and print it once, on standard output. A user token acts as you.
-A team or organisation token has its own identity in the audit log.`,
+A team or organisation token has its own identity in the audit log.
+
+If a user without single sign-on has no valid token left, a site administrator
+who owns the user's organisations can pass the user's ID as --owner.`,
 		Example: `  assize token create "for the nightly job" --expires-in 720h > token
   assize token create "CI" --owner acme --role applier
   assize token create "CI" --owner developers`,
 		Args: command.RequireOneArg("token description", `assize token create "for the nightly job"`),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in.Description = args[0]
-			if cmd.Flags().Changed("expires-in") {
-				if lasts <= 0 {
-					return problem.New(api.Invalid, "invalid --expires-in %s: must be greater than 0", lasts).WithHint("--expires-in 720h")
-				}
-				in.Expires = g.Now().Add(lasts)
+			var err error
+			if in.Expires, err = lasts.expiry(g); err != nil {
+				return err
 			}
 			return g.tokenCreate(cmd.Context(), r, in)
 		},
@@ -115,8 +116,37 @@ A team or organisation token has its own identity in the audit log.`,
 	r.AddJSONFlag(cmd)
 	cmd.Flags().StringVar(&in.Owner, "owner", "", "name or ID of the team or organisation that is the token `OWNER` (default: you)")
 	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of an organisation token: reader, state-reader, planner, applier, maintainer or owner, and any +PERMISSION")
-	cmd.Flags().DurationVar(&lasts, "expires-in", 0, "token lifetime, such as 720h (default: the server's maximum, or no expiry)")
+	lasts.addFlag(cmd, "90 days for a user, otherwise a year")
 	return cmd
+}
+
+// A tokenLifetime is the flag --expires-in.
+type tokenLifetime struct {
+	cmd   *cobra.Command
+	lasts time.Duration
+}
+
+func (l *tokenLifetime) addFlag(cmd *cobra.Command, byDefault string) {
+	l.cmd = cmd
+	cmd.Flags().DurationVar(&l.lasts, "expires-in", 0, "token lifetime, such as 720h (default: "+byDefault+")")
+}
+
+// expiry returns the chosen expiry, or zero for the server's default.
+func (l *tokenLifetime) expiry(g *globals) (time.Time, error) {
+	switch {
+	case !l.cmd.Flags().Changed("expires-in"):
+		return time.Time{}, nil
+	case l.lasts <= 0:
+		return time.Time{}, problem.New(api.Invalid, "invalid --expires-in %s: must be greater than 0", l.lasts).WithHint("--expires-in 720h")
+	}
+	return g.Now().Add(l.lasts), nil
+}
+
+// printExpiry tells the creator of a token when it expires. An older server may have set no expiry.
+func printExpiry(g *globals, expires time.Time) {
+	if !expires.IsZero() {
+		fmt.Fprintf(g.Err, "The token expires at %s.\n", command.FormatTime(expires))
+	}
 }
 
 func (g *globals) tokenCreate(ctx context.Context, r *connection, in v1.CreateToken) error {
@@ -131,9 +161,7 @@ func (g *globals) tokenCreate(ctx context.Context, r *connection, in v1.CreateTo
 	if r.JSON {
 		return page.JSON(g.Out, created)
 	}
-	if in.Expires.IsZero() && !created.Expires.IsZero() {
-		fmt.Fprintf(g.Err, "The server limits token lifetime: this token expires at %s.\n", command.FormatTime(created.Expires))
-	}
+	printExpiry(g, created.Expires)
 	fmt.Fprintf(g.Err, "Created token %s. It is shown only once:\n", created.ID)
 	_, err = fmt.Fprintln(g.Out, created.Token)
 	return err

@@ -17,11 +17,12 @@ func (c *Control) Invite(ctx context.Context, who identity.Principal, organisati
 }
 
 // CreateMember creates a user without single sign-on and returns their first token.
-func (c *Control) CreateMember(ctx context.Context, who identity.Principal, organisation string, n postgres.NewMember) (identity.Token, error) {
-	return updateResult(ctx, c, func(u *postgres.Update) (identity.Token, error) {
-		_, token, err := u.CreateMember(ctx, who, organisation, n)
-		return token, err
+func (c *Control) CreateMember(ctx context.Context, who identity.Principal, organisation string, n postgres.NewMember) (m postgres.Membership, token identity.Token, err error) {
+	err = c.Update(ctx, func(u *postgres.Update) error {
+		m, token, err = u.CreateMember(ctx, who, organisation, n)
+		return err
 	})
+	return m, token, err
 }
 
 // CreateTeam creates a team without members or roles.
@@ -30,11 +31,12 @@ func (c *Control) CreateTeam(ctx context.Context, who identity.Principal, organi
 }
 
 // CreateToken returns a new token, which cannot be read again.
-func (c *Control) CreateToken(ctx context.Context, who identity.Principal, r postgres.TokenRequest) (identity.Token, error) {
-	return updateResult(ctx, c, func(u *postgres.Update) (identity.Token, error) {
-		token, _, err := u.CreateToken(ctx, who, r)
-		return token, err
+func (c *Control) CreateToken(ctx context.Context, who identity.Principal, r postgres.TokenRequest) (token identity.Token, created identity.Credential, err error) {
+	err = c.Update(ctx, func(u *postgres.Update) error {
+		token, created, err = u.CreateToken(ctx, who, r)
+		return err
 	})
+	return token, created, err
 }
 
 // CheckRoleHolder returns an error unless id names a user or a team. A token cannot be granted a role, because its role

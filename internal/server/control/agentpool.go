@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"encoding/json"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -27,9 +28,9 @@ func (c *Control) SetAgentPoolScope(ctx context.Context, who identity.Principal,
 }
 
 // CreateAgentToken creates a token with which agents join a pool.
-func (c *Control) CreateAgentToken(ctx context.Context, who identity.Principal, pool, description string) (token identity.Token, t postgres.AgentToken, err error) {
+func (c *Control) CreateAgentToken(ctx context.Context, who identity.Principal, pool, description string, expires time.Time) (token identity.Token, t postgres.AgentToken, err error) {
 	err = c.Update(ctx, func(u *postgres.Update) error {
-		token, t, err = u.CreateAgentToken(ctx, who, pool, description)
+		token, t, err = u.CreateAgentToken(ctx, who, pool, description, expires)
 		return err
 	})
 	return token, t, err

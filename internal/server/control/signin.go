@@ -16,10 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-const (
-	codeLife  = 2 * time.Minute
-	tokenLife = 30 * 24 * time.Hour
-)
+const codeLife = 2 * time.Minute
 
 // SignIn returns the user that an identity provider authenticated; see [postgres.Store.SignIn].
 func (c *Control) SignIn(ctx context.Context, v postgres.ExternalIdentity, open func(email string) bool) (identity.Principal, error) {
@@ -71,8 +68,7 @@ func (c *Control) Login(ctx context.Context, r LoginRequest, code, verifier stri
 	var token identity.Token
 	var created identity.Credential
 	err = c.Update(ctx, func(u *postgres.Update) (err error) {
-		token, created, err = u.CreateToken(ctx, who, postgres.TokenRequest{
-			Owner: who.ID, Description: "tofu login, " + time.Now().UTC().Format(time.DateOnly), Expires: time.Now().Add(tokenLife), DefaultExpiry: true})
+		token, created, err = u.CreateToken(ctx, who, postgres.TokenRequest{Owner: who.ID, Description: "tofu login, " + time.Now().UTC().Format(time.DateOnly)})
 		return err
 	})
 	return token, created, err

@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
@@ -14,9 +16,6 @@ import (
 	"github.com/assize-iac/assize/internal/support/atomicfile"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
-
-// adminToken is the stored description that identifies the token in the data directory.
-const adminToken = "the administrator's, in the file admin-token"
 
 // setUpAdministrator creates the administrator, checks the artifact store and provides the admin token
 // (docs/operations/server.md#data-directory). Until the token is written, every start counts as the first.
@@ -56,8 +55,19 @@ func (s *Server) setUpAdministrator(ctx context.Context) error {
 	if err == nil && issued != "" {
 		s.signInLink, err = s.control.CreateSignInLink(ctx, issued)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.store.View(ctx, func(v *postgres.View) error {
+		all, err := v.Tokens(ctx, who, who.ID)
+		if i := slices.IndexFunc(all, isAdminToken); i >= 0 {
+			s.adminExpires = all[i].Expires
+		}
+		return err
+	})
 }
+
+func isAdminToken(t identity.Credential) bool { return t.Description == identity.AdminTokenDescription }
 
 // holdsToken reports whether the file contains a valid token of who.
 func (s *Server) holdsToken(ctx context.Context, path string, who identity.Principal) (bool, error) {
@@ -75,7 +85,7 @@ func (s *Server) holdsToken(ctx context.Context, path string, who identity.Princ
 // replaceToken revokes earlier admin tokens and writes a new one to path. The file is
 // written before the commit, so that a failure cannot leave a token that nobody has.
 func replaceToken(ctx context.Context, u *postgres.Update, who identity.Principal, path string) (string, error) {
-	token, err := issueAdminToken(ctx, u, who)
+	token, _, err := issueAdminToken(ctx, u, who)
 	if err != nil {
 		return "", err
 	}
@@ -85,49 +95,49 @@ func replaceToken(ctx context.Context, u *postgres.Update, who identity.Principa
 	return token, nil
 }
 
-// ReplaceAdminToken revokes the admin token of a database and returns a new one. It writes no
+// ReplaceAdminToken revokes the admin token of a database and returns a new one with its expiry. It writes no
 // file, because it often runs as another user than the server.
-func ReplaceAdminToken(ctx context.Context, databaseURL string) (token string, err error) {
+func ReplaceAdminToken(ctx context.Context, databaseURL string) (token string, expires time.Time, err error) {
 	if databaseURL == "" {
-		return "", problem.New(api.Invalid, "DATABASE_URL is not set").
+		return "", time.Time{}, problem.New(api.Invalid, "DATABASE_URL is not set").
 			WithHint("with a private Postgres, read admin-token in the data directory, or restart with --new-admin-token")
 	}
 	store, err := postgres.Open(ctx, databaseURL)
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
 	defer store.Close()
 	if _, err := store.Installed(ctx); err != nil {
-		return "", problem.New(problem.Code(err), "cannot find the administrator: %w", err).WithHint("start assize server on this database first")
+		return "", time.Time{}, problem.New(problem.Code(err), "cannot find the administrator: %w", err).WithHint("start assize server on this database first")
 	}
 	who, _, err := store.Administrator(ctx, "")
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
 	err = store.Update(ctx, func(u *postgres.Update) (err error) {
-		token, err = issueAdminToken(ctx, u, who)
+		token, expires, err = issueAdminToken(ctx, u, who)
 		return err
 	})
-	return token, err
+	return token, expires, err
 }
 
-// issueAdminToken revokes earlier admin tokens and returns a new one.
-func issueAdminToken(ctx context.Context, u *postgres.Update, who identity.Principal) (string, error) {
+// issueAdminToken revokes earlier admin tokens and returns a new one with its expiry.
+func issueAdminToken(ctx context.Context, u *postgres.Update, who identity.Principal) (string, time.Time, error) {
 	all, err := u.Tokens(ctx, who, who.ID)
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
 	for _, t := range all {
-		if t.Description != adminToken {
+		if !isAdminToken(t) {
 			continue
 		}
 		if err := u.RevokeToken(ctx, who, t.ID); err != nil {
-			return "", err
+			return "", time.Time{}, err
 		}
 	}
-	token, _, err := u.CreateToken(ctx, who, postgres.TokenRequest{Owner: who.ID, Description: adminToken})
+	token, created, err := u.CreateToken(ctx, who, postgres.TokenRequest{Owner: who.ID, Description: identity.AdminTokenDescription})
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
-	return token.Reveal(), nil
+	return token.Reveal(), created.Expires, nil
 }

@@ -13,7 +13,7 @@ import (
 func TestReplaceAdminToken(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
-	token, err := daemon.ReplaceAdminToken(t.Context(), s.Database)
+	token, _, err := daemon.ReplaceAdminToken(t.Context(), s.Database)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func TestReplaceAdminToken(t *testing.T) {
 		}
 	}
 	for name, url := range map[string]string{"unset": "", "empty": postgrestest.Empty(t), "unused": postgrestest.URL(t)} {
-		if _, err := daemon.ReplaceAdminToken(t.Context(), url); err == nil {
+		if _, _, err := daemon.ReplaceAdminToken(t.Context(), url); err == nil {
 			t.Errorf("%s database: got a token", name)
 		}
 	}

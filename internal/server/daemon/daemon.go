@@ -24,10 +24,11 @@ import (
 
 // A Server serves requests until it is stopped.
 type Server struct {
-	settings   Settings
-	log        *slog.Logger
-	adminFile  string // "" when another replica has the token
-	signInLink string // secret of the one-time link; "" unless this start issued the token
+	settings     Settings
+	log          *slog.Logger
+	adminFile    string    // "" when another replica has the token
+	adminExpires time.Time // of the token in adminFile; zero: never
+	signInLink   string    // secret of the one-time link; "" unless this start issued the token
 
 	administrator identity.Principal
 	forgeSetup    forgeSetup // outcome of the first attempt to connect the configured forge

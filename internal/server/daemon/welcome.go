@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"golang.org/x/term"
 
@@ -25,6 +26,7 @@ func (s *Server) Welcome(w io.Writer) {
 	if s.settings.Database != "" {
 		if s.adminFile != "" {
 			fmt.Fprintf(w, "The administrator's token is in %s\n", s.adminFile)
+			s.describeAdminExpiry(w, "To replace it, run: assize server admin-token")
 		} else {
 			fmt.Fprintln(w, "The administrator's token was issued earlier. If it is lost, restart with --new-admin-token, or run: assize server admin-token")
 		}
@@ -35,8 +37,15 @@ func (s *Server) Welcome(w io.Writer) {
 	} else {
 		s.describeStateSteps(w)
 	}
+	s.describeAdminExpiry(w, "The first start after that replaces it.")
 	fmt.Fprintf(w, "The manual is at %s/docs/\n", s.URL())
 	fmt.Fprintf(w, "Stop with Ctrl-C. Data is stored in %s.\n", s.settings.Data)
+}
+
+func (s *Server) describeAdminExpiry(w io.Writer, renewal string) {
+	if !s.adminExpires.IsZero() {
+		fmt.Fprintf(w, "The administrator's token expires on %s. %s\n", s.adminExpires.Format(time.DateOnly), renewal)
+	}
 }
 
 // describeRepositorySteps is for a team that works in pull requests, and so needs no tofu login.

@@ -30,7 +30,7 @@ func agentPool(p postgres.AgentPool) v1.AgentPool {
 }
 
 func agentToken(t postgres.AgentToken) v1.AgentToken {
-	return v1.AgentToken{ID: t.ID, Description: t.Description, Created: t.Created}
+	return v1.AgentToken{ID: t.ID, Description: t.Description, Created: t.Created, Expires: t.Expires}
 }
 
 // pageOfAll returns a page of a list that was read whole.
@@ -84,7 +84,7 @@ func (s *server) listAgentTokens(ctx context.Context, who identity.Principal, in
 }
 
 func (s *server) createAgentToken(ctx context.Context, who identity.Principal, in v1.CreateAgentToken) (v1.AgentToken, error) {
-	token, t, err := s.control.CreateAgentToken(ctx, who, in.Pool, in.Description)
+	token, t, err := s.control.CreateAgentToken(ctx, who, in.Pool, in.Description, in.Expires)
 	if err != nil {
 		return v1.AgentToken{}, err
 	}

@@ -102,7 +102,7 @@ func (s *server) createMember(ctx context.Context, who identity.Principal, in v1
 		}
 		teams, err := u.Teams(ctx, who, o.ID)
 		doc = memberDocument(m, teams)
-		doc.Token = token.Reveal()
+		doc.Token, doc.TokenExpires = token.Reveal(), m.TokenExpires
 		return err
 	})
 	return doc, err

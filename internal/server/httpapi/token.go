@@ -71,13 +71,8 @@ func (s *server) createToken(ctx context.Context, who identity.Principal, in v1.
 	if err != nil {
 		return v1.Token{}, err
 	}
-	var shown identity.Token
-	var created identity.Credential
-	err = s.control.Update(ctx, func(u *postgres.Update) (err error) {
-		shown, created, err = u.CreateToken(ctx, who, postgres.TokenRequest{Owner: owner,
-			Description: in.Description, Expires: in.Expires, Role: identity.Role(in.Role)})
-		return err
-	})
+	shown, created, err := s.control.CreateToken(ctx, who, postgres.TokenRequest{Owner: owner,
+		Description: in.Description, Expires: in.Expires, Role: identity.Role(in.Role)})
 	doc := tokenDocument(created)
 	doc.Token = shown.Reveal()
 	return doc, err

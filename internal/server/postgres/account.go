@@ -33,7 +33,7 @@ const sqlTokensByCreator = `
 	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest
 	FROM tokens WHERE @creator IN (created_by, first_creator)
-	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest
+	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, expires_at, NULL, created_by, false, digest
 	FROM agent_tokens WHERE @creator IN (created_by, first_creator) ORDER BY created_at, id`
 
 // TokensCreatedBy lists the tokens that a user, team or organisation created. A site
@@ -69,7 +69,7 @@ const sqlRevokeUserTokens = `
 		agent AS (DELETE FROM agent_tokens WHERE @created AND @id IN (created_by, first_creator) RETURNING *)
 	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest FROM api
-	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest FROM agent`
+	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, expires_at, NULL, created_by, false, digest FROM agent`
 
 // DisableUser blocks a user's sign-in and revokes their tokens; with created, also the
 // tokens that they created for others. It returns the revoked tokens.

@@ -59,7 +59,7 @@ func TestMaxTokenLifetime(t *testing.T) {
 	ctx := t.Context()
 	owner, org := createOrganisation(t, store, "acme")
 	create := func(u *postgres.Update, expires time.Time) error {
-		_, _, err := u.CreateToken(ctx, owner, postgres.TokenRequest{Owner: owner.ID, Expires: expires, DefaultExpiry: true})
+		_, _, err := u.CreateToken(ctx, owner, postgres.TokenRequest{Owner: owner.ID, Expires: expires})
 		return err
 	}
 	soon, late := time.Now().Add(time.Hour), time.Now().AddDate(2, 0, 0)

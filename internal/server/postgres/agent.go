@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -13,13 +14,20 @@ import (
 )
 
 const sqlAuthenticateAgent = `
-	SELECT pool, id FROM agent_tokens WHERE digest = @digest`
+	SELECT pool, id, expires_at FROM agent_tokens WHERE digest = @digest`
 
 // AuthenticateAgent returns the IDs of an agent token's pool and of the token.
 func (s *Store) AuthenticateAgent(ctx context.Context, token identity.Token) (pool, id string, err error) {
-	err = s.pool.QueryRow(ctx, sqlAuthenticateAgent, cachedArgs{"digest": token.Digest()}).Scan(&pool, &id)
+	var expires *time.Time
+	err = s.pool.QueryRow(ctx, sqlAuthenticateAgent, cachedArgs{"digest": token.Digest()}).Scan(&pool, &id, &expires)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return "", "", problem.New(api.Unauthenticated, "invalid or revoked agent token").WithAction(problem.CreateAgentToken.For("POOL"))
+	}
+	if err == nil && expires != nil {
+		kept := identity.Credential{Kind: identity.AgentToken, Owner: pool, Expires: *expires, Digest: token.Digest()}
+		if err := kept.Check(token, databaseNow()); err != nil {
+			return "", "", err
+		}
 	}
 	return pool, id, translateError(err)
 }

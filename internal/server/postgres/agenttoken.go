@@ -23,6 +23,16 @@ type AgentToken struct {
 	Description  string
 	CreatedBy    string // id of the user, team or organisation
 	Created      time.Time
+	Expires      time.Time // zero: never
+}
+
+func scanAgentToken(row pgx.CollectableRow) (t AgentToken, err error) {
+	var expires *time.Time
+	err = row.Scan(&t.ID, &t.Organisation, &t.Pool, &t.Description, &t.CreatedBy, &t.Created, &expires)
+	if expires != nil {
+		t.Expires = expires.UTC()
+	}
+	return t, err
 }
 
 func agentTokenCall(who identity.Principal, action string, t AgentToken) call {
@@ -31,13 +41,13 @@ func agentTokenCall(who identity.Principal, action string, t AgentToken) call {
 }
 
 const sqlInsertAgentToken = `
-	INSERT INTO agent_tokens (id, organisation, pool, description, digest, created_by, created_at, first_creator)
-	VALUES (@id, @organisation, @pool, @description, @digest, @by, @at,
+	INSERT INTO agent_tokens (id, organisation, pool, description, digest, created_by, created_at, expires_at, first_creator)
+	VALUES (@id, @organisation, @pool, @description, @digest, @by, @at, @expires,
 		(SELECT coalesce(first_creator, created_by) FROM tokens WHERE id = @caller))`
 
 // CreateAgentToken creates and returns a pool token. Only its digest is stored, so it cannot be
-// shown again.
-func (u *Update) CreateAgentToken(ctx context.Context, who identity.Principal, pool, description string) (identity.Token, AgentToken, error) {
+// shown again. A zero expires means the default.
+func (u *Update) CreateAgentToken(ctx context.Context, who identity.Principal, pool, description string, expires time.Time) (identity.Token, AgentToken, error) {
 	p, err := u.agentPool(ctx, pool)
 	if err != nil {
 		return identity.Token{}, AgentToken{}, err
@@ -47,12 +57,15 @@ func (u *Update) CreateAgentToken(ctx context.Context, who identity.Principal, p
 	if t.CreatedBy, err = u.actsFor(ctx, who); err != nil {
 		return identity.Token{}, AgentToken{}, err
 	}
-	err = u.guardChange(ctx, agentTokenCall(who, "agent_token:create", t), func() error {
+	err = u.guardChange(ctx, agentTokenCall(who, "agent_token:create", t), func() (err error) {
 		if len(description) > 255 {
 			return problem.New(api.Invalid, "invalid token description: too long").WithHint("at most 255 bytes")
 		}
-		_, err := u.tx.Exec(ctx, sqlInsertAgentToken, pgx.NamedArgs{"id": t.ID, "organisation": t.Organisation, "pool": pool,
-			"description": description, "digest": token.Digest(), "by": t.CreatedBy, "caller": who.ID, "at": u.at})
+		if t.Expires, err = u.chooseExpiry(ctx, identity.AgentToken, expires); err != nil {
+			return err
+		}
+		_, err = u.tx.Exec(ctx, sqlInsertAgentToken, pgx.NamedArgs{"id": t.ID, "organisation": t.Organisation, "pool": pool,
+			"description": description, "digest": token.Digest(), "by": t.CreatedBy, "caller": who.ID, "at": u.at, "expires": t.Expires})
 		return err
 	})
 	if err != nil {
@@ -77,7 +90,7 @@ func (u *Update) RevokeAgentToken(ctx context.Context, who identity.Principal, i
 }
 
 const sqlAgentToken = `
-	SELECT id, organisation, pool, description, created_by, created_at FROM agent_tokens WHERE id = @id`
+	SELECT id, organisation, pool, description, created_by, created_at, expires_at FROM agent_tokens WHERE id = @id`
 
 // agentToken loads an agent token by ID, without a permission check.
 func (v *View) agentToken(ctx context.Context, id string) (AgentToken, error) {
@@ -85,7 +98,7 @@ func (v *View) agentToken(ctx context.Context, id string) (AgentToken, error) {
 	if err != nil {
 		return AgentToken{}, err
 	}
-	return pgx.CollectExactlyOneRow(rows, pgx.RowToStructByPos[AgentToken])
+	return pgx.CollectExactlyOneRow(rows, scanAgentToken)
 }
 
 // AgentToken returns the agent token with this ID.
@@ -101,7 +114,7 @@ func (v *View) AgentToken(ctx context.Context, who identity.Principal, id string
 }
 
 const sqlAgentTokens = `
-	SELECT id, organisation, pool, description, created_by, created_at FROM agent_tokens WHERE pool = @pool ORDER BY created_at, id`
+	SELECT id, organisation, pool, description, created_by, created_at, expires_at FROM agent_tokens WHERE pool = @pool ORDER BY created_at, id`
 
 // AgentTokens returns a pool's tokens.
 func (v *View) AgentTokens(ctx context.Context, who identity.Principal, pool string) ([]AgentToken, error) {
@@ -116,5 +129,5 @@ func (v *View) AgentTokens(ctx context.Context, who identity.Principal, pool str
 	if err != nil {
 		return nil, err
 	}
-	return pgx.CollectRows(rows, pgx.RowToStructByPos[AgentToken])
+	return pgx.CollectRows(rows, scanAgentToken)
 }

@@ -79,7 +79,7 @@ func (s *Store) Work(ctx context.Context) error {
 	return nil
 }
 
-// expire is the job that deletes a token when it expires. It is stored together with the token.
+// expire is the job that deletes a token some time after it expires. It is stored together with the token.
 type expire struct {
 	Token string `json:"token"` // id
 }

@@ -25,6 +25,8 @@ type Membership struct {
 	Email        string // the user's or the invited address; "" if unknown
 	Teams        []string
 	Created      time.Time
+
+	TokenExpires time.Time // of the initial token; set only by [Update.CreateMember]
 }
 
 // Invited reports whether the membership is a pending invitation.
@@ -95,7 +97,7 @@ func (u *Update) checkNotInvited(ctx context.Context, m Membership) error {
 type NewMember struct {
 	Name    string
 	Teams   []string  // ids
-	Expires time.Time // of the token; zero means never
+	Expires time.Time // of the token; zero means the default
 }
 
 // firstToken is the name of a [NewMember]'s initial token.
@@ -112,6 +114,7 @@ func (u *Update) CreateMember(ctx context.Context, who identity.Principal, organ
 	c := membershipCall(who, "membership:create", identity.OrganisationAdmin, m)
 	c.object, c.detail = user.ID, map[string]string{"name": n.Name}
 	var token identity.Token
+	var expires time.Time
 	err := u.guardChange(ctx, c, func() (err error) {
 		if err := u.permitSite(ctx, c); err != nil {
 			return err
@@ -125,7 +128,10 @@ func (u *Update) CreateMember(ctx context.Context, who identity.Principal, organ
 		if m.ID, err = u.putMember(ctx, organisation, user.ID); err != nil {
 			return err
 		}
-		token, err = u.putFirstToken(ctx, who, user, n.Expires)
+		if expires, err = u.chooseExpiry(ctx, identity.UserToken, n.Expires); err != nil {
+			return err
+		}
+		token, err = u.putFirstToken(ctx, who, user, expires)
 		return err
 	})
 	if err != nil {
@@ -137,6 +143,7 @@ func (u *Update) CreateMember(ctx context.Context, who identity.Principal, organ
 		}
 	}
 	m, err = u.readMembership(ctx, m.ID)
+	m.TokenExpires = expires
 	return m, token, err
 }
 
@@ -155,15 +162,8 @@ func checkNewName(name string) error {
 
 // putFirstToken stores a new user's initial token.
 func (u *Update) putFirstToken(ctx context.Context, who, user identity.Principal, expires time.Time) (identity.Token, error) {
-	r := TokenRequest{Owner: user.ID, Description: firstToken, Expires: expires, DefaultExpiry: true}
-	token, created := u.generateToken(r, identity.Credential{Kind: identity.UserToken, Owner: user.ID})
-	created.CreatedBy = who.ID
-	if err := u.checkRequest(r, created); err != nil {
-		return identity.Token{}, err
-	}
-	if err := u.limitExpiry(ctx, r, &created); err != nil {
-		return identity.Token{}, err
-	}
+	token, created := u.generateToken(TokenRequest{Description: firstToken}, identity.Credential{Kind: identity.UserToken, Owner: user.ID})
+	created.CreatedBy, created.Expires = who.ID, expires
 	return token, u.putToken(ctx, who, created, identity.Grant{})
 }
 
@@ -177,7 +177,7 @@ const sqlRevokeLeaverTokens = `
 		agent AS (DELETE FROM agent_tokens WHERE organisation = @organisation AND @id IN (created_by, first_creator) RETURNING *)
 	SELECT id, kind, coalesce(team_id, organisation), organisation, description,
 		created_at, expires_at, last_used_at, created_by, single, digest FROM api
-	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest FROM agent`
+	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, expires_at, NULL, created_by, false, digest FROM agent`
 
 // RemoveMembership ends a membership, including the user's roles and team memberships in the organisation. It revokes
 // the organisation's shared tokens that the user has created, and so has seen. A user with no organisation left is signed out.

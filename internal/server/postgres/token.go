@@ -19,17 +19,15 @@ import (
 type TokenRequest struct {
 	Owner       string // id of the user, team or organisation
 	Description string
-	Expires     time.Time // zero: never
+	Expires     time.Time // zero: the default for the kind of token
 	// set for an organisation's token, in the syntax of identity.ParseGrant; other tokens have their owner's role
 	Role   identity.Role
 	Single bool // unnamed; replaces the team's or organisation's previous unnamed token
-
-	// DefaultExpiry says that the user did not choose Expires, so the maximum lifetime may shorten it.
-	DefaultExpiry bool
 }
 
 // CreateToken creates and returns a token. Only its digest is stored, so it cannot be shown again.
-// Users create their own tokens; team and organisation tokens need a permission.
+// Users create their own tokens; team and organisation tokens need a permission. For another
+// user's token, see [Update.guardRenewal].
 func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r TokenRequest) (identity.Token, identity.Credential, error) {
 	owner, err := u.tokenOwner(ctx, r.Owner)
 	if err != nil {
@@ -46,19 +44,21 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 		c.detail["role"] = string(r.Role)
 		c.targets = map[string][]string{"permissions": strings.Fields(grant.Differences())}
 	}
-	err = u.guardToken(ctx, c, created, func() error {
+	guard := u.guardToken
+	if created.Kind == identity.UserToken && created.Owner != who.ID {
+		guard = u.guardRenewal
+	}
+	err = guard(ctx, c, created, func() (err error) {
 		if err := cmp.Or(u.checkRequest(r, created), invalid); err != nil {
 			return err
 		}
 		if err := u.refuseDisabled(ctx, who.ID); err != nil {
 			return err
 		}
-		if err := u.limitExpiry(ctx, r, &created); err != nil {
+		if created.Expires, err = u.chooseExpiry(ctx, created.Kind, r.Expires); err != nil {
 			return err
 		}
-		if !created.Expires.IsZero() {
-			c.detail["expires"] = created.Expires.Format(time.RFC3339)
-		}
+		c.detail["expires"] = created.Expires.Format(time.RFC3339)
 		if err := u.mayGiveToken(ctx, who, grant, created); err != nil {
 			return err
 		}
@@ -80,9 +80,6 @@ func (u *Update) generateToken(r TokenRequest, owner identity.Credential) (ident
 	token := mint.Token(owner.Kind)
 	created := owner
 	created.ID, created.Description, created.Created, created.Digest = newID(identity.TokenID), r.Description, u.at, token.Digest()
-	if !r.Expires.IsZero() {
-		created.Expires = r.Expires.UTC().Truncate(time.Microsecond)
-	}
 	created.Single = r.Single
 	return token, created
 }
@@ -121,8 +118,6 @@ func (u *Update) checkRequest(r TokenRequest, created identity.Credential) error
 	switch {
 	case len(r.Description) > 255:
 		return problem.New(api.Invalid, "invalid token description: too long").WithHint("at most 255 bytes")
-	case !created.Expires.IsZero() && !created.Expires.After(u.at):
-		return problem.New(api.Invalid, "invalid token expiry: must be in the future").WithHint("choose a future time, or omit the expiry")
 	case r.Single && (created.Kind == identity.UserToken || r.Description != ""):
 		return problem.New(api.Invalid, "invalid singleton token: must belong to a team or organisation and have no description")
 	case r.Role != "" && !r.Role.Grantable():
@@ -147,10 +142,7 @@ func (u *Update) putToken(ctx context.Context, who identity.Principal, t identit
 	args["id"], args["kind"], args["organisation"] = t.ID, string(t.Kind), nullIfEmpty(t.Organisation)
 	args["description"], args["digest"], args["created"] = t.Description, t.Digest, t.Created
 	args["caller"] = who.ID
-	args["single"], args["by"], args["expires"] = t.Single, t.CreatedBy, any(nil)
-	if !t.Expires.IsZero() {
-		args["expires"] = t.Expires
-	}
+	args["single"], args["by"], args["expires"] = t.Single, t.CreatedBy, t.Expires
 	if _, err := u.tx.Exec(ctx, sqlInsertToken, args); err != nil {
 		return err
 	}
@@ -158,9 +150,6 @@ func (u *Update) putToken(ctx context.Context, who identity.Principal, t identit
 		if err := u.putGrant(ctx, t.ID, g); err != nil {
 			return err
 		}
-	}
-	if t.Expires.IsZero() {
-		return nil
 	}
 	return u.enqueueJob(ctx, expire{Token: t.ID}, t.Expires)
 }
@@ -208,6 +197,44 @@ func (u *Update) guardToken(ctx context.Context, c call, t identity.Credential, 
 	})
 }
 
+const sqlRenewal = `
+	SELECT site_admin OR EXISTS (SELECT FROM sign_ins WHERE user_id = @id), EXISTS (SELECT FROM tokens WHERE user_id = @id AND (expires_at IS NULL OR expires_at > @at)),
+		ARRAY(SELECT organisation FROM memberships WHERE user_id = @id)
+	FROM users WHERE id = @id`
+
+// guardRenewal authorizes a token for another user, who is locked out. The caller sees the token, and so needs the
+// permissions that creating the user would take: those of a site administrator and of an owner of each of the user's organisations.
+func (u *Update) guardRenewal(ctx context.Context, c call, t identity.Credential, do func() error) error {
+	admin, err := u.isSiteAdmin(ctx, c.who)
+	if err != nil {
+		return err
+	}
+	if !admin {
+		return u.refuseCall(c, false)
+	}
+	var hasOtherWay, hasToken bool
+	var organisations []string
+	if err := u.tx.QueryRow(ctx, sqlRenewal, pgx.NamedArgs{"id": t.Owner, "at": u.at}).Scan(&hasOtherWay, &hasToken, &organisations); err != nil {
+		return err
+	}
+	for _, organisation := range organisations {
+		owns := c
+		owns.needs, owns.at = identity.OrganisationAdmin, identity.Scope{Organisation: organisation}
+		if err := u.permitCall(ctx, owns); err != nil {
+			return err
+		}
+	}
+	switch {
+	case hasToken:
+		return problem.New(api.Forbidden, "cannot create a token for a user who still has a valid one").
+			WithHint("the user can run assize token create; if their tokens are lost, run assize user disable and assize user enable first")
+	case hasOtherWay:
+		return problem.New(api.Forbidden, "cannot create a token for a user of single sign-on or a site administrator").
+			WithHint("the user can sign in and run assize login; for the built-in administrator, see assize server admin-token --help")
+	}
+	return u.recordChange(ctx, c, do)
+}
+
 const sqlDeleteToken = `
 	DELETE FROM tokens WHERE id = @id`
 
@@ -226,7 +253,10 @@ func (u *Update) RevokeToken(ctx context.Context, who identity.Principal, id str
 	})
 }
 
-// expireToken deletes an expired token. It is internal and unexported, so it needs no permission.
+// expiredTokenKept is how long a token stays stored after its expiry, so that its holder is told why it fails.
+const expiredTokenKept = 90 * 24 * time.Hour
+
+// expireToken deletes a token that expired long enough ago. It is internal and unexported, so it needs no permission.
 func (u *Update) expireToken(ctx context.Context, id string) error {
 	t, err := u.queryToken(ctx, sqlTokenByID, pgx.NamedArgs{"id": id})
 	if errors.Is(err, pgx.ErrNoRows) {
@@ -237,6 +267,9 @@ func (u *Update) expireToken(ctx context.Context, id string) error {
 	}
 	if t.Expires.IsZero() || u.at.Before(t.Expires) {
 		return nil
+	}
+	if keptUntil := t.Expires.Add(expiredTokenKept); u.at.Before(keptUntil) {
+		return u.enqueueJob(ctx, expire{Token: id}, keptUntil)
 	}
 	return u.recordChange(ctx, tokenCall(Server(), "token:expire", t), func() error {
 		_, err := u.tx.Exec(ctx, sqlDeleteToken, pgx.NamedArgs{"id": id})

@@ -104,6 +104,9 @@ func TestExpired(t *testing.T) {
 	if problem.Code(err) != api.Unauthenticated || !strings.Contains(err.Error(), "expired") {
 		t.Errorf("%v, want that it expired", err)
 	}
+	if _, err := conn.Exec(t.Context(), "UPDATE tokens SET created_at = created_at - interval '91 days', expires_at = expires_at - interval '91 days'"); err != nil {
+		t.Fatal(err)
+	}
 	ctx, stop := context.WithCancel(t.Context())
 	worked := make(chan error)
 	go func() { worked <- store.Work(ctx) }()
@@ -119,5 +122,77 @@ func TestExpired(t *testing.T) {
 	log := auditEntries(t, store, w.owner, w.org.Organisation)
 	if last := log[len(log)-1]; last.Action != "token:expire" || last.Object != created.ID || last.Principal.Kind != "server" {
 		t.Errorf("the last entry is %+v", last)
+	}
+}
+
+func TestDefaultExpiryAndRenewal(t *testing.T) {
+	t.Parallel()
+	store, conn := openStore(t)
+	ctx := t.Context()
+	admin, _, err := store.Administrator(ctx, "acme")
+	if err != nil {
+		t.Fatal(err)
+	}
+	stranger, _ := createOrganisation(t, store, "other")
+	var bob postgres.Membership
+	var first, ofAgent identity.Token
+	var shared identity.Credential
+	var agent postgres.AgentToken
+	mustUpdate(t, store, func(u *postgres.Update) error {
+		home, err := u.Home(ctx, admin, "acme")
+		if err != nil {
+			return err
+		}
+		if bob, first, err = u.CreateMember(ctx, admin, home.ID, postgres.NewMember{Name: "bob"}); err != nil {
+			return err
+		}
+		if _, shared, err = u.CreateToken(ctx, admin, postgres.TokenRequest{Owner: home.ID, Role: identity.Reader}); err != nil {
+			return err
+		}
+		pool, err := u.CreateAgentPool(ctx, admin, postgres.AgentPool{Organisation: home.ID, Name: "pool"})
+		if err != nil {
+			return err
+		}
+		ofAgent, agent, err = u.CreateAgentToken(ctx, admin, pool.ID, "", time.Time{})
+		return err
+	})
+	const day = 24 * time.Hour
+	if user, organisation, pool := bob.TokenExpires.Sub(bob.Created), shared.Expires.Sub(shared.Created), agent.Expires.Sub(agent.Created); user != 90*day || organisation != 365*day || pool != 365*day {
+		t.Errorf("the tokens last %s, %s and %s", user, organisation, pool)
+	}
+	if _, _, err := store.AuthenticateAgent(ctx, ofAgent); err != nil {
+		t.Error(err)
+	}
+
+	var renewed identity.Token
+	renew := func(who identity.Principal) error {
+		return store.Update(ctx, func(u *postgres.Update) (err error) {
+			renewed, _, err = u.CreateToken(ctx, who, postgres.TokenRequest{Owner: bob.User})
+			return err
+		})
+	}
+	if err := renew(admin); problem.Code(err) != api.Forbidden {
+		t.Errorf("a token for a user who has one: %v", err)
+	}
+	for _, table := range []string{"tokens", "agent_tokens"} {
+		if _, err := conn.Exec(ctx, "UPDATE "+table+" SET created_at = now() - interval '2 days', expires_at = now() - interval '1 day'"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, _, err := store.AuthenticateAgent(ctx, ofAgent); err == nil || !strings.Contains(problem.Hint(err), "assize agent token create") {
+		t.Errorf("an expired agent token: %v", err)
+	}
+	if _, err := store.Authenticate(ctx, first); err == nil || !strings.Contains(problem.Hint(err), "--owner "+bob.User) {
+		t.Errorf("an expired user token: %v", err)
+	}
+	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(ctx, admin, stranger.ID, true) })
+	if err := renew(stranger); err == nil {
+		t.Error("a site administrator has got a token for another organisation")
+	}
+	if err := renew(admin); err != nil {
+		t.Fatal(err)
+	}
+	if who, err := store.Authenticate(ctx, renewed); err != nil || who.ID != bob.User {
+		t.Errorf("the new token acts as %v: %v", who, err)
 	}
 }

@@ -34,7 +34,9 @@ const sqlSetTokenPolicy = `
 	UPDATE token_policy SET max_seconds = @seconds WHERE single`
 
 const sqlShortenTokens = `
-	UPDATE tokens SET expires_at = @latest WHERE expires_at IS NULL OR expires_at > @latest RETURNING id`
+	WITH api AS (UPDATE tokens SET expires_at = @latest WHERE expires_at IS NULL OR expires_at > @latest RETURNING id),
+		agent AS (UPDATE agent_tokens SET expires_at = @latest WHERE expires_at IS NULL OR expires_at > @latest RETURNING id)
+	SELECT id FROM api UNION ALL SELECT id FROM agent`
 
 // SetMaxTokenLifetime sets the limit, or removes it with 0, and returns how many existing
 // tokens it shortened. They get the full lifetime from now, so their owners can replace them.
@@ -70,21 +72,27 @@ func (u *Update) SetMaxTokenLifetime(ctx context.Context, who identity.Principal
 // clockSkew lets a client whose clock is ahead request exactly the maximum lifetime.
 const clockSkew = 5 * time.Minute
 
-// limitExpiry applies the maximum lifetime to a new token. A default expiry is
-// shortened; one that the user chose is refused.
-func (u *Update) limitExpiry(ctx context.Context, r TokenRequest, created *identity.Credential) error {
+// chooseExpiry returns when a new token expires. chosen is its creator's choice, or zero. The maximum lifetime shortens
+// the default, but a choice that exceeds it is refused.
+func (u *Update) chooseExpiry(ctx context.Context, kind identity.TokenKind, chosen time.Time) (time.Time, error) {
 	var seconds int64
-	if err := u.tx.QueryRow(ctx, sqlTokenPolicy).Scan(&seconds); err != nil || seconds == 0 {
-		return err
+	if err := u.tx.QueryRow(ctx, sqlTokenPolicy).Scan(&seconds); err != nil {
+		return time.Time{}, err
 	}
 	limit := time.Duration(seconds) * time.Second
 	latest := u.at.Add(limit)
-	if !r.DefaultExpiry && created.Expires.After(latest.Add(clockSkew)) {
-		return problem.New(api.Invalid, "invalid token expiry: the server's maximum token lifetime is %s", limit).
+	expires := chosen.UTC().Truncate(time.Microsecond)
+	switch {
+	case chosen.IsZero():
+		expires = u.at.Add(kind.DefaultLifetime())
+	case !expires.After(u.at):
+		return time.Time{}, problem.New(api.Invalid, "invalid token expiry: must be in the future").WithHint("choose a future time, or omit the expiry")
+	case limit > 0 && expires.After(latest.Add(clockSkew)):
+		return time.Time{}, problem.New(api.Invalid, "invalid token expiry: the server's maximum token lifetime is %s", limit).
 			WithHint("choose an earlier expiry, or omit it")
 	}
-	if created.Expires.IsZero() || created.Expires.After(latest) {
-		created.Expires = latest
+	if limit > 0 && expires.After(latest) {
+		return latest, nil
 	}
-	return nil
+	return expires, nil
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -41,7 +42,7 @@ func newParts(t *testing.T, store *postgres.Store, w world) (p parts) {
 		source, err4 := u.CreateStack(ctx, w.owner, postgres.Stack{Project: w.stack.Project, Name: "source"})
 		r, err5 := u.CreateRunTrigger(ctx, w.owner, w.stack.ID, source.ID)
 		pool, err6 := u.CreateAgentPool(ctx, w.owner, postgres.AgentPool{Organisation: org, Name: "a pool", ForAll: true})
-		_, a, err7 := u.CreateAgentToken(ctx, w.owner, pool.ID, "of an agent")
+		_, a, err7 := u.CreateAgentToken(ctx, w.owner, pool.ID, "of an agent", time.Time{})
 		c, secret, err8 := u.CreateConfiguration(ctx, w.owner, w.stack.ID, postgres.Configuration{Source: "tfe-api"})
 		p = parts{variable: x.ID, set: s.ID, sshKey: k.ID, source: source.ID, trigger: r.ID, pool: pool.ID, agentToken: a.ID, configuration: c.ID, secret: secret}
 		return errors.Join(err1, err2, err3, err4, err5, err6, err7, err8)
@@ -129,10 +130,13 @@ func (w world) agentCalls(ctx context.Context, who identity.Principal) map[strin
 			_, err := u.ChangeAgentPool(ctx, who, w.pool, postgres.AgentPoolChange{})
 			return err
 		},
-		"DeleteAgentPool":  func(u *postgres.Update) error { return u.DeleteAgentPool(ctx, who, w.pool) },
-		"AgentToken":       func(u *postgres.Update) error { _, err := u.AgentToken(ctx, who, w.agentToken); return err },
-		"AgentTokens":      func(u *postgres.Update) error { _, err := u.AgentTokens(ctx, who, w.pool); return err },
-		"CreateAgentToken": func(u *postgres.Update) error { _, _, err := u.CreateAgentToken(ctx, who, w.pool, "t"); return err },
+		"DeleteAgentPool": func(u *postgres.Update) error { return u.DeleteAgentPool(ctx, who, w.pool) },
+		"AgentToken":      func(u *postgres.Update) error { _, err := u.AgentToken(ctx, who, w.agentToken); return err },
+		"AgentTokens":     func(u *postgres.Update) error { _, err := u.AgentTokens(ctx, who, w.pool); return err },
+		"CreateAgentToken": func(u *postgres.Update) error {
+			_, _, err := u.CreateAgentToken(ctx, who, w.pool, "t", time.Time{})
+			return err
+		},
 		"RevokeAgentToken": func(u *postgres.Update) error { return u.RevokeAgentToken(ctx, who, w.agentToken) },
 	}
 }

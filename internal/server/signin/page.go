@@ -46,11 +46,11 @@ const page = `<!doctype html>
 {{with .Problem}}<p class="problem" role="alert">{{.}}.</p>{{end}}
 {{if .Login}}
 {{if .Back}}
-<p>You are <strong>{{.Name}}</strong>. A program on this computer, <strong>{{.Login.Client}}</strong>, requests access to your account for 30 days.</p>
+<p>You are <strong>{{.Name}}</strong>. A program on this computer, <strong>{{.Login.Client}}</strong>, requests access to your account for up to 90 days.</p>
 <p>Continue only if you have just run <code>tofu login</code> or <code>terraform login</code> yourself.</p>
 <p><a class="yes" href="{{.Back}}">Authorize</a></p>
 {{else}}
-<p>A program on this computer, <strong>{{.Login.Client}}</strong>, requests access to your account for 30 days.
+<p>A program on this computer, <strong>{{.Login.Client}}</strong>, requests access to your account for up to 90 days.
 Continue only if you have just run <code>tofu login</code> or <code>terraform login</code> yourself.</p>
 {{if .Provider}}
 <p><a class="yes" href="{{.Start}}">Sign in</a></p>

@@ -16,15 +16,16 @@ func agentTokens() []route {
 
 // An agentTokenDoc is an agent token. The secret is included only on creation.
 type agentTokenDoc struct {
-	ID          string    `jsonapi:"primary,authentication-tokens"`
-	CreatedAt   time.Time `jsonapi:"attr,created-at,iso8601"`
-	Description string    `jsonapi:"attr,description"`
-	Token       *string   `jsonapi:"attr,token"`
-	CreatedBy   *userRef  `jsonapi:"relation,created-by,omitempty"` // if it was a user
+	ID          string     `jsonapi:"primary,authentication-tokens"`
+	CreatedAt   time.Time  `jsonapi:"attr,created-at,iso8601"`
+	ExpiredAt   *time.Time `jsonapi:"attr,expired-at,iso8601"`
+	Description string     `jsonapi:"attr,description"`
+	Token       *string    `jsonapi:"attr,token"`
+	CreatedBy   *userRef   `jsonapi:"relation,created-by,omitempty"` // if it was a user
 }
 
 func newAgentTokenDoc(t postgres.AgentToken) *agentTokenDoc {
-	d := &agentTokenDoc{ID: t.ID, CreatedAt: t.Created, Description: t.Description}
+	d := &agentTokenDoc{ID: t.ID, CreatedAt: t.Created, ExpiredAt: optionalTime(t.Expires), Description: t.Description}
 	if identity.IsID(identity.UserID, t.CreatedBy) {
 		d.CreatedBy = &userRef{ID: t.CreatedBy}
 	}
@@ -50,13 +51,10 @@ func createAgentToken(r *request) (apiResponse, error) {
 	if err != nil {
 		return apiResponse{}, err
 	}
-	if wanted.ExpiredAt != nil {
-		r.addWarning("authentication-tokens: expired-at has no effect on an agent token: revoke it instead")
-	}
 	var token identity.Token
 	var created postgres.AgentToken
 	err = r.update(func(u *postgres.Update) (err error) {
-		token, created, err = u.CreateAgentToken(r.Context(), r.who, r.PathValue("pool"), valueOrZero(wanted.Description))
+		token, created, err = u.CreateAgentToken(r.Context(), r.who, r.PathValue("pool"), valueOrZero(wanted.Description), valueOrZero(wanted.ExpiredAt))
 		return err
 	})
 	doc, shown := newAgentTokenDoc(created), token.Reveal()

@@ -29,10 +29,6 @@ func tokenRoutes() []route {
 	}
 }
 
-// lifetime is a token's default lifetime in years. Clients expect two, and cannot request a token
-// that never expires.
-const lifetime = 2
-
 // A tokenDoc describes a token. The secret appears only in the create response.
 type tokenDoc struct {
 	ID          string        `jsonapi:"primary,authentication-tokens"`
@@ -128,14 +124,7 @@ func (r *request) readTokenOptions(otherTypes ...string) (tokenOptions, error) {
 
 // toRequest converts the request for the store.
 func (w tokenOptions) toRequest(owner string) postgres.TokenRequest {
-	requested := postgres.TokenRequest{Owner: owner, Expires: time.Now().UTC().AddDate(lifetime, 0, 0), DefaultExpiry: w.ExpiredAt == nil}
-	if w.ExpiredAt != nil {
-		requested.Expires = *w.ExpiredAt
-	}
-	if w.Description != nil {
-		requested.Description = *w.Description
-	}
-	return requested
+	return postgres.TokenRequest{Owner: owner, Expires: valueOrZero(w.ExpiredAt), Description: valueOrZero(w.Description)}
 }
 
 // issueToken creates the token that describe specifies and responds with its secret, which is never shown again.

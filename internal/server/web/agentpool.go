@@ -100,11 +100,15 @@ func (s *server) saveAgentPoolScope(r *request, p postgres.AgentPool) error {
 }
 
 func (s *server) createAgentToken(r *request, p postgres.AgentPool) error {
-	token, _, err := s.control.CreateAgentToken(r.ctx, r.who, p.ID, r.formField("description"))
+	expires, err := r.tokenExpiry()
 	if err != nil {
 		return err
 	}
-	return s.revealToken(r, "Agent token created", newToken{Token: token, Name: r.formField("description"), Back: "/agent-pools/" + p.ID})
+	token, created, err := s.control.CreateAgentToken(r.ctx, r.who, p.ID, r.formField("description"), expires)
+	if err != nil {
+		return err
+	}
+	return s.revealToken(r, "Agent token created", newToken{Token: token, Name: r.formField("description"), Expires: created.Expires, Back: "/agent-pools/" + p.ID})
 }
 
 func (s *server) revokeAgentToken(r *request, p postgres.AgentPool) error {

@@ -110,7 +110,7 @@ var auditPhrases = map[string]string{
 	"team:add_member":               "add {user} {membership} to team {name}",
 	"team:remove_member":            "remove {user} {membership} from team {name}",
 	"token:create":                  "create token {description} for {owner}",
-	"token:expire":                  "shorten the life of token {description} of {owner}",
+	"token:expire":                  "delete the expired token {description} of {owner}",
 	"token:revoke":                  "revoke token {description} of {owner}",
 	"user:sign_in":                  "sign in",
 	"variable:change":               "change variable {key} in {scope}",

@@ -61,11 +61,11 @@ func (s *server) createMember(r *request) error {
 	if err != nil {
 		return err
 	}
-	token, err := s.control.CreateMember(r.ctx, r.who, r.org.ID, postgres.NewMember{Name: r.formField("name"), Teams: r.PostForm["teams"], Expires: expires})
+	m, token, err := s.control.CreateMember(r.ctx, r.who, r.org.ID, postgres.NewMember{Name: r.formField("name"), Teams: r.PostForm["teams"], Expires: expires})
 	if err != nil {
 		return err
 	}
-	return s.revealToken(r, "User created", newToken{Token: token, Name: r.formField("name"), Expires: expires, Back: "/members"})
+	return s.revealToken(r, "User created", newToken{Token: token, Name: r.formField("name"), Expires: m.TokenExpires, Back: "/members"})
 }
 
 func (s *server) removeMember(r *request) error {

@@ -58,7 +58,11 @@ func (s *server) listTokens(r *request) (err error) {
 	return r.renderPage("tokens", adminPage("Tokens", d))
 }
 
+// tokenExpiry returns the expiry that the form chooses, or zero for the default.
 func (r *request) tokenExpiry() (time.Time, error) {
+	if r.formField("days") == "" {
+		return time.Time{}, nil
+	}
 	days, err := strconv.Atoi(r.formField("days"))
 	if err != nil || days < 1 || days > tokenDaysMax {
 		return time.Time{}, problem.New(api.Invalid, "invalid token lifetime: must be 1 to %d days", tokenDaysMax)
@@ -76,11 +80,11 @@ func (s *server) createToken(r *request) error {
 	if strings.HasPrefix(role, "+") {
 		return problem.New(api.Invalid, "only an organisation token can have further permissions").WithHint("clear them, or grant them to the user or team")
 	}
-	token, err := s.control.CreateToken(r.ctx, r.who, postgres.TokenRequest{Owner: owner, Role: identity.Role(role), Description: r.formField("description"), Expires: expires})
+	token, created, err := s.control.CreateToken(r.ctx, r.who, postgres.TokenRequest{Owner: owner, Role: identity.Role(role), Description: r.formField("description"), Expires: expires})
 	if err != nil {
 		return err
 	}
-	return s.revealToken(r, "Token created", newToken{Token: token, Name: r.formField("description"), Role: role, Expires: expires, Back: "/tokens"})
+	return s.revealToken(r, "Token created", newToken{Token: token, Name: r.formField("description"), Role: role, Expires: created.Expires, Back: "/tokens"})
 }
 
 // A newToken is the data of the page that shows a token once.
