@@ -152,7 +152,10 @@ func newMemberRemoveCmd(g *globals) *cobra.Command {
 		args: command.RequireOneArg("member", "assize member remove bob"),
 		long: `MEMBER is a name, email address or ID. The team, organisation and agent tokens that
 this member created are revoked, so replace them first. Find them with
-"assize token list --created-by".`,
+"assize token list --created-by".
+
+A user with no organisation left also loses their sessions and their own tokens.
+A mapped group does not bring the user back; a new invitation does.`,
 		example: `  assize member remove bob`,
 		do: func(ctx context.Context, r *connection, args []string) error {
 			in, err := r.ResolveOrganisation(ctx)

@@ -186,6 +186,9 @@ func newTeamRemoveCmd(g *globals) *cobra.Command {
 				if err := r.Ask(ctx, v1.RemoveFromTeam{Team: t.ID, Member: m.ID}, nil); err != nil {
 					return err
 				}
+				if t.Group != "" {
+					fmt.Fprintf(g.Err, "A user of the group %s joins again at the next sign-in. Remove them from that group, or run assize member remove.\n", page.Visible(t.Group))
+				}
 				return g.teamNow(ctx, r, t, principalName(m.Name, m.Email, m.Invited)+" is no longer in "+t.Name)
 			}
 			return problem.New(api.NotFound, "%s is not a member of team %s", page.Visible(args[1]), page.Visible(t.Name)).
@@ -209,7 +212,7 @@ the identity provider's groups claim. Pass "" to remove the mapping.`,
 			if t.Group == "" {
 				return printResult(g, r, t, "No group is mapped to %s.", t.Name)
 			}
-			return printResult(g, r, t, "Users in %s join %s at their next sign-in.", t.Group, t.Name)
+			return printResult(g, r, t, "Users in %s join %s at their next sign-in.\nWhen one of them leaves, end their sessions and tokens with: assize member remove USER", t.Group, t.Name)
 		}),
 	})
 }

@@ -58,6 +58,7 @@ func (w world) accessCalls(ctx context.Context, who identity.Principal) map[stri
 			_, _, err := u.CreateMember(ctx, who, org, postgres.NewMember{Name: "new", Teams: []string{w.team}})
 			return err
 		},
+		"DisableMember":     func(u *postgres.Update) error { return u.DisableMember(ctx, who, w.membership) },
 		"RemoveMembership":  func(u *postgres.Update) error { return u.RemoveMembership(ctx, who, w.membership) },
 		"AddMemberships":    func(u *postgres.Update) error { return u.AddMemberships(ctx, who, w.team, []string{w.membership}) },
 		"RemoveMemberships": func(u *postgres.Update) error { return u.RemoveMemberships(ctx, who, w.team, []string{w.membership}) },

@@ -93,6 +93,19 @@ func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user s
 	return revoked, err
 }
 
+// DisableMember removes a membership, and disables its user with the tokens that they created.
+func (u *Update) DisableMember(ctx context.Context, who identity.Principal, membership string) error {
+	m, err := u.readMembership(ctx, membership)
+	if err != nil {
+		return err
+	}
+	if err := u.RemoveMembership(ctx, who, membership); err != nil || m.Invited() {
+		return err
+	}
+	_, err = u.DisableUser(ctx, who, m.User, true)
+	return err
+}
+
 // revokeTokens runs a statement that deletes and returns tokens, and audits each of them.
 func (u *Update) revokeTokens(ctx context.Context, who identity.Principal, query string, args pgx.NamedArgs) ([]identity.Credential, error) {
 	rows, err := u.tx.Query(ctx, query, args)

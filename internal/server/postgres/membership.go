@@ -170,17 +170,24 @@ func (u *Update) putFirstToken(ctx context.Context, who, user identity.Principal
 const sqlDeleteMembership = `
 	DELETE FROM memberships WHERE id = @id`
 
+// sqlBarLeaver closes the ways back in: a mapped group, and an invitation that the member had not accepted yet.
+const sqlBarLeaver = `
+	WITH invitations AS (DELETE FROM memberships WHERE organisation = @organisation AND user_id IS NULL AND lower(email) IN (lower(@email), lower(@name)))
+	INSERT INTO removed_members (user_id, organisation) VALUES (@id, @organisation) ON CONFLICT DO NOTHING`
+
 const sqlRevokeLeaverTokens = `
 	WITH leaver AS (SELECT id FROM users WHERE id = @id AND NOT site_admin AND NOT EXISTS (SELECT FROM memberships WHERE user_id = @id)),
 		sessions AS (DELETE FROM browser_sessions WHERE user_id IN (SELECT id FROM leaver)),
-		api AS (DELETE FROM tokens WHERE organisation = @organisation AND @id IN (created_by, first_creator) RETURNING *),
+		codes AS (DELETE FROM login_codes WHERE user_id IN (SELECT id FROM leaver)),
+		api AS (DELETE FROM tokens WHERE user_id = (SELECT id FROM leaver) OR organisation = @organisation AND @id IN (created_by, first_creator) RETURNING *),
 		agent AS (DELETE FROM agent_tokens WHERE organisation = @organisation AND @id IN (created_by, first_creator) RETURNING *)
-	SELECT id, kind, coalesce(team_id, organisation), organisation, description,
+	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest FROM api
 	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, expires_at, NULL, created_by, false, digest FROM agent`
 
 // RemoveMembership ends a membership, including the user's roles and team memberships in the organisation. It revokes
-// the organisation's shared tokens that the user has created, and so has seen. A user with no organisation left is signed out.
+// the organisation's shared tokens that the user has created, and so has seen. A user with no organisation left also
+// loses their sessions and their own tokens.
 func (u *Update) RemoveMembership(ctx context.Context, who identity.Principal, id string) error {
 	m, err := u.readMembership(ctx, id)
 	if err != nil {
@@ -195,6 +202,9 @@ func (u *Update) RemoveMembership(ctx context.Context, who identity.Principal, i
 			return err
 		}
 		if m.User != "" { // an invitation has no user
+			if _, err := u.tx.Exec(ctx, sqlBarLeaver, pgx.NamedArgs{"id": m.User, "organisation": m.Organisation, "email": m.Email, "name": m.Name}); err != nil {
+				return err
+			}
 			if _, err := u.revokeTokens(ctx, who, sqlRevokeLeaverTokens, pgx.NamedArgs{"id": m.User, "organisation": m.Organisation}); err != nil {
 				return err
 			}

@@ -56,8 +56,24 @@ const sqlTeamsOfUser = `
 	FROM memberships m JOIN team_memberships x ON x.membership = m.id JOIN teams t ON t.id = x.team_id
 	WHERE m.user_id = @user AND x.from_group ORDER BY t.organisation, t.id`
 
-// syncTeams adds a user to the wanted teams, and removes them from the others that an earlier sign-in added.
+const sqlRemovedFrom = `
+	SELECT ARRAY(SELECT organisation FROM removed_members WHERE user_id = @user EXCEPT SELECT organisation FROM memberships WHERE user_id = @user),
+		site_admin OR EXISTS (SELECT FROM memberships WHERE user_id = @user)
+	FROM users WHERE id = @user`
+
+// syncTeams adds a user to the wanted teams, and removes them from the others that an earlier sign-in added. It leaves
+// out the organisations that have removed the user, and refuses a removed user who has no other.
 func (u *Update) syncTeams(ctx context.Context, user string, wanted []Team) error {
+	var removedFrom []string
+	var belongs bool
+	if err := u.tx.QueryRow(ctx, sqlRemovedFrom, pgx.NamedArgs{"user": user}).Scan(&removedFrom, &belongs); err != nil {
+		return err
+	}
+	wanted = slices.DeleteFunc(wanted, func(t Team) bool { return slices.Contains(removedFrom, t.Organisation) })
+	if len(removedFrom) > 0 && len(wanted) == 0 && !belongs {
+		return problem.New(api.Forbidden, "you have been removed from your organisation").WithHint("ask an owner to invite you again")
+	}
+
 	had, err := u.collectTeams(ctx, sqlTeamsOfUser, pgx.NamedArgs{"user": user})
 	if err != nil {
 		return err

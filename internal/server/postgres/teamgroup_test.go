@@ -65,3 +65,45 @@ func TestGroupSync(t *testing.T) {
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.RemoveMember(ctx, owner, owners.ID, owner.ID) })
 	expect("ops owners")
 }
+
+func TestRemovalEndsSingleSignOn(t *testing.T) {
+	t.Parallel()
+	store, conn := openStore(t)
+	ctx := t.Context()
+	owner, org := createOrganisation(t, store, "acme")
+	signIn := func() (identity.Principal, error) {
+		return store.SignIn(ctx, postgres.ExternalIdentity{Issuer: "https://idp.test", Subject: "1", Email: "kim@example.com", Verified: true,
+			Groups: []string{"ops"}}, func(string) bool { return true })
+	}
+	invite := func(u *postgres.Update) error {
+		_, err := u.Invite(ctx, owner, org.Organisation, "kim@example.com", nil)
+		return err
+	}
+	mustUpdate(t, store, func(u *postgres.Update) error {
+		ops, err := u.CreateTeam(ctx, owner, org.Organisation, "ops")
+		return errors.Join(err, u.MapTeam(ctx, owner, ops.ID, "ops"))
+	})
+	kim, err := signIn()
+	var membership string
+	if err := errors.Join(err, conn.QueryRow(ctx, "SELECT id FROM memberships WHERE user_id = $1", kim.ID).Scan(&membership)); err != nil {
+		t.Fatal(err)
+	}
+	var token identity.Token
+	mustUpdate(t, store, func(u *postgres.Update) (err error) {
+		token, _, err = u.CreateToken(ctx, kim, postgres.TokenRequest{Owner: kim.ID})
+		return errors.Join(err, invite(u))
+	})
+
+	mustUpdate(t, store, func(u *postgres.Update) error { return u.RemoveMembership(ctx, owner, membership) })
+	if _, err := signIn(); err == nil || !strings.Contains(err.Error(), "removed") {
+		t.Errorf("the sign-in after the removal: %v", err)
+	}
+
+	mustUpdate(t, store, invite)
+	if _, err := signIn(); err != nil || queryCount(t, conn, "SELECT count(*) FROM team_memberships WHERE from_group") != 1 {
+		t.Errorf("the group has no effect after a new invitation: %v", err)
+	}
+	if _, err := store.Authenticate(ctx, token); err == nil {
+		t.Error("the token has outlived the removal")
+	}
+}

@@ -43,6 +43,21 @@ func TestMembersTeamsAndRoles(t *testing.T) {
 	f.owner.get(acme + "/audit?after=2").expectHas(200).expectAbsent("team:delete")
 }
 
+func TestRemoveAndDisable(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	token := f.owner.post(acme+"/members/create", "name", "leaver").findSubmatch(`<pre>(.+)</pre>`)
+	who, err := f.Authenticate(t.Context(), token)
+	f.must(err)
+	leaver := f.signIn(who)
+	member := f.owner.get(acme + "/members").findSubmatch(`/members/(\w+)/disable" data-confirm="Remove leaver`)
+	f.owner.submitForm(acme+"/members/"+member+"/disable").expectHas(200, "removed and disabled").expectAbsent(member)
+	leaver.get(network).expectHas(303)
+	if _, err := f.Authenticate(t.Context(), token); err == nil {
+		t.Error("the leaver's token still works")
+	}
+}
+
 func TestTokenForms(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

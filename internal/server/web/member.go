@@ -12,6 +12,7 @@ func (s *server) memberRoutes() []route {
 		postRoute(orgRoute+"/members/invite", s.inviteMember, s.listMembers),
 		postRoute(orgRoute+"/members/create", s.createMember, s.listMembers),
 		postRoute(orgRoute+"/members/{member}/remove", s.removeMember, s.listMembers),
+		postRoute(orgRoute+"/members/{member}/disable", s.disableMember, s.listMembers),
 	}
 }
 
@@ -70,4 +71,9 @@ func (s *server) createMember(r *request) error {
 
 func (s *server) removeMember(r *request) error {
 	return r.finishForm(control.Delete(r.ctx, s.control, r.who, (*postgres.Update).RemoveMembership, r.PathValue("member")), "/members", "Member removed.")
+}
+
+func (s *server) disableMember(r *request) error {
+	return r.finishForm(control.Delete(r.ctx, s.control, r.who, (*postgres.Update).DisableMember, r.PathValue("member")), "/members",
+		"Member removed and disabled. Their sessions and tokens have ended.")
 }

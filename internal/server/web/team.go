@@ -96,7 +96,12 @@ func (s *server) addToTeam(r *request) error {
 
 func (s *server) removeFromTeam(r *request) error {
 	id := r.PathValue("team")
-	return r.finishForm(control.Change(r.ctx, s.control, r.who, (*postgres.Update).RemoveMemberships, id, []string{r.formField("member")}), "/teams/"+id, "Member removed.")
+	notice := "Member removed."
+	// The removal reports a team that cannot be read.
+	if t, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).Team, id); err == nil && t.Group() != "" {
+		notice = "Member removed, but a user of the mapped group joins again at the next sign-in. Remove them from that group, or from the organisation."
+	}
+	return r.finishForm(control.Change(r.ctx, s.control, r.who, (*postgres.Update).RemoveMemberships, id, []string{r.formField("member")}), "/teams/"+id, notice)
 }
 
 func teamGroupEditor(r *request, id string) editor {
