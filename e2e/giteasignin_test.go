@@ -26,10 +26,15 @@ func (j *journey) signInWithGitea(g *giteaServer) {
 	j.run(*assize, "forge", "add", "gitea", "--url", g.url, "--client-id", client.ID, "--client-secret-file", j.writeFile("secret", client.Secret))
 	var teams v1.Page[v1.Team]
 	j.check(j.api.Ask(j.t.Context(), v1.ListTeams{Organisation: "default"}, &teams))
-	j.check(j.api.Ask(j.t.Context(), v1.InviteMember{Organisation: "default", Email: "author@example.test", Teams: []string{teams.Items[0].ID}}, nil))
+	web, err := url.Parse(g.url)
+	j.check(err)
+	// This Gitea confirms no address, so the reader's own proves nothing.
+	for _, address := range []string{"author@noreply." + web.Hostname(), "reader@example.test"} {
+		j.check(j.api.Ask(j.t.Context(), v1.InviteMember{Organisation: "default", Email: address, Teams: []string{teams.Items[0].ID}}, nil))
+	}
 
 	link := regexp.MustCompile(`https://[^ (]+/rollouts/\w+`).FindString(j.conversation())
-	for login, want := range map[string]string{"author": "Pull request #1", "reader": "not been invited"} {
+	for login, want := range map[string]string{"author": "Pull request #1", "reader": "assize member invite reader@noreply."} {
 		if page := j.openAs(g, login, link); !strings.Contains(page, want) {
 			j.t.Errorf("%s: want %q in:\n%s", login, want, page)
 		}

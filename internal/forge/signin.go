@@ -21,6 +21,9 @@ type User struct {
 	ID     int64 // unlike the login, it is never reused
 	Login  string
 	Emails []Email
+
+	// Alias is an address that the login alone proves, on a forge whose addresses prove nothing. It receives no mail.
+	Alias string
 }
 
 // An Email is an address of a [User].

@@ -2,6 +2,8 @@ package gitea
 
 import (
 	"context"
+	"net/url"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -30,9 +32,17 @@ func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code str
 	if err := visitor.callAPI(ctx, "GET", "/user/emails", nil, &emails); err != nil { // not paginated
 		return forge.User{}, err
 	}
-	u := forge.User{ID: account.ID, Login: account.Login}
+	web, err := url.Parse(h.connection.URL)
+	if err != nil {
+		return forge.User{}, err
+	}
+	u := forge.User{ID: account.ID, Login: account.Login, Alias: strings.ToLower(account.Login + "@noreply." + web.Hostname())}
+	// By default Gitea calls every address verified, and its API does not say whether it asks for confirmation. So an
+	// address counts only if the connection trusts them.
 	for _, e := range emails {
-		u.Emails = append(u.Emails, forge.Email{Address: e.Email, Primary: e.Primary, Verified: e.Verified})
+		if e.Verified {
+			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Primary: e.Primary})
+		}
 	}
 	return u, nil
 }

@@ -52,6 +52,9 @@ func (c *Control) SignInWithForge(ctx context.Context, f OpenForge, flow forge.S
 // its domain proves nothing.
 func (c *Control) signInForgeUser(ctx context.Context, f OpenForge, user forge.User) (_ identity.Principal, err error) {
 	addresses := user.Addresses(f.Secrets.TrustEmails)
+	if user.Alias != "" {
+		addresses = append(addresses, user.Alias)
+	}
 	if len(addresses) == 0 {
 		hint := "verify the invited address in " + f.Product + "'s settings"
 		if f.IsEnterpriseServer() {
@@ -63,13 +66,14 @@ func (c *Control) signInForgeUser(ctx context.Context, f OpenForge, user forge.U
 	if external.Email, err = c.store.PreferredEmail(ctx, external, addresses); err != nil {
 		return identity.Principal{}, err
 	}
+	external.IsAlias = external.Email == user.Alias
 	return c.SignIn(ctx, external, func(string) bool { return false })
 }
 
-// CheckTrustEmails refuses to trust unverified email addresses, except for sign-in with GitHub Enterprise Server.
+// CheckTrustEmails refuses to trust unverified email addresses, except for sign-in with a forge that cannot vouch for any.
 func CheckTrustEmails(c forge.Connection, trust bool) error {
-	if trust && (!c.SignIn || !c.IsEnterpriseServer()) {
-		return problem.New(api.Invalid, "unverified email addresses can be trusted only for sign-in with GitHub Enterprise Server").
+	if trust && (!c.SignIn || !c.IsEnterpriseServer() && c.Kind != forge.Gitea) {
+		return problem.New(api.Invalid, "unverified email addresses can be trusted only for sign-in with GitHub Enterprise Server or Gitea").
 			WithHint("see docs/reference/forges.md#sign-in")
 	}
 	return nil

@@ -321,21 +321,26 @@ func (u *Update) ConfirmEmail(ctx context.Context, who identity.Principal, email
 		if _, err := u.tx.Exec(ctx, sqlSetEmail, pgx.NamedArgs{"id": who.ID, "email": email}); err != nil {
 			return err
 		}
-		rows, err := u.tx.Query(ctx, sqlInvitations, pgx.NamedArgs{"email": email})
-		if err != nil {
-			return err
-		}
-		invitations, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct{ ID, Organisation string }])
-		if err != nil {
-			return err
-		}
-		for _, i := range invitations {
-			if err := u.takeOver(ctx, who, Membership{ID: i.ID, Organisation: i.Organisation}); err != nil {
-				return err
-			}
-		}
-		return nil
+		return u.acceptInvitations(ctx, who, email)
 	})
+}
+
+// acceptInvitations gives a user the invitations to a lower-case address that they have proved to be theirs.
+func (u *Update) acceptInvitations(ctx context.Context, who identity.Principal, email string) error {
+	rows, err := u.tx.Query(ctx, sqlInvitations, pgx.NamedArgs{"email": email})
+	if err != nil {
+		return err
+	}
+	invitations, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct{ ID, Organisation string }])
+	if err != nil {
+		return err
+	}
+	for _, i := range invitations {
+		if err := u.takeOver(ctx, who, Membership{ID: i.ID, Organisation: i.Organisation}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // takeOver turns an invitation into a user's membership. If the user is already a member, they are added to the

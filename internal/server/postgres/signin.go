@@ -78,6 +78,7 @@ type ExternalIdentity struct {
 	Subject  string // the issuer's permanent id for the user
 	Email    string
 	Verified bool // the issuer has verified the address
+	IsAlias  bool // the address only names the account at the issuer, so it is not stored as the user's
 
 	HostedDomain string // the Google Workspace domain that manages the account
 	Groups       []string
@@ -104,7 +105,9 @@ func (s *Store) SignIn(ctx context.Context, v ExternalIdentity, open func(email 
 		if err == nil {
 			err = u.refuseDisabled(ctx, who.ID)
 		}
-		if err == nil && v.Verified {
+		if err == nil && v.IsAlias {
+			err = u.acceptInvitations(ctx, who, v.Email)
+		} else if err == nil && v.Verified {
 			err = u.reconfirmEmail(ctx, who, v.Email)
 		}
 		if err != nil {
@@ -133,6 +136,10 @@ func (u *Update) signUpUser(ctx context.Context, v ExternalIdentity, admitted bo
 	var invited bool
 	if err := u.tx.QueryRow(ctx, sqlInvited, pgx.NamedArgs{"email": v.Email}).Scan(&invited); err != nil {
 		return identity.Principal{}, err
+	}
+	if !invited && v.IsAlias {
+		return identity.Principal{}, problem.New(api.Forbidden, "this account has not been invited").
+			WithHint("ask an owner of your organisation to run: assize member invite %s", v.Email)
 	}
 	if !invited && !admitted {
 		return identity.Principal{}, problem.New(api.Forbidden, "this email address has not been invited").
