@@ -62,6 +62,9 @@ func (w *stackWorkspace) explainGitFailure(err error, output string) error {
 	unauthenticated := mentions("could not read Username", "could not read Password", "Authentication failed for")
 	module := w.failedForgeModule(text)
 	switch {
+	case w.Inputs.SSHKey != "" && mentions("Host key verification failed"):
+		return withAdvice(err, "the SSH host key of a module's host is unknown or has changed, so run ssh-keyscan HOST > FILE, "+
+			"check the fingerprints that ssh-keygen -lf FILE prints with the host's operator, and run: assize variable set %s %s --env < FILE", w.Stack, knownHostsVariable)
 	case module != "" && (unauthenticated || mentions("Could not read from remote repository", "cannot run ssh", "Repository not found", "unable to access")):
 		return withAdvice(err, "to read a private module, the forge's App or account needs access to it, and an organisation administrator must run: assize repo allow %s %s",
 			w.Repository.Name, module)

@@ -266,6 +266,19 @@ func TestSSHKey(t *testing.T) {
 	assertLacks(t, s.expectPhase(run.PhasePlan, run.OutcomeFailed, "-i:600:18:(sensitive)"), "canary")
 }
 
+func TestSSHHostKeys(t *testing.T) {
+	t.Parallel()
+	// The stand-in for ssh asks the real one for its settings, looks the host up as ssh would, and connects to nothing.
+	s := newServer(t, "tofu", map[string]string{"main.tf": `module "m" { source = "git::ssh://git@localhost/m.git" }`, "ssh": `#!/bin/sh
+settings=$(/usr/bin/ssh -G -F none "$@") && echo "$settings" | grep -qx 'stricthostkeychecking true' || exit 1
+if grep -q '^localhost ' "$(echo "$settings" | sed -n 's/^userknownhostsfile //p')"; then echo host-is-known; else echo Host key verification failed.; fi >&2
+exit 1`})
+	s.Inputs = attempt.Inputs{SSHKey: "canary-1", Variables: []attempt.Variable{{Key: "GIT_SSH_COMMAND", Value: "/work/config/ssh", Env: true}}}
+	s.expectPhase(run.PhasePlan, run.OutcomeFailed, "assize variable set app ASSIZE_SSH_KNOWN_HOSTS --env < FILE")
+	s.Inputs.Variables = append(s.Inputs.Variables, attempt.Variable{Key: "ASSIZE_SSH_KNOWN_HOSTS", Value: "localhost ssh-ed25519 AAAA", Env: true})
+	s.expectPhase(run.PhasePlan, run.OutcomeFailed, "host-is-known")
+}
+
 func TestSensitiveVariableFromAFile(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "tofu", map[string]string{"terraform.tfvars": `range = "canary-0123"`, "main.tf": `

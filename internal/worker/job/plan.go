@@ -134,6 +134,15 @@ func (w *stackWorkspace) withModuleAccess(download func() error) error {
 	})
 }
 
+// knownHostsVariable holds further host keys, in the format of OpenSSH's known_hosts.
+const knownHostsVariable = "ASSIZE_SSH_KNOWN_HOSTS"
+
+// publicHostKeys are the keys that the hosted forges publish.
+const publicHostKeys = `github.com,[ssh.github.com]:443 ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl
+gitlab.com ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAfuCHKVTjquxvt6CM6tdG4SLp1Btn/nOeHHE5UOzRdf
+bitbucket.org ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIazEu89wgQZ4bqs3d63QSMzYVa0MuJ2e2gKTKqu+UUO
+`
+
 // withSSHKey runs a step that downloads modules. No other step gets the SSH key.
 func (w *stackWorkspace) withSSHKey(download func() error) error {
 	if w.Inputs.SSHKey == "" {
@@ -145,10 +154,16 @@ func (w *stackWorkspace) withSSHKey(download func() error) error {
 		return err
 	}
 	defer os.Remove(key)
+	hosts := filepath.Join(w.work, "home", "ssh-known-hosts")
+	if err := os.WriteFile(hosts, []byte(publicHostKeys+strings.ReplaceAll(w.getenv(knownHostsVariable), "\r", "")+"\n"), 0o600); err != nil {
+		return err
+	}
+	defer os.Remove(hosts)
+	// The inner quotes are for ssh, which would split the path at a space.
 	command := cmp.Or(w.getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
-		` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
+		` -o StrictHostKeyChecking=yes -o "UserKnownHostsFile=\"$ASSIZE_SSH_HOSTS\""`
 	defer w.stack.Env.BeginScope()()
-	w.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
+	w.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key, "ASSIZE_SSH_HOSTS="+hosts)
 	return download()
 }
 
