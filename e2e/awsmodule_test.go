@@ -31,6 +31,7 @@ func TestFargateModule(t *testing.T) {
 	d.setenv(aws.Env()...)
 	d.setenv("TF_CLI_CONFIG_FILE=" + newLauncherMirror(t).Config)
 	d.setenv("HOME="+root, "TF_VAR_image=assize:test", "TF_VAR_hostname=assize.example.com", "TF_VAR_zone_id="+zone)
+	d.setenv("TF_VAR_database_ca_file=" + d.writeFile("rds.pem", "-----BEGIN CERTIFICATE-----\n"))
 	d.run(tofu.path, "fmt", "-check", "-recursive", root)
 	d.run(tofu.path, "init")
 	// The two IAM policies contain ARNs that are unknown before the first apply.
@@ -78,6 +79,11 @@ func (d *deployment) startTask(aws *moto.Server) {
 		env[v.Name] = secret.SecretString
 	}
 	d.checkStateOmitsSecrets(aws, env["PGPASSWORD"], env["ASSIZE_ARTIFACT_KEY"])
+
+	if env["PGSSLMODE"] != "verify-full" || env["DATABASE_CA_PEM"] == "" {
+		d.t.Errorf("the task does not verify the database's certificate: PGSSLMODE=%s", env["PGSSLMODE"])
+	}
+	delete(env, "PGSSLROOTCERT") // the test's database has no TLS, and the entry point that writes the file does not run
 
 	listen := d.freeAddress()
 	d.host, d.addresses = d.freeAddress(), [2]string{listen, listen}

@@ -1,6 +1,10 @@
 data "aws_region" "current" {}
 
 locals {
+  # The database driver reads certificates only from a file, and Fargate cannot mount one.
+  database_ca_file = "/tmp/database-ca.pem"
+  entry_point      = ["sh", "-c", "printenv DATABASE_CA_PEM >${local.database_ca_file} && exec tini -- assize \"$@\"", "sh"]
+
   environment = merge({
     ASSIZE_LISTEN          = "0.0.0.0:${local.port}"
     ASSIZE_PUBLIC_URL      = "https://${var.hostname}"
@@ -12,7 +16,9 @@ locals {
     ASSIZE_LOG_FORMAT      = "json"
     ASSIZE_RUN_CAPACITY    = "0" # Fargate does not allow the sandbox's namespaces
     DATABASE_URL           = "postgres://${aws_db_instance.this.username}@${aws_db_instance.this.endpoint}/${aws_db_instance.this.db_name}"
-    PGSSLMODE              = "require"
+    DATABASE_CA_PEM        = var.database_ca_pem
+    PGSSLMODE              = "verify-full"
+    PGSSLROOTCERT          = local.database_ca_file
   }, var.environment)
 
   secrets = merge({ PGPASSWORD = aws_secretsmanager_secret.database.arn }, var.secrets)
@@ -47,6 +53,7 @@ resource "aws_ecs_task_definition" "this" {
   container_definitions = jsonencode([{
     name         = "assize"
     image        = var.image
+    entryPoint   = local.entry_point
     command      = ["server"]
     essential    = true
     user         = "65532:65532"

@@ -114,6 +114,17 @@ variable "database" {
   default = {}
 }
 
+variable "database_ca_pem" {
+  description = "RDS certificate bundle of the region, from https://truststore.pki.rds.amazonaws.com/REGION/REGION-bundle.pem. It verifies the database's certificate."
+  type        = string
+  nullable    = false
+
+  validation {
+    condition     = strcontains(var.database_ca_pem, "-----BEGIN CERTIFICATE-----") && length(var.database_ca_pem) <= 32768
+    error_message = "The value must be the content of the region's PEM bundle. The global bundle is too large for a task definition."
+  }
+}
+
 variable "deletion_protection" {
   description = "Refuse to delete the database and load balancer."
   type        = bool

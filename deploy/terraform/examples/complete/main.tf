@@ -15,6 +15,11 @@ variable "zone_id" {
   type        = string
 }
 
+variable "database_ca_file" {
+  description = "File with the RDS certificate bundle of the region."
+  type        = string
+}
+
 provider "aws" {
   default_tags {
     tags = { Owner = "platform" }
@@ -27,6 +32,7 @@ module "assize" {
   image                    = var.image
   hostname                 = var.hostname
   certificate_arn          = aws_acm_certificate_validation.this.certificate_arn
+  database_ca_pem          = file(var.database_ca_file)
   vpc_id                   = aws_vpc.this.id
   load_balancer_subnet_ids = aws_route_table_association.public[*].subnet_id
   private_subnet_ids       = aws_route_table_association.private[*].subnet_id
