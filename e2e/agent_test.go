@@ -62,7 +62,7 @@ func TestAgent(t *testing.T) {
 	s.useSandboxes("agent", `"new":true`) // the claim
 	s.restart("--run-capacity", "0")
 	s.target.AgentPool = s.mustMatch(s.run(*assize, "agent", "pool", "create", "private", "--json"), `pool_\w+`)
-	token := strings.TrimSpace(s.run(*assize, "agent", "token", "create", "private"))
+	token := s.mustMatch(s.run(*assize, "agent", "token", "create", "private"), `assize_a_\w+`)
 	s.setenv("ASSIZE_AGENT_TOKEN=" + token)
 
 	// The first run uses a provider, prints its environment, and is applying at SIGTERM.

@@ -74,7 +74,7 @@ func newCluster(t *testing.T) *cluster {
 	c.installRelease("assize", "server")
 	c.kubectl("rollout status deploy/assize")
 
-	c.token = c.kubectl("exec deploy/assize -- assize server admin-token")
+	c.token = userToken.FindString(c.kubectl("exec deploy/assize -- assize server admin-token"))
 	var err error
 	c.target.Client, err = client.New(client.Server{URL: "https://" + c.host, Token: c.token, CA: ca})
 	c.check(err)

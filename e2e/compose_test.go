@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,9 +51,11 @@ func (d *deployment) startContainer(listen string, command, healthcheck []string
 	d.run(*assize, probe...)
 }
 
+var userToken = regexp.MustCompile(`assize_u_\w+`)
+
 // checkFirstSignIn gets a token as documented, and stores and reads a state with it.
 func (d *deployment) checkFirstSignIn() {
-	d.run(*assize, "login", "https://"+d.host, "--token-file", d.writeFile("admin.token", d.run(*assize, "server", "admin-token")))
+	d.run(*assize, "login", "https://"+d.host, "--token-file", d.writeFile("admin.token", userToken.FindString(d.run(*assize, "server", "admin-token"))))
 	state := stateFile(1, "hello")
 	d.run(*assize, "state", "import", "first", d.writeFile("first.tfstate", state))
 	if got := d.run(*assize, "state", "pull", "first"); got != state {

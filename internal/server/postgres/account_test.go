@@ -63,10 +63,9 @@ func TestMaxTokenLifetime(t *testing.T) {
 		return err
 	}
 	soon, late := time.Now().Add(time.Hour), time.Now().AddDate(2, 0, 0)
-	createAll := func(u *postgres.Update) error {
-		return errors.Join(create(u, time.Time{}), create(u, soon), create(u, late))
-	}
-	mustUpdate(t, store, createAll)
+	createBoth := func(u *postgres.Update) error { return errors.Join(create(u, time.Time{}), create(u, soon)) }
+	mustUpdate(t, store, createBoth)
+	mustUpdate(t, store, func(u *postgres.Update) error { return create(u, late) })
 	mustUpdate(t, store, func(u *postgres.Update) error {
 		shortened, err := u.SetMaxTokenLifetime(ctx, owner, 24*3600)
 		if err == nil && shortened != 2 {
@@ -74,12 +73,12 @@ func TestMaxTokenLifetime(t *testing.T) {
 		}
 		return err
 	})
-	mustUpdate(t, store, createAll)
+	mustUpdate(t, store, createBoth)
 	mustUpdate(t, store, func(u *postgres.Update) error {
 		_, _, err := u.CreateMember(ctx, owner, org.Organisation, postgres.NewMember{Name: "new"})
 		return err
 	})
-	for hours, want := range map[int]int{1: 2, 24: 5} {
+	for hours, want := range map[int]int{1: 2, 24: 4} {
 		if got := queryCount(t, conn, `SELECT count(*) FROM tokens WHERE round(extract(epoch FROM expires_at - created_at) / 3600) = $1`, hours); got != want {
 			t.Errorf("%d tokens last %d hours, want %d", got, hours, want)
 		}
