@@ -122,7 +122,7 @@ func exchangeCode(b browser, s *daemontest.Server, code string, changes ...strin
 	if err := json.Unmarshal([]byte(p.text), &body); err != nil {
 		b.t.Fatalf("%d %s: %v", p.status, p.text, err)
 	}
-	if p.status == 200 && (body.Kind != "bearer" || body.Expires < 29*86400 || body.Expires > 30*86400) {
+	if p.status == 200 && (body.Kind != "bearer" || body.Expires < 89*86400 || body.Expires > 90*86400) {
 		b.t.Errorf("%+v", body)
 	}
 	return p.status, body.Token, body.Error

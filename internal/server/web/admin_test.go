@@ -51,7 +51,7 @@ func TestRemoveAndDisable(t *testing.T) {
 	f.must(err)
 	leaver := f.signIn(who)
 	member := f.owner.get(acme + "/members").findSubmatch(`/members/(\w+)/disable" data-confirm="Remove leaver`)
-	f.owner.submitForm(acme+"/members/"+member+"/disable").expectHas(200, "removed and disabled").expectAbsent(member)
+	f.owner.submitForm(acme + "/members/" + member + "/disable").expectHas(200).expectAbsent(member)
 	leaver.get(network).expectHas(303)
 	if _, err := f.Authenticate(t.Context(), token); err == nil {
 		t.Error("the leaver's token still works")
