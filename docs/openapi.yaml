@@ -232,6 +232,10 @@ paths:
                 description:
                   maxLength: 255
                   type: string
+                expires:
+                  description: expiry time; omit for a year, within the maximum lifetime
+                  format: date-time
+                  type: string
               type: object
         required: false
       responses:
@@ -1523,7 +1527,7 @@ paths:
                   maxLength: 255
                   type: string
                 trust_emails:
-                  description: 'GitHub Enterprise Server: sign-in accepts unverified email addresses'
+                  description: 'GitHub Enterprise Server and Gitea: sign-in accepts unverified email addresses'
                   type: boolean
                 url:
                   description: of the web interface; by default https://github.com or https://gitlab.com
@@ -3014,7 +3018,7 @@ paths:
               additionalProperties: false
               properties:
                 expires:
-                  description: token expiry time; omit for no expiry
+                  description: token expiry time; omit for 90 days
                   format: date-time
                   type: string
                 name:
@@ -6408,7 +6412,7 @@ paths:
                   maxLength: 255
                   type: string
                 expires:
-                  description: expiry time; omit for the maximum lifetime, or no expiry if there is none
+                  description: expiry time; omit for 90 days for a user's token and a year for others, within the maximum lifetime
                   format: date-time
                   type: string
                 owner:
@@ -6881,6 +6885,10 @@ components:
           format: date-time
           type: string
         description:
+          type: string
+        expires:
+          description: expiry time; omitted if the token never expires
+          format: date-time
           type: string
         id:
           type: string
@@ -8244,6 +8252,10 @@ components:
           type: array
         token:
           description: initial token; returned only when the user is created
+          type: string
+        token_expires:
+          description: expiry time of the initial token
+          format: date-time
           type: string
         user:
           description: id of the user; omitted while the invitation is pending

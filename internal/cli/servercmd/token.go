@@ -97,8 +97,9 @@ func newTokenCreateCmd(g *globals) *cobra.Command {
 		Long: `Create a token and print it once, on standard output. A user token acts as you.
 A team or organisation token has its own identity in the audit log.
 
-If a user without single sign-on has no valid token left, a site administrator
-who owns the user's organisations can pass the user's ID as --owner.`,
+If all tokens of a user without single sign-on have expired, a site
+administrator who owns the user's organisations can pass the user's ID as
+--owner.`,
 		Example: `  assize token create "for the nightly job" --expires-in 720h > token
   assize token create "CI" --owner acme --role applier
   assize token create "CI" --owner developers`,

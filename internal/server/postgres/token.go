@@ -44,11 +44,7 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 		c.detail["role"] = string(r.Role)
 		c.targets = map[string][]string{"permissions": strings.Fields(grant.Differences())}
 	}
-	guard := u.guardToken
-	if created.Kind == identity.UserToken && created.Owner != who.ID {
-		guard = u.guardRenewal
-	}
-	err = guard(ctx, c, created, func() (err error) {
+	create := func() (err error) {
 		if err := cmp.Or(u.checkRequest(r, created), invalid); err != nil {
 			return err
 		}
@@ -68,7 +64,12 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 			}
 		}
 		return u.putToken(ctx, who, created, grant)
-	})
+	}
+	if created.Kind == identity.UserToken && created.Owner != who.ID {
+		err = u.guardRenewal(ctx, c, created, create)
+	} else {
+		err = u.guardToken(ctx, c, created, create)
+	}
 	if err != nil {
 		return identity.Token{}, identity.Credential{}, err
 	}
@@ -198,11 +199,12 @@ func (u *Update) guardToken(ctx context.Context, c call, t identity.Credential, 
 }
 
 const sqlRenewal = `
-	SELECT site_admin OR EXISTS (SELECT FROM sign_ins WHERE user_id = @id), EXISTS (SELECT FROM tokens WHERE user_id = @id AND (expires_at IS NULL OR expires_at > @at)),
+	SELECT site_admin OR EXISTS (SELECT FROM sign_ins WHERE user_id = @id),
+		coalesce((SELECT bool_and(expires_at IS NOT NULL AND expires_at <= @at) FROM tokens WHERE user_id = @id), false),
 		ARRAY(SELECT organisation FROM memberships WHERE user_id = @id)
 	FROM users WHERE id = @id`
 
-// guardRenewal authorizes a token for another user, who is locked out. The caller sees the token, and so needs the
+// guardRenewal authorizes a token for another user, whose tokens have all expired. The caller sees the token, and so needs the
 // permissions that creating the user would take: those of a site administrator and of an owner of each of the user's organisations.
 func (u *Update) guardRenewal(ctx context.Context, c call, t identity.Credential, do func() error) error {
 	admin, err := u.isSiteAdmin(ctx, c.who)
@@ -212,9 +214,9 @@ func (u *Update) guardRenewal(ctx context.Context, c call, t identity.Credential
 	if !admin {
 		return u.refuseCall(c, false)
 	}
-	var hasOtherWay, hasToken bool
+	var hasOtherWay, allExpired bool
 	var organisations []string
-	if err := u.tx.QueryRow(ctx, sqlRenewal, pgx.NamedArgs{"id": t.Owner, "at": u.at}).Scan(&hasOtherWay, &hasToken, &organisations); err != nil {
+	if err := u.tx.QueryRow(ctx, sqlRenewal, pgx.NamedArgs{"id": t.Owner, "at": u.at}).Scan(&hasOtherWay, &allExpired, &organisations); err != nil {
 		return err
 	}
 	for _, organisation := range organisations {
@@ -225,9 +227,9 @@ func (u *Update) guardRenewal(ctx context.Context, c call, t identity.Credential
 		}
 	}
 	switch {
-	case hasToken:
-		return problem.New(api.Forbidden, "cannot create a token for a user who still has a valid one").
-			WithHint("the user can run assize token create; if their tokens are lost, run assize user disable and assize user enable first")
+	case !allExpired:
+		return problem.New(api.NotFound, "no token to renew: the user has a valid token, or none at all").
+			WithHint("a user with a valid token can run assize token create; otherwise, run assize member create with a new name")
 	case hasOtherWay:
 		return problem.New(api.Forbidden, "cannot create a token for a user of single sign-on or a site administrator").
 			WithHint("the user can sign in and run assize login; for the built-in administrator, see assize server admin-token --help")

@@ -171,7 +171,7 @@ func TestDefaultExpiryAndRenewal(t *testing.T) {
 			return err
 		})
 	}
-	if err := renew(admin); problem.Code(err) != api.Forbidden {
+	if err := renew(admin); problem.Code(err) != api.NotFound {
 		t.Errorf("a token for a user who has one: %v", err)
 	}
 	for _, table := range []string{"tokens", "agent_tokens"} {
