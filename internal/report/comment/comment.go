@@ -69,7 +69,7 @@ func renderPullRequest(r v1.Rollout, elsewhere string, limit int) string {
 		}
 		m.toolPlans(withText)
 		if hidesValues(r) {
-			m.writeParagraph("Values are hidden by `plan_output: summary`, the default unless the repository is private. Members find the full plan %s.", locatePlan(r, elsewhere))
+			m.writeParagraph("Values are hidden by `plan_output: summary`, the default if the repository may be public. Members find the full plan %s.", locatePlan(r, elsewhere))
 		}
 		m.writeParagraph("%s", report.CommitLine(r))
 		return m.String()

@@ -198,8 +198,8 @@ func TestDeletedStackAmongManyFiles(t *testing.T) {
 func TestPublicRepositoryHidesValues(t *testing.T) {
 	w := newWorld(t, files{"net/.assize.yaml": "plan_output: full\n"})
 	w.SetPublic()
-	p := w.openPull("change", files{"dns/main.tf": stackFile("hidden-1", ""), "dns/.assize.yaml": "plan_output: full\n", "net/main.tf": stackFile("shown-1", "")})
-	p.assertLacks(p.awaitComment("Ready to apply", "shown-1", "Members find the full plan on each stack's run"), "hidden-1")
+	p := w.openPull("change", files{"dns/main.tf": stackFile("hidden1", ""), "dns/.assize.yaml": "plan_output: full\n", "net/main.tf": stackFile("shown1", "")})
+	p.assertLacks(p.awaitComment("Ready to apply", "shown1", "Members find the full plan on each stack's run"), "hidden1")
 }
 
 func TestSettingsOfTheApply(t *testing.T) {
