@@ -6,4 +6,4 @@ CREATE TABLE removed_members (
 );
 CREATE INDEX removed_members_organisation ON removed_members (organisation);
 
-CREATE OR REPLACE FUNCTION compatible_schemas() RETURNS int8range LANGUAGE sql STABLE AS $$ SELECT int8range(64, 68, '[]') $$;
+CREATE OR REPLACE FUNCTION compatible_schemas() RETURNS int8range LANGUAGE sql STABLE AS $$ SELECT int8range(64, 71, '[]') $$;
