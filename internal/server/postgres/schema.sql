@@ -38,6 +38,7 @@ TABLE agent_tokens
   created_by text NOT NULL
   created_at timestamp with time zone NOT NULL
   first_creator text
+  expires_at timestamp with time zone
   CONSTRAINT agent_tokens_description_check CHECK ((length(description) <= 255))
   CONSTRAINT agent_tokens_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT agent_tokens_digest_key UNIQUE (digest)
@@ -688,6 +689,13 @@ TABLE provider_schemas
   checksum bytea NOT NULL
   created_at timestamp with time zone NOT NULL DEFAULT now()
   CONSTRAINT provider_schemas_pkey PRIMARY KEY (organisation, digest, queue)
+TABLE removed_members
+  user_id text NOT NULL
+  organisation text NOT NULL
+  CONSTRAINT removed_members_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT removed_members_pkey PRIMARY KEY (user_id, organisation)
+  CONSTRAINT removed_members_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
+  CREATE INDEX removed_members_organisation ON public.removed_members USING btree (organisation)
 TABLE repositories
   id text NOT NULL
   organisation text NOT NULL
@@ -1432,7 +1440,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(64, 69, '[]') $function$
+AS $function$ SELECT int8range(64, 71, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
