@@ -69,7 +69,7 @@ func (p *Plan) MayCreateSecrets() bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(p.Outputs, func(o Output) bool { return !o.Public && mark.Any(o.AfterUnknown) && mark.Any(o.AfterSensitive) })
 }
 
 // IsPublic reports whether the plan shows a text that is marked somewhere: a plain member of a

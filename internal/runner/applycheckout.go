@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -36,6 +37,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	lock := s.chooseApplyLock(ctx, session, v)
 	was := d.Warrant().Binding.State
+	session, release := s.holdNewSecrets(session, v)
 	session, flush := s.Secrets.MaskAppliedOutputs(s.Wrapper.CaptureOutput(session))
 	if err := s.Session().UseCurrentLogin(v.File); err != nil {
 		return nil, disk.WriteError(v.File, err)
@@ -56,9 +58,11 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	stopWatching := s.watchErroredState()
 	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary, lock...))
+	v.noteExit(err)
 	stopWatching()
 	flush()
 	defer s.Wrapper.Finish(ctx, err) // a unit's after hooks run last, because a hook may end the access to the state
+	defer release(ctx, err)
 
 	if err != nil {
 		s.rememberWaitingRun(cloudrun.ReadBookmark(v.File))
@@ -69,7 +73,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 			return nil, cloudrun.ExplainInterrupt(id)
 		}
 	}
-	if err == nil && s.SkipFinalState {
+	if err == nil && s.SkipFinalState && !v.MayCreateSecrets() {
 		return nil, nil
 	}
 	after, stateErr := s.stateAfterApply(ctx, v)
@@ -89,6 +93,19 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, nil // the apply succeeded even if the new serial is unknown
 	}
 	return after, nil
+}
+
+// holdNewSecrets returns a session that holds back the lines which may quote a secret that the apply creates. release
+// prints them once the new state has been read. A server masks the log of its own run.
+func (s *Stack) holdNewSecrets(session tofu.Session, v *Saved) (_ tofu.Session, release func(ctx context.Context, applyErr error)) {
+	if !v.MayCreateSecrets() || v.IsCloudRun() || s.Console.Recorder == nil {
+		return session, func(context.Context, error) {}
+	}
+	console, printHeld := masking.HoldApply(tofu.Console{Out: session.Out(), Err: session.Err()}, true)
+	return session.WithOut(console.Out).WithErr(console.Err), func(ctx context.Context, applyErr error) {
+		s.noteCreatedSecrets(ctx, v, v.plan, applyErr)
+		printHeld(s.Secrets.MaskOutput)
+	}
 }
 
 // stateAfterApply reads the state, even after an interrupt, and keeps its contents in v for [Stack.RecordApply].

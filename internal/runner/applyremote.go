@@ -50,6 +50,7 @@ func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 	if err != nil {
 		return err
 	}
+	v.plan = p
 	reads, err := plan.StateReads(v.remote.Document)
 	if err != nil || (len(reads)+len(s.Work.Settings.Env) == 0 && !s.IsUnit()) {
 		return err
@@ -79,5 +80,7 @@ func (s *Stack) ApplyRemote(ctx context.Context, v *Saved, d gate.Decision, outp
 	defer flush()
 
 	v.started = true
-	return session.Apply(ctx, v.File, v.remote.Arguments...)
+	err = session.Apply(ctx, v.File, v.remote.Arguments...)
+	v.noteExit(err)
+	return err
 }

@@ -80,17 +80,13 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	for _, d := range r.Report.Errors() {
 		result.Blamed[d.Address] = true
 	}
-	needsState := result.Failed || result.NeedsOutputs() || s.Hooks.Has("post-apply")
+	needsState := result.Failed || result.NeedsOutputs() || p.MayCreateSecrets() || s.Hooks.Has("post-apply")
 	if needsState && mayReadState && !v.stateRead {
 		_, _ = s.stateAfterApply(ctx, v) // if the read fails, the result reports the state as unknown
 	}
 	result.State = v.state.ExceptPublic(p.IsPublic)
 	s.Secrets.NoteApply(p, result.State)
-	if result.Failed && !r.Progress.Empty() && p.MayCreateSecrets() {
-		for _, state := range s.newestStates(ctx, v) {
-			s.Secrets.NoteCreated(state.ExceptPublic(p.IsPublic))
-		}
-	}
+	s.noteCreatedSecrets(ctx, v, p, applyErr)
 	s.Secrets.RedactReport()
 	if result.Failed && len(p.Invocations) > 0 {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
@@ -102,7 +98,21 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
 }
 
-// newestStates returns the states in which the objects of a failed apply may be. An element is nil if its state cannot be read.
+// noteCreatedSecrets learns the secrets that an apply of p has created.
+func (s *Stack) noteCreatedSecrets(ctx context.Context, v *Saved, p *plan.Plan, applyErr error) {
+	startedNothing := applyErr != nil && s.Console.Recorder.Progress.Empty()
+	if startedNothing || !p.MayCreateSecrets() {
+		return
+	}
+	for _, state := range s.newestStates(ctx, v) {
+		s.Secrets.NoteCreated(state.ExceptPublic(p.IsPublic))
+	}
+	if v.crashed { // no state has the newest objects
+		s.Secrets.NoteCreated(nil)
+	}
+}
+
+// newestStates returns the states in which the objects of an apply may be. An element is nil if its state cannot be read.
 func (s *Stack) newestStates(ctx context.Context, v *Saved) []*statediff.Contents {
 	if !slices.ContainsFunc(s.Console.Recorder.Report.Errors(), diagnostic.IsUnsavedState) {
 		if v.stateRead {

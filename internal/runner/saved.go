@@ -2,7 +2,9 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
@@ -85,12 +87,14 @@ type Saved struct {
 	remote *RemotePlan // nil in a checkout
 
 	// The following fields are set once the plan has been read.
+	plan    *plan.Plan
 	binding api.Binding
 	flags   plan.Flags
 	frozen  []string // the TF_VAR_ names of the variables that the plan stores
 
 	// The following fields describe the plan's apply.
 	started   bool
+	crashed   bool // the tool was killed or has crashed
 	stateRead bool
 	state     *statediff.Contents // the resulting state; nil if it is unknown
 	detached  bool                // a remote run went on after an interrupt, so its result is unknown
@@ -108,6 +112,15 @@ func (s *Stack) Take(file string) (*Saved, error) {
 
 // IsCloudRun reports whether a server made the plan, and so evaluated its own policies.
 func (v *Saved) IsCloudRun() bool { return cloudrun.ID(v.File) != "" }
+
+// MayCreateSecrets reports whether the apply can produce a secret that the plan does not have yet.
+func (v *Saved) MayCreateSecrets() bool { return v.plan != nil && v.plan.MayCreateSecrets() }
+
+// noteExit records how the tool's apply has ended. After any error of its own, the tool exits with 1.
+func (v *Saved) noteExit(err error) {
+	exit, ran := errors.AsType[*exec.ExitError](err)
+	v.crashed = ran && exit.ExitCode() != 1
+}
 
 // Untouched reports whether the apply has changed nothing: either the tool never started, or
 // [Stack.RecordApply] found no change.
@@ -138,6 +151,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 		return nil, err
 	}
 	RestoreFacts(p, b)
+	v.plan = p
 	v.binding = b
 	v.flags = flags
 	v.freezeVariables(p, s.Work.Module())

@@ -8,22 +8,34 @@ import (
 
 	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/tofu/diagnostic"
-	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
-// A planHold keeps the values that a plan prints out of the console until the plan has revealed their secrets. The tools
-// print their progress first, which passes, and then the changes and the diagnostics all at once.
-type planHold struct {
-	mask *redact.Set // for the lines that pass
+// A hold keeps some lines of a command out of the console until the run has learnt the secrets that they may quote. A
+// plan reveals its secrets only in the plan file, and an apply only in the new state.
+type hold struct {
+	mask   *redact.Set // for the lines that pass
+	sorter lineSorter
 
 	mu       sync.Mutex // standard output and standard error can write at once
 	held     []heldText
-	holding  bool
-	failed   bool // an error is among the held lines
 	streams  []*heldStream
 	released bool
 }
+
+// A lineSorter decides what a hold does with each line of one command.
+type lineSorter interface {
+	// sortLine returns the line's fate, and a notice to print first, or "".
+	sortLine(line string) (_ fate, notice string)
+}
+
+type fate int
+
+const (
+	lineHeld    fate = iota
+	linePasses       // ahead of the held lines
+	lineFlushes      // the held lines are harmless, and pass before it
+	lineDropped
+)
 
 type heldText struct {
 	to   io.Writer
@@ -31,7 +43,7 @@ type heldText struct {
 }
 
 type heldStream struct {
-	hold    *planHold
+	hold    *hold
 	to      io.Writer
 	partial []byte
 }
@@ -48,12 +60,19 @@ func (s *Secrets) HoldPlan() (release func()) {
 	if !s.tracksMarks {
 		s.maskMarked()
 	}
-	h := &planHold{mask: s.mask}
+	h := &hold{mask: s.mask, sorter: &planSorter{}}
 	s.hold = h
 	return func() {
 		s.hold = nil
-		s.releaseHold(h)
+		h.release(s.mask.Text)
 	}
+}
+
+// HoldApply returns a console that holds back the errors of an apply. If the apply may create secrets, it holds every
+// line that can quote one. release prints those lines through a mask, which should know the new state by then.
+func HoldApply(console tofu.Console, createsSecrets bool) (_ tofu.Console, release func(mask func(string) string)) {
+	h := &hold{mask: redact.New(nil), sorter: &applySorter{createsSecrets: createsSecrets}}
+	return h.wrapConsole(console), h.release
 }
 
 // HoldsText reports whether the tool has printed something that waits for the plan's secrets.
@@ -68,13 +87,17 @@ func (s *Secrets) WrapConsole(console tofu.Console) tofu.Console {
 	if s.hold == nil {
 		return console
 	}
-	console.Out = s.hold.streamTo(console.Out)
-	console.Err = s.hold.streamTo(console.Err)
+	return s.hold.wrapConsole(console)
+}
+
+func (h *hold) wrapConsole(console tofu.Console) tofu.Console {
+	console.Out = h.streamTo(console.Out)
+	console.Err = h.streamTo(console.Err)
 	return console
 }
 
 // streamTo returns the same writer for the same destination, so that a shared stream stays one.
-func (h *planHold) streamTo(to io.Writer) io.Writer {
+func (h *hold) streamTo(to io.Writer) io.Writer {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, stream := range h.streams {
@@ -106,36 +129,29 @@ func (w *heldStream) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (h *planHold) addLines(to io.Writer, lines string) {
-	passed := 0 // the bytes of lines that need not be held
-	read := 0
+func (h *hold) addLines(to io.Writer, lines string) {
+	var passed strings.Builder
 	for line := range strings.Lines(lines) {
-		read += len(line)
-		h.readLine(line)
-		if !h.holding {
-			passed = read
+		fate, notice := h.sorter.sortLine(line)
+		passed.WriteString(notice)
+		switch fate {
+		case lineHeld:
+			h.appendText(to, line)
+		case lineFlushes:
+			if len(h.held) > 0 {
+				h.passText(to, passed.String())
+				passed.Reset()
+				h.passHeld()
+			}
+			passed.WriteString(line)
+		case linePasses:
+			passed.WriteString(line)
 		}
 	}
-	if passed > 0 {
-		h.appendText(to, lines[:passed])
-		h.passHeld()
-	}
-	if passed < len(lines) {
-		h.appendText(to, lines[passed:])
-	}
+	h.passText(to, passed.String())
 }
 
-func (h *planHold) readLine(line string) {
-	h.holding = h.holding || diagnostic.MayShowValues(line)
-	if !h.holding || h.failed || line[0] == ' ' {
-		return
-	}
-	h.failed = diagnostic.StartsError(line)
-	// If progress follows, the held lines were only a warning about the configuration.
-	h.holding = h.failed || !diagnostic.IsRoutineLine([]byte(ansi.Strip(line)))
-}
-
-func (h *planHold) appendText(to io.Writer, text string) {
+func (h *hold) appendText(to io.Writer, text string) {
 	if len(h.held) == 0 || !tofu.SameStream(h.held[len(h.held)-1].to, to) {
 		h.held = append(h.held, heldText{to: to, text: &strings.Builder{}})
 	}
@@ -144,14 +160,20 @@ func (h *planHold) appendText(to io.Writer, text string) {
 	last.WriteString(text)
 }
 
-func (h *planHold) passHeld() {
+func (h *hold) passText(to io.Writer, text string) {
+	if text != "" {
+		_, _ = io.WriteString(to, h.mask.Text(text)) // a closed stream must not stop the tool
+	}
+}
+
+func (h *hold) passHeld() {
 	for _, held := range h.held {
-		_, _ = io.WriteString(held.to, h.mask.Text(held.text.String())) // a closed stream must not stop the plan
+		h.passText(held.to, held.text.String())
 	}
 	h.held = nil
 }
 
-func (s *Secrets) releaseHold(h *planHold) {
+func (h *hold) release(mask func(string) string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, stream := range h.streams {
@@ -160,11 +182,11 @@ func (s *Secrets) releaseHold(h *planHold) {
 		}
 	}
 	for _, held := range h.held {
-		text := s.mask.Text(held.text.String())
+		text := mask(held.text.String())
 		if log, masksToo := held.to.(MaskingWriter); masksToo {
 			log.WriteMasked(text)
 		} else {
-			_, _ = io.WriteString(held.to, text) // a closed stream must not stop the plan
+			_, _ = io.WriteString(held.to, text) // a closed stream must not stop the run
 		}
 	}
 	h.held = nil

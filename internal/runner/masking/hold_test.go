@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func TestPlanHold(t *testing.T) {
@@ -23,7 +24,7 @@ func TestPlanHold(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			var console bytes.Buffer
 			s := &Secrets{mask: redact.New([]string{"known-secret"})}
-			h := &planHold{mask: s.mask}
+			h := &hold{mask: s.mask, sorter: &planSorter{}}
 			for i := range len(tt.printed) {
 				_, _ = io.WriteString(h.streamTo(&console), tt.printed[i:i+1])
 			}
@@ -33,9 +34,52 @@ func TestPlanHold(t *testing.T) {
 
 			_, _ = io.WriteString(h.streamTo(&console), "unfinished later-secret")
 			s.mask = redact.New([]string{"known-secret", "later-secret"})
-			s.releaseHold(h)
+			h.release(s.mask.Text)
 			if got, want := console.String(), s.mask.Text(tt.printed)+"unfinished (sensitive)"; got != want {
 				t.Errorf("the console has %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestApplyHold(t *testing.T) {
+	t.Parallel()
+	const (
+		started     = "a.b: Creating...\na.b: Provisioning with 'local-exec'...\n"
+		provisioner = "\x1b[1ma.b[\"k 1\"] (local-exec):\x1b[0m Error: new-secret\n"
+		interrupt   = "Interrupt received.\n"
+		done        = "a.b: Creation complete after 0s [id=1]\n"
+		closing     = "Apply complete!\n\nOutputs:\n\nurl = \"new-secret\"\n"
+		action      = "Action action.a.b (triggered by a.b):\n\nnew-secret\n"
+		state       = "{\n  \"version\": 4\n}\n"
+		errs        = "Error: no\n\nnew-secret\n" + done
+	)
+	for _, tt := range []struct {
+		name                  string
+		createsSecrets        bool
+		printed, passed, held string
+	}{
+		{"no new secrets", false, started + provisioner + done + closing, started + provisioner + done + closing, ""},
+		{"an error without new secrets", false, started + provisioner + errs, started + provisioner, errs},
+		{"new secrets", true, started + provisioner + interrupt + provisioner + done + closing, started + heldNotice + interrupt + done, provisioner + provisioner + closing},
+		{"an action", true, started + action + done, started + heldNotice + done, action},
+		{"a warning", true, "Warning: new-secret\n\nmore\n" + started, started, "Warning: new-secret\n\nmore\n"},
+		{"a printed state", true, started + provisioner + state + errs, started + heldNotice + state, provisioner + errs},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var log bytes.Buffer
+			console, release := HoldApply(tofu.Console{Out: &log}, tt.createsSecrets)
+			for i := range len(tt.printed) {
+				_, _ = io.WriteString(console.Out, tt.printed[i:i+1])
+			}
+			if got := log.String(); got != tt.passed {
+				t.Errorf("before the release, the log has %q, want %q", got, tt.passed)
+			}
+
+			mask := redact.New([]string{"new-secret"}).Text
+			release(mask)
+			if got, want := log.String(), tt.passed+mask(tt.held); got != want {
+				t.Errorf("the log has %q, want %q", got, want)
 			}
 		})
 	}

@@ -41,7 +41,7 @@ type Secrets struct {
 	givenMask   *redact.Set         // the part of mask that hides [Secrets.Given]
 	maskLine    func(string) string // the part of mask that hides [Secrets.Known]; may be nil
 	tracksMarks bool                // see [Secrets.maskMarked]
-	hold        *planHold           // not nil while the tool plans
+	hold        *hold               // not nil while the tool plans
 
 	learnt secret.Declarations                       // see [Secrets.LookUp]
 	marks  map[stateLocation]map[string]storedOutput // the results of [Secrets.readMarks]; nil for a failure
@@ -195,8 +195,8 @@ func (s *Secrets) NoteApply(p *plan.Plan, state *statediff.Contents) {
 	}
 }
 
-// NoteCreated records the secrets of the state that has a failed apply's new objects, which the apply's errors can quote.
-// If that state is nil because it could not be read, the errors' text is withheld from the report and from [Secrets.MaskLog].
+// NoteCreated records the secrets of the state that has an apply's new objects, which the apply's output can quote.
+// If that state is nil because it could not be read, such output is withheld from the report and from [Secrets.MaskLog].
 func (s *Secrets) NoteCreated(state *statediff.Contents) {
 	s.found = s.found.With(state.Secrets().Distinctive())
 	s.maskMarked()

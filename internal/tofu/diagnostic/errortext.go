@@ -68,20 +68,30 @@ func (r Report) WithoutErrorText() Report {
 	return r
 }
 
-// LogWithoutErrorText is [Report.WithoutErrorText] for the tool's output. From the first error on, it keeps only the errors' headings.
+// LogWithoutErrorText is [Report.WithoutErrorText] for the tool's output. From the first error on, it keeps only the
+// errors' headings. For [UnreadState], it also drops the earlier lines that can quote a new value.
 func LogWithoutErrorText(log string, reason Reason) string {
 	var kept strings.Builder
-	inErrors := false
+	var lines ApplyLines
+	hasErrors, hasValues := false, false
 	for line := range strings.Lines(log) {
-		heading := errorLine().FindStringSubmatch(ansi.Strip(line))
-		if heading != nil {
-			inErrors = true
-			kept.WriteString("Error: " + fixedSummary(strings.TrimSpace(heading[1])) + "\n")
-		} else if !inErrors {
+		text := ansi.Strip(line)
+		switch part := lines.Classify(text); {
+		case part == PartErrors:
+			hasErrors = true
+			if heading := errorLine().FindStringSubmatch(text); heading != nil {
+				kept.WriteString("Error: " + fixedSummary(strings.TrimSpace(heading[1])) + "\n")
+			}
+		case part == PartProgress || reason != UnreadState || summaryLine().MatchString(text):
 			kept.WriteString(line)
+		case strings.Trim(text, "╷ \r\n") != "":
+			hasValues = true
 		}
 	}
-	if inErrors {
+	if hasValues {
+		kept.WriteString("[The text of provisioners, warnings and outputs is withheld. " + string(reason) + "]\n")
+	}
+	if hasErrors {
 		kept.WriteString("[" + reason.notice() + "]\n")
 	}
 	return kept.String()

@@ -26,11 +26,13 @@ func TestWithoutErrorText(t *testing.T) {
 }
 
 func TestLogWithoutErrorText(t *testing.T) {
-	progress, notice := "a.b: Creating...\na.b (local-exec): Error: quoted\n", "["+UnreadState.notice()+"]\n"
+	progress, notice := "a.b: Creating...\n", "["+UnreadState.notice()+"]\n"
+	values := "[The text of provisioners, warnings and outputs is withheld. " + string(UnreadState) + "]\n"
 	for log, want := range map[string]string{
 		progress: progress,
-		progress + "Error: s3cret is weak\n\ns3cret\nError: Failed to save state\ns3cret": progress + "Error: Message withheld\nError: Failed to save state\n" + notice,
-		"\x1b[31m│\x1b[0m \x1b[1mError: \x1b[0mInvalid value\n│ s3cret\n╵\n":              "Error: Invalid value\n" + notice,
+		progress + "a.b (local-exec): Error: s3cret\nApply complete!\n\nOutputs:\n\nurl = s3cret\n": progress + "Apply complete!\n" + values,
+		progress + "Error: s3cret is weak\n\ns3cret\nError: Failed to save state\ns3cret":           progress + "Error: Message withheld\nError: Failed to save state\n" + notice,
+		"\x1b[31m│\x1b[0m \x1b[1mError: \x1b[0mInvalid value\n│ s3cret\n╵\n":                        "Error: Invalid value\n" + notice,
 	} {
 		if got := LogWithoutErrorText(log, UnreadState); got != want {
 			t.Errorf("%q became %q, want %q", log, got, want)

@@ -14,6 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/masking"
+	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -140,10 +142,10 @@ func (ph *applyPhase) Prepare(context.Context) error {
 
 func (ph *applyPhase) Execute(ctx context.Context) error {
 	r := ph.request
-	log := &errorHold{to: ph.log}
-	err := ph.runApply(ctx, r.Saved, r.Decision, log)
+	console, release := masking.HoldApply(tofu.Console{Out: ph.log}, r.Saved.MayCreateSecrets())
+	err := ph.runApply(ctx, r.Saved, r.Decision, console.Out)
 	ph.recordApply(ctx, r.Saved, r.PlanJSON, err)
-	log.release(ph.stack.Secrets.MaskLog)
+	release(ph.stack.Secrets.MaskLog)
 	ph.stack.Wrapper.Finish(ctx, err)
 	return err
 }

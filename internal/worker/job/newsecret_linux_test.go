@@ -50,6 +50,36 @@ resource "terraform_data" "a" {
 	}
 }
 
+func TestApplyLogHidesNewSecret(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", map[string]string{"main.tf": `
+resource "terraform_data" "password" {
+  input = sensitive("new-${uuid()}")
+}
+locals { copy = nonsensitive(terraform_data.password.input) }
+resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "echo password=${local.copy}; eval \"$SCRIPT\"" }
+}
+output "url" { value = "password=${local.copy}" }`})
+	s.runPlanPhases()
+	for _, c := range []struct {
+		name, script string
+		outcome      run.Outcome
+		want         []string
+	}{
+		{"apply succeeds", "true", run.OutcomeSucceeded, []string{"(local-exec): password=(sensitive)", `url = "password=(sensitive)"`}},
+		{"apply fails", "false", run.OutcomeFailed, []string{"(local-exec): password=(sensitive)"}},
+		{"tool is killed", "kill -KILL $PPID", run.OutcomeUncertain, nil},
+	} {
+		t.Log(c.name)
+		s.Inputs.Variables = []attempt.Variable{{Key: "SCRIPT", Value: c.script, Env: true}}
+		log := s.expectPhase(run.PhaseApply, c.outcome)
+		assertContains(t, log, c.want...)
+		assertLacks(t, log, "=new-")
+		delete(s.stored, "app")
+	}
+}
+
 func TestApplyErrorHidesEphemeralValue(t *testing.T) {
 	t.Parallel()
 	const dir = "terraform.d/plugins/registry.opentofu.org/example/forge/1.0.0/" + platform
