@@ -54,6 +54,11 @@ func (c *Control) indexStack(ctx context.Context, claim *postgres.IndexClaim) (m
 		return false, err
 	}
 	if inputs := digestSources(from); inputs != claim.Inputs {
+		if from.State != nil {
+			if err := c.searchState(ctx, *from.State); err != nil {
+				return false, err
+			}
+		}
 		index, err := c.buildIndex(ctx, claim.Stack, from, filter)
 		if err != nil {
 			return false, err

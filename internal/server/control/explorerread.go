@@ -106,6 +106,11 @@ func (c *Control) resourcesOfState(ctx context.Context, from postgres.IndexSourc
 	if err != nil {
 		return postgres.StackIndex{}, err
 	}
+	secrets, err := c.stateSecrets(ctx, *from.State)
+	if err != nil {
+		return postgres.StackIndex{}, err
+	}
+	filter = filter.With(secrets.Catalog())
 	if from.Applied != nil && !from.Applied.Expired {
 		if _, filter, err = c.planFilter(ctx, from.Applied, filter); err != nil {
 			return postgres.StackIndex{}, err

@@ -30,6 +30,9 @@ func (c *Control) ImportState(ctx context.Context, who identity.Principal, stack
 		v, err = u.AdoptState(ctx, who, stack, im.Source, w, kept)
 		return err
 	})
+	if err == nil {
+		c.searchWrittenState(ctx, v)
+	}
 	return v, err
 }
 

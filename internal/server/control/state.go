@@ -81,5 +81,8 @@ func (c *Control) WriteState(ctx context.Context, who identity.Principal, stack 
 		v, err = u.WriteState(ctx, who, stack, postgres.NewState{Write: r.Write, Key: r.Key, Intermediate: r.Intermediate, Kept: &kept})
 		return err
 	})
+	if err == nil {
+		c.searchWrittenState(ctx, v)
+	}
 	return v, c.quarantineState(ctx, who, stack, got, r.Write, err)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state"
@@ -38,24 +39,21 @@ func (c *Control) DiffStates(ctx context.Context, who identity.Principal, stack,
 		return nil, err
 	}
 	defer release()
-	before, err := c.stateToCompare(ctx, who, stack, from)
+	secrets := secret.Collector{}
+	before, err := c.stateToCompare(ctx, who, stack, from, secrets)
 	if err != nil {
 		return nil, err
 	}
-	after, err := c.stateToCompare(ctx, who, stack, to)
+	after, err := c.stateToCompare(ctx, who, stack, to, secrets)
 	if err != nil {
 		return nil, err
 	}
-	inputs, err := c.collectInputs(ctx, postgres.Server(), stack, NewRun{})
-	if err != nil {
-		return nil, err
-	}
-	return statediff.Compare(before, after, inputs.Secrets())
+	return statediff.Compare(before, after, secrets)
 }
 
-// stateToCompare returns the content of a state version for a diff. It does not use [Control.OpenState], because
-// viewing a diff must not be recorded as a read by the holder of the state's lock.
-func (c *Control) stateToCompare(ctx context.Context, who identity.Principal, stack, id string) ([]byte, error) {
+// stateToCompare returns the content of a state version for a diff, and adds its secrets to the given ones. It does not use
+// [Control.OpenState], because viewing a diff must not be recorded as a read by the holder of the state's lock.
+func (c *Control) stateToCompare(ctx context.Context, who identity.Principal, stack, id string, secrets secret.Collector) ([]byte, error) {
 	if id == "" {
 		return []byte(`{"version":4}`), nil
 	}
@@ -70,6 +68,11 @@ func (c *Control) stateToCompare(ctx context.Context, who identity.Principal, st
 	case v.Size > diffMax:
 		return nil, problem.New(api.Invalid, "cannot compare state larger than %d MiB", diffMax>>20).WithHint("download both versions")
 	}
+	own, err := c.stateSecrets(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	secrets.Merge(own)
 	body, err := c.openArtifact(ctx, artifact.Name{Kind: stateKind, Owner: v.Stack, Digest: v.Artifact})
 	if err != nil {
 		return nil, err
@@ -78,18 +81,18 @@ func (c *Control) stateToCompare(ctx context.Context, who identity.Principal, st
 	return io.ReadAll(body)
 }
 
-// MaskedOutputs returns a stack's current outputs. Those that are marked, or that contain
-// a sensitive variable, are Sensitive and have no value.
+// MaskedOutputs returns a stack's current outputs for display. Those that hold a secret are Sensitive and have no value,
+// even for a caller who may read the state.
 func (c *Control) MaskedOutputs(ctx context.Context, who identity.Principal, stack string) ([]state.Output, error) {
 	v, err := Read(ctx, c, who, (*postgres.View).CurrentOutputs, stack)
 	if err != nil {
 		return nil, err
 	}
-	inputs, err := c.collectInputs(ctx, postgres.Server(), stack, NewRun{})
-	if err != nil {
-		return nil, err
+	outputs, err := c.markedOutputs(ctx, v)
+	for i, o := range outputs {
+		if o.Sensitive || v.Encrypted {
+			outputs[i].Sensitive, outputs[i].Value = true, nil
+		}
 	}
-	outputs, err := c.Outputs(ctx, who, v.ID)
-	statediff.MaskOutputs(outputs, inputs.Secrets())
 	return outputs, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -66,7 +67,8 @@ func (c *Control) Outputs(ctx context.Context, who identity.Principal, id string
 	return outputs, err
 }
 
-// stateOutputs returns a version's outputs and whether the principal may see the sensitive ones.
+// stateOutputs returns a version's outputs and whether the principal may see the sensitive ones. A principal
+// that may read the state gets the tool's own marks, on which the nonsensitive_values of tfe_outputs depend.
 func (c *Control) stateOutputs(ctx context.Context, who identity.Principal, id string) (outputs []state.Output, all bool, err error) {
 	var v postgres.StateVersion
 	err = c.View(ctx, func(view *postgres.View) (err error) {
@@ -76,8 +78,26 @@ func (c *Control) stateOutputs(ctx context.Context, who identity.Principal, id s
 	if err != nil || v.Status != state.Finalized {
 		return nil, false, err
 	}
+	if !all {
+		outputs, err = c.markedOutputs(ctx, v)
+		return outputs, false, err
+	}
 	d, err := c.detailsOf(ctx, v)
-	return d.Outputs, all, err
+	return d.Outputs, true, err
+}
+
+// markedOutputs returns a version's outputs, of which all that hold a secret are Sensitive.
+func (c *Control) markedOutputs(ctx context.Context, v postgres.StateVersion) ([]state.Output, error) {
+	d, err := c.detailsOf(ctx, v)
+	if err != nil || len(d.Outputs) == 0 {
+		return nil, err
+	}
+	secrets, err := c.stateSecrets(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	statediff.MarkOutputs(d.Outputs, secrets)
+	return d.Outputs, nil
 }
 
 // Resources returns the resources that could be read from a stack's current state, and its version.

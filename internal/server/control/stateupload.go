@@ -83,10 +83,15 @@ func (c *Control) finalizeStateVersion(ctx context.Context, who identity.Princip
 	if err != nil {
 		return err
 	}
-	return c.UpdateStack(ctx, v.Stack, func(u *postgres.Update) error {
-		_, err := u.FinalizeState(ctx, who, v.Stack, v.ID, kept)
+	var finalized postgres.StateVersion
+	err = c.UpdateStack(ctx, v.Stack, func(u *postgres.Update) (err error) {
+		finalized, err = u.FinalizeState(ctx, who, v.Stack, v.ID, kept)
 		return err
 	})
+	if err == nil {
+		c.searchWrittenState(ctx, finalized)
+	}
+	return err
 }
 
 // putJSON accepts the tool's JSON form of a state. For an encrypted state it is read and discarded,

@@ -82,14 +82,18 @@ func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack, key
 	if err := s.checkMigrated(); err != nil {
 		return in, err
 	}
-	args := pgx.NamedArgs{"of": stack, "organisation": s.Organisation}
+	return v.readInputs(ctx, s, key)
+}
+
+func (v *View) readInputs(ctx context.Context, s Stack, key string) (in RunInputs, err error) {
+	args := pgx.NamedArgs{"of": s.ID, "organisation": s.Organisation}
 	if err := v.tx.QueryRow(ctx, sqlStackSSHKey, args).Scan(&in.SSHKey.ID, &in.SSHKey.Name, &in.SSHKey.Value, &in.SSHKey.PullRequests); err != nil && !errors.Is(err, pgx.ErrNoRows) {
 		return in, err
 	}
 	if err := v.tx.QueryRow(ctx, sqlPrioritySets, args).Scan(&in.PrioritySets); err != nil {
 		return in, err
 	}
-	in.Variables, err = v.effectiveVariables(ctx, stack, key)
+	in.Variables, err = v.effectiveVariables(ctx, s.ID, key)
 	return in, err
 }
 

@@ -1048,6 +1048,17 @@ TABLE state_quarantine
   CONSTRAINT state_quarantine_size_check CHECK ((size >= 0))
   CONSTRAINT state_quarantine_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CREATE INDEX state_quarantine_stack ON public.state_quarantine USING btree (stack, created_at, id)
+TABLE state_secrets
+  id text NOT NULL
+  stack text NOT NULL
+  version text
+  value bytea
+  CONSTRAINT state_secrets_pkey PRIMARY KEY (id)
+  CONSTRAINT state_secrets_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+  CONSTRAINT state_secrets_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
+  CONSTRAINT state_secrets_version_fkey FOREIGN KEY (version) REFERENCES state_versions(id) ON DELETE CASCADE
+  CONSTRAINT state_secrets_version_key UNIQUE (version)
+  CREATE INDEX state_secrets_by_stack ON public.state_secrets USING btree (stack, version)
 TABLE state_uploads
   digest text NOT NULL
   stack text NOT NULL
@@ -1440,7 +1451,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(64, 71, '[]') $function$
+AS $function$ SELECT int8range(64, 72, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

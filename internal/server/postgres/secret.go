@@ -33,6 +33,7 @@ var secretColumns = []secretColumn{
 	{VariableValue, sqlVariableValues, sqlReplaceVariableValue},
 	{SSHKeyValue, sqlSSHKeyValues, sqlReplaceSSHKeyValue},
 	{ResourceSecretValue, sqlResourceSecretValues, sqlReplaceResourceSecretValue},
+	{StateSecretValue, sqlStateSecretValues, sqlReplaceStateSecretValue},
 	{LogValue, sqlLogValues, sqlReplaceLogValue},
 	{SigningKeyValue, sqlSigningKeyValues, sqlReplaceSigningKeyValue},
 	{ConnectionValue, sqlConnectionValues, sqlReplaceConnectionValue},

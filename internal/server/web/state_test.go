@@ -9,7 +9,10 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func stateFile(serial int, size string) io.Reader {
@@ -62,5 +65,63 @@ func TestStateValue(t *testing.T) {
 		if got := stateValue(value); got != want {
 			t.Errorf("%s: got %q, want %q", value, got, want)
 		}
+	}
+}
+
+// A variable's value stays hidden in the states that hold it, however the server has come to search them.
+func TestStateKeepsItsSecrets(t *testing.T) {
+	t.Parallel()
+	const deployed = "Wd4rTz8Kq2Lm6Xc9"
+	// forget leaves a state as an earlier release has stored it.
+	forget := func(f *fixture) { f.execSQL("DELETE FROM state_secrets") }
+	for name, write := range map[string]func(f *fixture, setSecret func()){
+		"as it is written": func(f *fixture, setSecret func()) {
+			setSecret()
+			f.importState(1, deployed)
+		},
+		"when the variable is set later": func(f *fixture, setSecret func()) {
+			f.importState(1, deployed)
+			f.drainIndex()
+			setSecret()
+			f.drainIndex()
+		},
+		"with the variables of the last apply": func(f *fixture, setSecret func()) {
+			setSecret()
+			f.planRun(f.stack, run.Request{AutoApply: new(true)}, `{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"a.b",
+				"mode":"managed","type":"a","name":"b","change":{"actions":["create"],"after":{}}}]}`)
+			f.must(f.EndAttempt(f.t.Context(), f.claimAttempt(), attempt.Result{Outcome: run.OutcomeFailed}))
+			f.importState(1, deployed)
+			forget(f)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, ctx := newFixture(t), t.Context()
+			var variable control.Variable
+			write(f, func() {
+				var err error
+				variable, err = f.CreateVariable(ctx, f.owner.who, f.stack.ID, postgres.Variable{Category: "terraform", Key: "licence", Sensitive: true}, deployed)
+				f.must(err)
+			})
+			f.update(func(u *postgres.Update) error { return u.DeleteVariable(ctx, f.owner.who, f.stack.ID, variable.ID) })
+			reader := f.newMember(f.org, "reader", identity.Reader)
+			reader.get(network+"/outputs").expectHas(200, "size").expectAbsent(deployed)
+
+			later := f.importState(2, "key="+deployed)
+			for _, page := range []string{"/outputs", "/resources", "/states/" + later} {
+				f.owner.get(network+page).expectHas(200, "size").expectAbsent(deployed)
+			}
+			isSizeSensitive := func(v visitor) bool {
+				outputs, err := f.Outputs(ctx, v.who, later)
+				f.must(err)
+				return outputs[1].Sensitive
+			}
+			if !isSizeSensitive(reader) || isSizeSensitive(f.owner) {
+				t.Error("the output must be sensitive only for the reader")
+			}
+
+			f.must(f.CreateVariable(ctx, f.owner.who, f.stack.ID, postgres.Variable{Category: "terraform", Key: "licence"}, deployed))
+			reader.get(network+"/outputs").expectHas(200, deployed)
+		})
 	}
 }

@@ -27,6 +27,19 @@ type Secrets struct {
 	isSecretName map[string]bool
 }
 
+// A rawResource is a resource whose instances are not decoded yet.
+type rawResource struct {
+	Module    string           `json:"module"`
+	Mode      string           `json:"mode"`
+	Type      string           `json:"type"`
+	Name      string           `json:"name"`
+	Instances []jsontext.Value `json:"instances"`
+}
+
+func (r rawResource) header() resource {
+	return resource{Module: r.Module, Mode: r.Mode, Type: r.Type, Name: r.Name}
+}
+
 // ReadSecrets is much faster than [Read], because it skips the instances that can have no secret. Empty data is a state
 // without contents.
 func ReadSecrets(data []byte) (Secrets, error) {
@@ -38,13 +51,7 @@ func ReadSecrets(data []byte) (Secrets, error) {
 	var doc struct {
 		Version   int            `json:"version"`
 		Outputs   jsontext.Value `json:"outputs"`
-		Resources []struct {
-			Module    string           `json:"module"`
-			Mode      string           `json:"mode"`
-			Type      string           `json:"type"`
-			Name      string           `json:"name"`
-			Instances []jsontext.Value `json:"instances"`
-		} `json:"resources"`
+		Resources []rawResource  `json:"resources"`
 	}
 	err := json.Unmarshal(data, &doc, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if err != nil || doc.Version != 4 {
@@ -61,7 +68,7 @@ func ReadSecrets(data []byte) (Secrets, error) {
 	}
 	for _, r := range doc.Resources {
 		found.Names = append(found.Names, r.Type+"."+r.Name)
-		owner := resource{Module: r.Module, Mode: r.Mode, Type: r.Type, Name: r.Name}
+		owner := r.header()
 		if r.Mode != "data" {
 			found.Provenance.Blocks = append(found.Provenance.Blocks, owner.blockAddress())
 		}

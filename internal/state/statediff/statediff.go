@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/state"
 )
 
 const masked = "(sensitive)"
@@ -26,8 +25,8 @@ type Attribute struct{ Path, Before, After string }
 
 // Compare returns the differences by address. Besides the given secrets, it masks every
 // value that either state marks, wherever that value appears.
-func Compare(before, after []byte, secrets secret.Catalog) ([]Change, error) {
-	found := secrets.Collect()
+func Compare(before, after []byte, secrets secret.Collector) ([]Change, error) {
+	found := secret.Collector{}.With(secrets)
 	old, oldErr := decodeObjects(before, found)
 	current, err := decodeObjects(after, found)
 	if err = cmp.Or(oldErr, err); err != nil {
@@ -66,20 +65,9 @@ func compareAttributes(before, after object, set *secret.Set) (changed []Attribu
 	return changed
 }
 
-// MaskOutputs removes the values that are marked sensitive or contain one of the secrets.
-func MaskOutputs(outputs []state.Output, secrets secret.Catalog) {
-	set := secrets.Collect().Index()
-	for i, o := range outputs {
-		var value any
-		if o.Sensitive || unmarshalExact(o.Value, &value) != nil || set.In(value) {
-			outputs[i].Sensitive, outputs[i].Value = true, nil
-		}
-	}
-}
-
 func isSecret(v any, set *secret.Set) bool {
 	_, marked := v.(sensitive)
-	return marked || set.In(v)
+	return marked || len(set.Find(v)) > 0
 }
 
 func encodeValue(v any) string {

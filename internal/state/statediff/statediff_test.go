@@ -29,7 +29,7 @@ func TestCompare(t *testing.T) {
 		"known secret":  {`{}`, `{"a":"is from-variable"}`, "", "{a  (sensitive)}"},
 		"by name":       {`{"master_password":"x1"}`, `{"master_password":"x2"}`, "", "{master_password " + hidden + "}"},
 	} {
-		got, err := Compare(stateWith(c.before, ""), stateWith(c.after, c.marks), secret.Given("from-variable"))
+		got, err := Compare(stateWith(c.before, ""), stateWith(c.after, c.marks), secret.Given("from-variable").Collect())
 		if want := "[{module.m.data.t.n[0] update [" + c.want + "]}]"; err != nil || fmt.Sprint(got) != want {
 			t.Errorf("%s: got %v, %v; want %s", name, got, err, want)
 		}
@@ -38,14 +38,14 @@ func TestCompare(t *testing.T) {
 
 func TestCompareWholeObjects(t *testing.T) {
 	one, output := stateWith(`{"a":1}`, ""), []byte(`{"version":4,"outputs":{"o":{"value":1,"sensitive":true}}}`)
-	if got, err := Compare(one, one, secret.Catalog{}); got != nil || err != nil {
+	if got, err := Compare(one, one, nil); got != nil || err != nil {
 		t.Errorf("equal states: got %v, %v", got, err)
 	}
-	if got, _ := Compare(one, output, secret.Catalog{}); fmt.Sprint(got) != "[{module.m.data.t.n[0] delete [{a 1 }]} {output.o create [{value  (sensitive)}]}]" {
+	if got, _ := Compare(one, output, nil); fmt.Sprint(got) != "[{module.m.data.t.n[0] delete [{a 1 }]} {output.o create [{value  (sensitive)}]}]" {
 		t.Errorf("got %v", got)
 	}
 	for _, bad := range []string{"", "null", `{"version":3}`, string(stateWith("{}", `"a"`))} {
-		if _, err := Compare([]byte(bad), one, secret.Catalog{}); err == nil {
+		if _, err := Compare([]byte(bad), one, nil); err == nil {
 			t.Errorf("accepted %q", bad)
 		}
 	}

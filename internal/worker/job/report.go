@@ -29,19 +29,6 @@ func (ph *applyPhase) recordApply(ctx context.Context, saved *runner.Saved, docu
 	// Decoding should not fail, because the server has already decoded the same plan.
 	if p, err := plan.Decode(document); err == nil {
 		ph.stack.RecordApply(ctx, saved, p, applyErr, !errors.As(applyErr, new(uncertainError)))
-		ph.warnOfUnmarkedOutputs(p)
-	}
-}
-
-// warnOfUnmarkedOutputs names the outputs that only look sensitive, because the log masks the server's secrets in them.
-// A client knows none of those secrets, and so prints them.
-func (ph *applyPhase) warnOfUnmarkedOutputs(p *plan.Plan) {
-	stored := ph.Inputs.Secrets().ForLog()
-	for _, o := range p.Outputs {
-		if text := plan.Quote(o.After); o.Public && stored.Text(text) != text {
-			ph.printWarnings("the output " + o.Name + " holds a sensitive variable, but everyone who reads the stack's outputs sees it; " +
-				"declare the variable and the output with sensitive = true")
-		}
 	}
 }
 
