@@ -18,6 +18,7 @@ import (
 // A plantedServer takes each action through a pull request.
 type plantedServer struct {
 	*journey
+	forge      *githubtest.Server
 	repository *githubtest.Repository
 	id         string // of the repository on the server
 	origin     string // the URL of the repository with the module
@@ -29,8 +30,10 @@ type plantedServer struct {
 func newPlantedServer(t *testing.T) plantedPath {
 	s := &plantedServer{journey: newJourney(t)}
 	fake := githubtest.Start(t)
+	s.forge = fake
 	s.mirror = s.useLauncherMirror()
 	s.setenv("ASSIZE_TERRAGRUNT_BIN=" + installedPath(t, terragruntProgram))
+	s.setenv("ASSIZE_GUESTS=true")
 	s.startServer(fake.Host)
 	s.repository = fake.Repository(repositoryName)
 	s.repository.SetRole("author", "write")
