@@ -1,5 +1,3 @@
-// Package ci connects a local rollout to a CI service: the job's facts, the branch's record, the
-// reasons to hold a stack, the files that outlive a job, and the reports (docs/guides/ci.md).
 package ci
 
 import (

@@ -1,5 +1,3 @@
-// Package gate decides whether a plan may be applied, and creates and verifies warrants
-// and overrides. It is pure. Any missing or unknown fact is a refusal (docs/concepts/warrant.md).
 package gate
 
 import (

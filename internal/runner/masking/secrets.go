@@ -1,5 +1,3 @@
-// Package masking collects the secrets of a run, and keeps them out of its log and its report
-// (docs/reference/plans.md#sensitive-values).
 package masking
 
 import (
