@@ -130,7 +130,7 @@ func TestOldSettingsPage(t *testing.T) {
 func TestOldPagesShowNoSecret(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	page := f.owner.submitForm(network+"/variables/save", "key", "token", "category", "env", "value", "was-plain").findSubmatch(`href="([^"]+)"><code>token`)
+	page := f.owner.submitForm(network+"/variables/save", "key", "token", "category", "env", "value", "was-plain", "readable", "on").findSubmatch(`href="([^"]+)"><code>token`)
 	save, plain := page+"/save", f.owner.get(page)
 	f.owner.editForm(page, save, "sensitive", "on")
 	f.owner.post(save, plain.editedForm(save, "value", canary)...).expectHas(409, "Enter the value again", `name="sensitive" checked`).expectAbsent("was-plain")
