@@ -1,4 +1,4 @@
-// Mutate measures the fast tests of the apply gate with generated faults (CONTRIBUTING.md#mutation-testing).
+// Mutate measures the fast tests of the apply gate with generated faults (TESTING.md#mutation-testing).
 // Run it in the module's root. Its arguments name mutants to repeat instead of a random sample.
 package main
 

@@ -1,7 +1,7 @@
 //go:build integration && unix
 
 // Package modeltest runs random histories of edits and commands in a checkout, and checks consent,
-// ownership, order, truth and progress against a model cloud (CONTRIBUTING.md#model-test). It knows
+// ownership, order, truth and progress against a model cloud (TESTING.md#model-test). It knows
 // Assize only through the command line and the calls of the tool, so it shares no code with the gate.
 package modeltest
 

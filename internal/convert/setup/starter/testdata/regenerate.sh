@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Regenerates ../rules_test/*.json from config/, with the real AWS provider and moto on loopback.
-# Needs curl, python3 and the end-to-end test programs in .bin (see CONTRIBUTING.md).
+# Needs curl, python3 and the end-to-end test programs in .bin (see TESTING.md).
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 bin=$here/../../../../../.bin
