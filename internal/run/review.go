@@ -19,7 +19,7 @@ type Conditions struct {
 	Rule      gate.ApprovalRequirement
 	Approvers map[string][]string // the current teams of each approver who may still apply, by the approver's ID
 
-	DestroyForbidden bool // the stack's settings forbid a destroy
+	Ban *problem.Notice // why the run may no longer be applied, whoever approves it; usually nil
 }
 
 // Review returns the run's approvals with the rule that applies to them.
@@ -51,8 +51,8 @@ func (r *Remote) Blockers(now Conditions, at time.Time) []problem.Notice {
 	if !r.Stage.Reviewable() {
 		return nil
 	}
-	if r.Request.Destroy && now.DestroyForbidden {
-		return []problem.Notice{ForbiddenDestroy()}
+	if now.Ban != nil {
+		return []problem.Notice{*now.Ban}
 	}
 	refusals := gate.Decide(r.Facts(now, at)).Refusals()
 	for i, refusal := range refusals {
@@ -107,8 +107,8 @@ func (r *Remote) beginReview(by Actor, now Conditions, url string) {
 
 // decideStage asks the gate and enters the stage that its decision implies.
 func (r *Remote) decideStage(by Actor, now Conditions) gate.Decision {
-	if r.Request.Destroy && now.DestroyForbidden {
-		r.endRun(StageDiscarded, by, problem.Notice{Message: ForbiddenDestroy().Message})
+	if now.Ban != nil {
+		r.endRun(StageDiscarded, by, problem.Notice{Message: now.Ban.Message})
 		return gate.Decision{}
 	}
 	d := gate.Decide(r.Facts(now, by.At))

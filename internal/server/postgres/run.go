@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Run is a remote run with its stack.
@@ -60,7 +61,8 @@ const sqlRunsByID = `
 	SELECT r.record, r.position, s.id, s.project, s.name, s.settings, s.created_at, s.updated_at, p.name, o.id, o.name,
 		coalesce((SELECT rule FROM approval_rules WHERE stack = s.id AND r.ended_at IS NULL), '{}'),
 		coalesce((SELECT jsonb_build_object('id', id, 'lineage', lineage, 'serial', serial, 'digest', artifact) FROM state_versions
-			WHERE stack = s.id AND sequence IS NOT NULL AND r.ended_at IS NULL ORDER BY sequence DESC LIMIT 1), '{}')
+			WHERE stack = s.id AND sequence IS NOT NULL AND r.ended_at IS NULL ORDER BY sequence DESC LIMIT 1), '{}'),
+		(SELECT progress->>'unenforceable' FROM vcs_links WHERE target = s.id AND r.ended_at IS NULL)
 	FROM runs r JOIN stacks s ON s.id = r.stack JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = r.organisation
 	WHERE r.id = ANY (@ids) ORDER BY r.position DESC`
 
@@ -69,9 +71,13 @@ func scanRun(row pgx.CollectableRow) (*Run, error) {
 	s := &r.Stack
 	var record []byte
 	var rule storedRule
+	var unenforceable *string
 	err := row.Scan(&record, &r.Position, &s.ID, &s.Project, &s.Name, &s.Settings, &s.Created, &s.Updated, &s.Above.Name, &r.Organisation.ID, &r.Organisation.Name,
-		&rule, &r.Now.State)
+		&rule, &r.Now.State, &unenforceable)
 	r.Now.Rule = rule.requirement()
+	if unenforceable != nil {
+		r.Now.Ban = &problem.Notice{What: "link", Message: *unenforceable, Hint: "correct that before you confirm the run, or discard it"}
+	}
 	if err == nil {
 		err = fastjson.Unmarshal(record, &r.Remote) // fastjson, because every request from a runner decodes a run
 	}

@@ -27,7 +27,9 @@ func (v *View) gateConditions(ctx context.Context, who identity.Principal, r *Ru
 		if err != nil {
 			return now, err
 		}
-		now.DestroyForbidden = !settings.AllowDestroyPlan
+		if !settings.AllowDestroyPlan {
+			now.Ban = new(run.ForbiddenDestroy())
+		}
 	}
 	if r.Status != run.Planned && r.Status != run.Ready {
 		return now, nil

@@ -15,7 +15,7 @@ func (r *Run) StatusWord() string {
 	finished := r.Stage == run.StageFinished || r.OfRepositoryStack() && r.Stage == run.StageDenied && r.PolicyStatus() == api.StandsSoftFailed
 	check := r.Request.Source == run.FromDrift
 	now := r.Now
-	now.DestroyForbidden = false // ignore a ban on destroys, because no approval would lift it
+	now.Ban = nil // ignore a ban, because no approval would lift it
 	switch {
 	case r.Stage == run.StageNeedsApproval && r.Rollout != nil && len(r.ReleaseBlockers(now, time.Now())) == 0:
 		return "planned"

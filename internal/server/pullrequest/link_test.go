@@ -276,8 +276,17 @@ func TestLinkCannotEnforceRequirements(t *testing.T) {
 	first := w.Tip()
 	w.awaitLink("web", first, "")
 
+	w.runCommand("run start web --detach", 0)
+	var waiting v1.Run
+	w.waitUntil("a run to confirm", func() (any, bool) {
+		waiting = mustCall[v1.Page[v1.Run]](w, v1.ListOrganisationRuns{Organisation: "default"}).Items[0]
+		return waiting, waiting.Status == "needs_approval"
+	})
+
 	w.Commit("main", files{"assize.yaml": settings}) // this push does not trigger the link
 	w.awaitLink("web", first, "a link cannot enforce")
+	w.runCommand("run show "+waiting.ID, 0, "a link cannot enforce")
+	w.runCommand("run approve "+waiting.ID, 3, "apply.require_approvals (assize.yaml:1)")
 	w.runCommand("run start web --detach", 3, "stack web cannot be applied", "apply.require_approvals (assize.yaml:1)")
 	w.runCommand("run start web --detach --plan-only", 0)
 
