@@ -33,14 +33,14 @@ func (st *State) overrideCommand(c Command) []*hosted.Member {
 	if !ok {
 		return nil
 	}
-	if overlaps(c.unseen, keys) {
-		st.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
-		return nil
-	}
 	return st.selectBlocked(c, keys)
 }
 
 func (st *State) selectBlocked(c Command, keys []string) []*hosted.Member {
+	if overlaps(c.unseen, keys) {
+		st.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
+		return nil
+	}
 	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *hosted.Member) bool { return !slices.Contains(keys, m.Key) })
 	if len(blocked) == 0 {
 		st.refuseCommand(c, nothingToOverride)
