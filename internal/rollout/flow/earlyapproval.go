@@ -19,10 +19,10 @@ func plannedCode(r *hosted.Rollout) approval.Code {
 }
 
 // plansHead reports whether there is a rollout of the pull request's current head commit, and that rollout has not
-// ended.
+// been superseded. A closed one counts, because an approval that is first read after a reopen was given for its code.
 func (st *State) plansHead() bool {
 	r := st.Rollout
-	return r != nil && !r.Retired() && r.Head == st.PullRequest.Head
+	return r != nil && r.Status != v1.RolloutSuperseded && r.Head == st.PullRequest.Head
 }
 
 // listAffected returns the stacks that a reviewer of the commit expects to be planned. A stack that is planned only
