@@ -286,7 +286,11 @@ func (r *Rollout) untouchedStacks(selected []string) map[string]bool {
 			untouched[m.Key] = m.Is(api.StackUnchanged) && !changing[m.Key]
 		}
 	}
-	if r.PolicyChange != nil || !slices.ContainsFunc(r.Members, func(m *Member) bool { return m.selectedBy(selected) && !m.Is(api.StackUnchanged) }) {
+	// No verdict waits for the plan of a skipped stack, so that stack must not lift a need until it is known to have changes.
+	hasChanges := func(m *Member) bool {
+		return m.selectedBy(selected) && !m.Is(api.StackUnchanged) && (!m.IsSkipped() || !m.Is(v1.StackPending, v1.StackPlanning))
+	}
+	if r.PolicyChange != nil || !slices.ContainsFunc(r.Members, hasChanges) {
 		return nil
 	}
 	return untouched
