@@ -251,6 +251,7 @@ func (st *State) awaitsOwnApply() bool {
 // observeNotified notes that a new comment gives the gist g, which also answers a request for new plans.
 func (pub *Publisher) observeNotified(g gist) {
 	pub.Known = g
+	pub.First = ""
 	pub.Asked = pub.Asked && g.Status == unsettled
 }
 

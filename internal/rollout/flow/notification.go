@@ -76,8 +76,11 @@ func (st *State) notifyPullRequest(g gist) {
 	case isDue && st.needsNotification(g):
 		pub.queueReply(st.renderNews(g, ""))
 		pub.observeNotified(g)
-	case pub.Comment == 0:
+	case pub.Comment == 0 && st.Rollout.IsLive(): // an ended rollout gets no first comment, but a stalled replica may still post its earlier one
 		pub.observeNotified(g)
+		if g.Status != unsettled {
+			pub.First = rollout.ShortDigest(st.renderSticky())
+		}
 	case isDue && !st.Rollout.PlanOnly: // what a trial has left untold is news when it ends
 		pub.observeForetold(g)
 	}

@@ -20,6 +20,8 @@ type Publisher struct {
 
 	Known gist `json:"known,omitzero"`  // what a user knows who reads only new comments
 	Asked bool `json:"asked,omitempty"` // a command has asked for new plans, whose result is its answer
+	// First is the digest of the sticky comment's first text, if Known describes that text.
+	First string `json:"first,omitempty"`
 
 	urgent bool // this pass writes the sticky comment even while plans are running; not stored
 

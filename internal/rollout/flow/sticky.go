@@ -53,11 +53,13 @@ func (st *State) observeSticky(comments []forge.Comment) {
 	st.Duplicates = append(st.Duplicates, listRepeatedNotifications(comments)...)
 
 	// The record does not know what a reader has last been told if a restore has lost a comment, or if a pass that did
-	// not save its record has posted an old one. That is either a duplicate, or the only sticky comment.
-	for _, c := range comments {
+	// not save its record has posted an old one. That is either a duplicate, or the only sticky comment. A duplicate
+	// notification that directly follows its original changes nothing.
+	for i, c := range comments {
 		isAdopted := c.ID == st.Published.Comment && c.ID != stored
-		isOutdated := isAdopted && (st.Rollout == nil || c.Body != st.renderSticky())
-		isUnrecorded := c.Own && c.ID > st.LastComment && (st.predatesResume(c.Created) || slices.Contains(st.Duplicates, c.ID))
+		isOutdated := isAdopted && rollout.ShortDigest(c.Body) != st.Published.First
+		isEcho := i > 0 && IsNotification(c.Body) && comments[i-1].Own && comments[i-1].Body == c.Body
+		isUnrecorded := c.Own && c.ID > st.LastComment && (st.predatesResume(c.Created) || (slices.Contains(st.Duplicates, c.ID) && !isEcho))
 		if isOutdated || isUnrecorded {
 			st.Published.forgetKnown()
 		}
