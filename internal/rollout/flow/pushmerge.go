@@ -265,7 +265,9 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 	for _, key := range keys {
 		pending := b.addPending(r, key)
 		pending.Commits = slices.DeleteFunc(pending.Commits, func(commit string) bool { return commit == pr.MergeCommit })
-		if !c.hasApplied(key) {
+		if c.hasApplied(key) { // the branch's plan may have changes that are gone, as after an apply of an upstream stack on another branch
+			outdateStack(r, key, baseChanged)
+		} else {
 			pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
 			pending.Objectors = rollout.Union(pending.Objectors, c.Objectors)
 		}
