@@ -64,6 +64,8 @@ type Client interface {
 	PullRequest(ctx context.Context, number int) (PullRequest, error)
 	// OpenPullRequests may leave Mergeable nil.
 	OpenPullRequests(ctx context.Context) ([]PullRequest, error)
+	// MergedBy returns the merged pull requests that have added a commit.
+	MergedBy(ctx context.Context, commit string) (numbers []int, err error)
 	// Reviews returns the reviews with a [ReviewState], oldest first. A forge that lists only current decisions returns
 	// those instead; see [Review.Standing].
 	Reviews(ctx context.Context, number int) ([]Review, error)

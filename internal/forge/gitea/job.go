@@ -29,7 +29,7 @@ func (c jobClient) IsPrivate(ctx context.Context) (bool, error) {
 	return r.isPrivate(), err
 }
 
-func (c jobClient) MergedBy(ctx context.Context, commit string) ([]int, error) {
+func (c client) MergedBy(ctx context.Context, commit string) ([]int, error) {
 	var p pullRequest
 	if err := c.callAPI(ctx, "GET", c.repositoryPath("/commits/%s/pull", commit), nil, &p); err != nil {
 		return nil, forgehttp.IgnoreNotFound(err)

@@ -37,7 +37,8 @@ func (c *jobClient) IsPrivate(ctx context.Context) (bool, error) {
 	return r.GetPrivate(), describeError(err)
 }
 
-func (c *jobClient) MergedBy(ctx context.Context, commit string) (numbers []int, _ error) {
+// MergedBy implements [forge.Client].
+func (c *Client) MergedBy(ctx context.Context, commit string) (numbers []int, _ error) {
 	found, err := listAll(func(o gh.ListOptions) ([]*gh.PullRequest, *gh.Response, error) {
 		return c.rest.PullRequests.ListPullRequestsWithCommit(ctx, c.owner, c.name, commit, &o)
 	})

@@ -19,6 +19,20 @@ func (s *Server) pullRoutes() {
 		}
 		return http.StatusOK, c.requestedPage(all)
 	})
+	s.Handle("GET"+repo+"/commits/{commit_sha}/pulls", "pull_requests:read", func(c *Call) (int, any) {
+		var found []object
+		for _, p := range c.Repository.issues {
+			if commit := c.PathValue("commit_sha"); commit != p.head && commit != p.mergeCommit {
+				continue
+			}
+			document := c.Repository.pullDocument(p)
+			if p.mergedBy != "" {
+				document["merged_at"] = formatTimestamp(p.mergedAt)
+			}
+			found = append(found, document)
+		}
+		return http.StatusOK, c.requestedPage(found)
+	})
 	s.Handle("GET"+repo+"/pulls/{pull_number}", "pull_requests:read", withIssue(getPull))
 	s.Handle("GET"+repo+"/activity", "contents:read", listActivity)
 	s.Handle("GET"+repo+"/pulls/{pull_number}/reviews", "pull_requests:read", withIssue(func(c *Call, p *Issue) (int, any) {

@@ -30,7 +30,7 @@ func (c jobClient) IsPrivate(ctx context.Context) (bool, error) {
 	return err == nil && isPrivate(p), err
 }
 
-func (c jobClient) MergedBy(ctx context.Context, commit string) (numbers []int, _ error) {
+func (c client) MergedBy(ctx context.Context, commit string) (numbers []int, _ error) {
 	found, res, err := c.api.Commits.ListMergeRequestsByCommit(c.project, commit, gl.WithContext(ctx))
 	for _, m := range found {
 		if m.State == "merged" {

@@ -241,6 +241,22 @@ func (b *Branch) dropApplied(applied map[string]bool) {
 	maps.DeleteFunc(b.Pending, func(key string, _ *pendingStack) bool { return applied[key] })
 }
 
+// ListUntracedCommits returns the unapplied commits of the given stacks that are newer than the branch's rollout r.
+func (b *Branch) ListUntracedCommits(r *hosted.Rollout, keys []string) []string {
+	return slices.DeleteFunc(b.listUnappliedCommits(keys), func(commit string) bool {
+		return r != nil && r.Error == "" && slices.Contains(b.Commits[:slices.Index(b.Commits, commit)+1], r.Commit)
+	})
+}
+
+// AddObjectors records who has requested changes to a commit, for the pending stacks that it changes.
+func (b *Branch) AddObjectors(commit TipChanges, logins []string) {
+	for key, pending := range b.Pending {
+		if commit.Unknown || key == allStacks || slices.Contains(hosted.Members(commit.Members).Keys(), key) {
+			pending.Objectors = rollout.Union(pending.Objectors, logins)
+		}
+	}
+}
+
 // AddMerge makes the stacks of a newly merged pull request pending, and takes over its unapplied imports and state removals.
 // This includes the stacks that only a command had named, and the stacks that the pull request applied and then reverted.
 func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {

@@ -103,6 +103,11 @@ func (p *pass) refreshPush(ctx context.Context) error {
 	if !needed {
 		return nil
 	}
+	for _, commit := range p.state.Push.ListUntracedCommits(p.state.Rollout, keys) {
+		if err := p.traceCommit(ctx, commit); err != nil {
+			return err
+		}
+	}
 	next, err := p.resolvePush(ctx, p.state.PushedTip(), keys)
 	if err != nil || !p.state.Push.AcceptsPush(p.state.Rollout, next) {
 		return err

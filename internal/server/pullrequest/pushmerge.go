@@ -50,6 +50,24 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	return true, p.wakeOutdatedMerges(ctx, contributors)
 }
 
+// traceCommit finds the requests for changes on a commit's pull request, if the server has no record of its merge, as after a restore.
+func (p *pass) traceCommit(ctx context.Context, commit string) error {
+	numbers, err := p.client.MergedBy(ctx, commit)
+	if err != nil || len(numbers) == 0 || slices.Contains(p.state.Push.Merges, numbers[0]) {
+		return err
+	}
+	objectors, err := p.readObjectors(ctx, numbers[0])
+	if err != nil || len(objectors) == 0 {
+		return err
+	}
+	found, err := p.compareCommits(ctx, commit+"^", commit)
+	if isTemporary(ctx, err) {
+		return err
+	}
+	p.state.Push.AddObjectors(flow.TipChanges{Unknown: err != nil, Members: found.Members}, objectors)
+	return nil
+}
+
 // readObjectors returns the reviewers who request changes of a pull request. A deleted pull request has none.
 func (p *pass) readObjectors(ctx context.Context, number int) ([]string, error) {
 	reviews, err := p.client.Reviews(ctx, number)

@@ -281,6 +281,15 @@ func (c client) OpenPullRequests(context.Context) (open []forge.PullRequest, _ e
 	return open, nil
 }
 
+func (c client) MergedBy(_ context.Context, commit string) (numbers []int, _ error) {
+	for _, p := range c.pulls {
+		if p.merge != nil && (p.merge.id == commit || p.state().head.id == commit) {
+			numbers = append(numbers, p.number)
+		}
+	}
+	return numbers, c.callForge()
+}
+
 func (c client) Reviews(_ context.Context, number int) (all []forge.Review, _ error) {
 	if err := c.callForge(); err != nil {
 		return nil, err
