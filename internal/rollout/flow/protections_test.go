@@ -117,6 +117,10 @@ var protections = []protection{
 	{name: "a request for changes", given: objected, answers: answers{everyEntry: "changes are requested by"}, met: approvedOnForge},
 	{name: "a request for changes without protection", given: both(objected, ignoresProtection), answers: answers{everyEntry: "changes are requested by"},
 		met: approvedAfterMerge, answersOnceMet: answers{"CRN": "changes are requested by"}},
+	{name: "an inherited request for changes", given: func(c *gateCase) {
+		c.ObserveBaseBranch(&Record{Push: Branch{Pending: map[string]*pendingStack{"db": {Objectors: []string{"bob"}}}}}, nil)
+	}, answers: answers{pullRequest: "a change that was merged over a request for changes needs an approval in"},
+		met: approvedOnForge, answersOnceMet: answers{"R": ruleEnds}},
 	{name: "withheld secrets", given: with(withholding), answers: answers{pullRequest: "withholds secrets until the pull request is approved"},
 		met: approvedOnForge, answersOnceMet: answers{"R": ruleEnds}},
 

@@ -250,6 +250,7 @@ func (st *State) InheritPending(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		own := st.pendingOf(m.Key)
 		former := st.pendingOf(formerKey(m, r.Removed))
+		m.ObserveObjectors(rollout.Union(own.Objectors, former.Objectors))
 		m.InheritPending(hosted.PendingChange{
 			Requires:      combinePending(st.pendingOf, aliases, r, m),
 			RenamedFrom:   cmp.Or(own.RenamedFrom, former.RenamedFrom),

@@ -77,6 +77,7 @@ func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) 
 		if former := b.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
 			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
 			pending.FormerDependencies = rollout.Union(pending.FormerDependencies, former.FormerDependencies)
+			pending.Objectors = rollout.Union(pending.Objectors, former.Objectors)
 			pending.Set = former.Strictest(pending.Set)
 			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}

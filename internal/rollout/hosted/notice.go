@@ -11,6 +11,7 @@ const (
 	ApprovalsMissing     problem.NoticeCode = "approvals_missing"
 	OwnerApprovalMissing problem.NoticeCode = "owner_approval_missing"
 	ChangesRequested     problem.NoticeCode = "changes_requested"
+	ObjectionInherited   problem.NoticeCode = "objection_inherited"
 	DeletionUndecided    problem.NoticeCode = "deletion_undecided"
 	StackAbandoned       problem.NoticeCode = "stack_abandoned"
 	ProtectionUnmet      problem.NoticeCode = "protection_unmet"

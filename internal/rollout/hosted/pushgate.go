@@ -38,7 +38,7 @@ type reviewedPart struct {
 	review MergedReview
 }
 
-// ObserveObjectors records who has objected to a pending change of a branch's stack. Unlike an approval, an objection
+// ObserveObjectors records who has objected to a pending change of the stack on its branch. Unlike an approval, an objection
 // outlasts later changes of the stack.
 func (m *Member) ObserveObjectors(logins []string) { m.objectors = logins }
 

@@ -121,9 +121,17 @@ func (r *Rollout) UnseenDestroyRefusals(approvers Approvers, selected []string) 
 }
 
 // ObjectionRefusals refuses an apply while a reviewer requests changes, whether or not the branch is protected. A merged
-// pull request takes no more reviews, so an approval by comment ends the refusal.
+// pull request takes no more reviews, so an approval by comment ends the refusal. A plan that inherits a change which was
+// merged over such a request needs an approval too.
 func (r *Rollout) ObjectionRefusals(c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
+	inheriting := r.Members.matchingKeys(func(m *Member) bool {
+		hasWork := m.selectedBy(selected) && !m.IsSkipped() && !m.Is(api.StackUnchanged, api.StackApplied)
+		return hasWork && len(m.objectors) > 0 && len(approvers.Of(m.Key)) == 0
+	})
 	switch {
+	case len(r.ChangesRequestedBy) == 0 && len(inheriting) > 0:
+		const summary = "a change that was merged over a request for changes needs an approval in"
+		return []problem.Notice{listStacks(problem.Notice{Code: ObjectionInherited, What: LayerReview, Summary: summary, Hint: r.ReviewHint()}, inheriting)}
 	case len(r.ChangesRequestedBy) == 0, r.Members.hasApprovalByComment(c, approvers, selected):
 		return nil
 	case r.isMerged():
