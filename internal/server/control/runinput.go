@@ -27,22 +27,19 @@ func (WithheldError) Unwrap() error { return ErrSecretsWithheld }
 
 // readInputs returns a stack's stored inputs, or a [WithheldError].
 func (c *Control) readInputs(ctx context.Context, who identity.Principal, stack string, n NewRun) (stored postgres.RunInputs, err error) {
-	key, reads := "", []string{n.FormerStack}
+	code := postgres.RunCode{Unreviewed: n.Unreviewed, Reads: []string{n.FormerStack}}
 	if n.Rollout != nil {
-		key = n.Rollout.Key
+		code.Key = n.Rollout.Key
 		for _, upstream := range n.Rollout.Upstream {
-			reads = append(reads, upstream.ID)
+			code.Reads = append(code.Reads, upstream.ID)
 		}
 	}
-	var withheld []run.WithheldSecret
 	err = c.store.ViewByKey(ctx, func(v *postgres.View) (err error) {
-		if stored, err = v.RunInputs(ctx, who, stack, key); err == nil && n.Unreviewed {
-			withheld, err = v.WithheldSecrets(ctx, stack, stored, reads)
-		}
+		stored, err = v.RunInputs(ctx, who, stack, code)
 		return err
 	})
-	if err == nil && len(withheld) > 0 {
-		err = WithheldError{Secrets: withheld}
+	if err == nil && len(stored.Withheld) > 0 {
+		err = WithheldError{Secrets: stored.Withheld}
 	}
 	return stored, err
 }

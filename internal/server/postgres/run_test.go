@@ -23,7 +23,7 @@ func (w world) runCalls(ctx context.Context, who identity.Principal) map[string]
 			return err
 		},
 		"RunLog":    func(u *postgres.Update) error { _, err := u.RunLog(ctx, who, w.run, run.PhasePlan, 0, 1); return err },
-		"RunInputs": func(u *postgres.Update) error { _, err := u.RunInputs(ctx, who, stack, ""); return err },
+		"RunInputs": func(u *postgres.Update) error { _, err := u.RunInputs(ctx, who, stack, postgres.RunCode{}); return err },
 		"CreateRun": func(u *postgres.Update) error {
 			_, err := u.CreateRun(ctx, who, stack, w.run, "", run.Request{})
 			return err

@@ -68,10 +68,18 @@ type RunInputs struct {
 	Variables    []Variable
 	PrioritySets []string // IDs
 	SSHKey       SSHKey
+	Withheld     []run.WithheldSecret // the secrets that forbid the run, if its code is unreviewed
 }
 
-// RunInputs returns the inputs of a run that the caller is starting. key is the stack's key in a rollout, or "".
-func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack, key string) (in RunInputs, err error) {
+// A RunCode describes the code of a rollout's run, as far as that decides its inputs.
+type RunCode struct {
+	Key        string   // the stack's key in the rollout
+	Unreviewed bool     // the run may get only the secrets that were chosen for pull requests
+	Reads      []string // the IDs of the stacks whose states the code reads or takes over
+}
+
+// RunInputs returns the inputs of a run that the caller is starting.
+func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack string, code RunCode) (in RunInputs, err error) {
 	s, err := v.readStack(ctx, stack)
 	if err == nil {
 		err = v.permitRun(ctx, stackCall(who, "run:create", identity.RunPlan, s))

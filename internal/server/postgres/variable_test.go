@@ -104,6 +104,7 @@ func (w world) variableCalls(ctx context.Context, who identity.Principal) map[st
 			return err
 		},
 		"ReplaceSSHKey": func(u *postgres.Update) error { return u.ReplaceSSHKey(ctx, who, w.sshKey, fakeCiphertext("other")) },
+		"ChooseSSHKey":  func(u *postgres.Update) error { _, err := u.ChooseSSHKey(ctx, who, w.sshKey, true); return err },
 		"RenameSSHKey":  func(u *postgres.Update) error { _, err := u.RenameSSHKey(ctx, who, w.sshKey, "other"); return err },
 		"DeleteSSHKey":  func(u *postgres.Update) error { return u.DeleteSSHKey(ctx, who, w.sshKey) },
 	}

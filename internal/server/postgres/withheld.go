@@ -31,9 +31,9 @@ func (x Variable) describeWithheld() run.WithheldSecret {
 	return run.WithheldSecret{Name: x.Key, Env: x.Category == "env", Of: owner}
 }
 
-// WithheldSecrets returns the secrets that keep a stack's plan from running unreviewed code: those among its inputs,
-// and those in the states that it can read. reads has the IDs of the stacks that its code reads or takes over.
-func (v *View) WithheldSecrets(ctx context.Context, stack string, in RunInputs, reads []string) ([]run.WithheldSecret, error) {
+// listWithheld returns the secrets that keep a stack's plan from running unreviewed code: those among its inputs,
+// and those in the states that it can read.
+func (v *View) listWithheld(ctx context.Context, stack string, in RunInputs, reads []string) ([]run.WithheldSecret, error) {
 	var withheld []run.WithheldSecret
 	if k := in.SSHKey; k.ID != "" && !k.PullRequests {
 		withheld = append(withheld, run.WithheldSecret{Name: k.Name, Of: run.SecretOwner{Kind: run.OfSSHKey, ID: k.ID, Name: k.Name}})
