@@ -12,6 +12,7 @@ import (
 // Their unexported fields last for one pass.
 type Record struct {
 	DefaultBranch string `json:"default_branch,omitempty"`
+	Private       bool   `json:"private,omitempty"` // the last fetch found the repository to be private; stored because a pass may scan without a fetch
 	// When the server resumed work after being restored from a backup, for the last restore that this record has been
 	// repaired for.
 	Resumed    time.Time `json:"resumed,omitzero"`

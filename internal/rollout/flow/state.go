@@ -53,7 +53,6 @@ type Facts struct {
 	UnreadRename    int                           // the number of a merged pull request whose renames the server has not completed yet, or 0
 	Links           string                        // a digest of the repository's linked stacks and their settings
 	FetchedTip      string                        // the newest fetched commit of the default branch
-	Private         bool                          // the last fetch found the repository to be private
 	ReadsForRule    bool                          // the base branch is read as it would be for an apply, because an approval rule may apply to the pull request
 	// The environment branch that is being processed, or that the pull request targets; zero for any other branch.
 	EnvBranch hosted.EnvBranch
