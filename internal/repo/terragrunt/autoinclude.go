@@ -28,8 +28,8 @@ func (c *config) readAutoinclude(b block) *autoinclude {
 	}
 
 	a := &autoinclude{path: c.path, at: body.Range(), variables: map[string]cty.Value{}}
-	a.file = &file{name: c.file.name, sections: maps.Collect(objectMembers(body)), mayVary: c.file.mayVary}
-	for _, name := range []string{"local", "values", "unit", "stack", "each", "count"} {
+	a.file = (&file{name: c.file.name, sections: maps.Collect(objectMembers(body)), mayVary: c.file.mayVary}).withVariables()
+	for _, name := range []string{"local", "values", "unit", "stack", "each", "count", "path"} {
 		a.variables[name] = b.scope.Eval(&hclsyntax.ScopeTraversalExpr{Traversal: hcl.Traversal{hcl.TraverseRoot{Name: name}}})
 	}
 	return a

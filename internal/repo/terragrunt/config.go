@@ -71,13 +71,14 @@ type include struct {
 }
 
 func (e *evaluation) newConfig(name string, values cty.Value) *config {
-	c := &config{evaluation: e, file: e.parseFile(e.realPath(name)), path: name, values: values,
+	c := &config{evaluation: e, file: e.parseFile(e.realPath(name)).withVariables(), path: name, values: values,
 		locals: map[string]cty.Value{}, sections: map[string]cty.Value{}}
 	c.owner = c
 	e.unit.Files = append(e.unit.Files, c.file.name)
 	e.uses.configs = append(e.uses.configs, c.file.name)
 	e.mayVary = e.mayVary || c.file.mayVary
 	c.loadValues()
+	c.applyValuesBlock()
 	return c
 }
 
@@ -223,6 +224,9 @@ func (c *config) allLocals() cty.Value {
 
 // Resolve implements [partial.Resolver].
 func (c *config) Resolve(names []string) (cty.Value, int) {
+	if names[0] == "commands" {
+		return commandsValue(), 1
+	}
 	if c.origin != nil && names[0] != "dependency" {
 		return c.origin.resolve(names[0]), 1
 	}
@@ -237,6 +241,8 @@ func (c *config) Resolve(names []string) (cty.Value, int) {
 		return c.allLocals(), 1
 	case "values":
 		return c.values, 1
+	case "path":
+		return c.pathValue(), 1
 	case "dependency":
 		return c.dependencyValue(), 1
 	case "unit", "stack":

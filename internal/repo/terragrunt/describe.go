@@ -47,6 +47,9 @@ func (e *evaluation) describeUnit(generated *mount) {
 	binary, _ := c.mergedMember("terraform_binary")
 	u.Binary, _ = partial.Text(binary)
 	u.BinaryUnknown = u.Binary == "" && !partial.Exact(binary)
+	if engine, at := c.mergedMember("engine"); !engine.IsNull() {
+		u.Engine = formatPosition(at)
+	}
 	c.describeSource()
 	c.describeExclusion()
 	c.describeOwnMocks()

@@ -387,7 +387,8 @@ func (c *config) traceUnit() {
 			}
 		}
 		for name := range layer.file.sections {
-			if name != "inputs" && name != "include" {
+			// Inputs in a file count as a block too, because a preview cannot mark them as unknown.
+			if name != "inputs" && name != "include" && (name != "variables" || layer.file.writesInputs) {
 				u.addBlock(name, layer.traceSection(name))
 			}
 		}

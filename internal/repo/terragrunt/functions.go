@@ -41,6 +41,10 @@ func (c *config) Function(name string) partial.Function {
 		})
 	case "mark_glob_as_read":
 		return withPath(c.markGlobAsRead)
+	case "to_slash", "from_slash": // units do not run on Windows
+		return func(s partial.Scope, args []cty.Value, _ hcl.Range) cty.Value {
+			return append(slices.Clip(args), s.Failure())[0]
+		}
 	case "get_env":
 		return withPath(func(s partial.Scope, variable string, rest []cty.Value, _ hcl.Range) cty.Value {
 			return c.getEnv(variable, append(rest, s.Failure())[0])
@@ -68,6 +72,31 @@ var commandLists = map[string][]string{
 	"get_terraform_commands_that_need_locking":     {"apply", "destroy", "import", "plan", "refresh", "taint", "untaint"},
 	"get_terraform_commands_that_need_input":       {"apply", "import", "init", "plan", "refresh"},
 	"get_terraform_commands_that_need_parallelism": {"apply", "plan", "destroy"},
+}
+
+// commandsValue returns the value of the variable commands.
+func commandsValue() cty.Value {
+	attrs := map[string]cty.Value{}
+	for function, commands := range commandLists {
+		attrs["accept_"+strings.TrimPrefix(function, "get_terraform_commands_that_need_")] = stringList(commands)
+	}
+	return cty.ObjectVal(attrs)
+}
+
+// pathValue returns the value of the variable path, which has only the attributes that Terragrunt defines for the file.
+func (c *config) pathValue() cty.Value {
+	dir := cty.StringVal(c.absPath(c.unit.Dir))
+	attrs := map[string]cty.Value{"stack": dir}
+	if path.Base(c.unit.Config) != StackName {
+		attrs = map[string]cty.Value{"unit": dir, "download": cty.StringVal(c.absPath(path.Join(c.unit.Dir, CacheDir, partial.Hole)))}
+	}
+	if c.owner != c {
+		attrs["include"] = cty.StringVal(c.absPath(c.path))
+	}
+	if c.owner.path != c.unit.Config {
+		attrs["read"] = cty.StringVal(c.absPath(c.owner.path))
+	}
+	return cty.ObjectVal(attrs)
 }
 
 func stringList(texts []string) cty.Value {

@@ -27,7 +27,9 @@ type file struct {
 	locals      map[string]hclsyntax.Expression
 	needsValues bool
 	mayVary     bool // it may call one of the volatileFunctions
-	problems    []*problem.Error
+	// writesInputs says that a variables block may pass its inputs in a file, and not in the environment.
+	writesInputs bool
+	problems     []*problem.Error
 }
 
 // errorsMax bounds the errors that are reported for one file.

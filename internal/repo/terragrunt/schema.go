@@ -26,8 +26,9 @@ var (
 	componentSchema = schema{"*": listMembers("source path values enabled autoinclude mutable no_dot_terragrunt_stack no_validation update_source_with_cas", expansionSchema)}
 	mockSchema      = listMembers("allowed_commands merge_with_state", nil)
 	hookSchema      = schema{"*": listMembers("commands execute if on_errors run_on_error suppress_stdout working_dir", nil)}
+	valuesSchema    = schema{"value": {"*": listMembers("default description nullable type", schema{"validation": listMembers("condition error_message", nil)})}}
 
-	stackSchema = listMembers("include dependency", schema{"unit": componentSchema, "stack": componentSchema})
+	stackSchema = listMembers("include dependency", schema{"values": valuesSchema, "unit": componentSchema, "stack": componentSchema})
 	unitSchema  = listMembers(`catalog download_dir engine errors feature iam_assume_role_duration iam_assume_role_session_name iam_role
 		iam_web_identity_token inputs prevent_destroy retry_max_attempts retry_sleep_interval_sec retryable_errors skip terraform_binary
 		terraform_version_constraint terragrunt_version_constraint`, schema{
@@ -39,10 +40,12 @@ var (
 		"include":      {"*": listMembers("expose merge_strategy path", nil)},
 		"outputs":      {"mock_strategy": mockSchema, "output": {"*": listMembers("mock_value", schema{"mock_strategy": mockSchema})}},
 		"remote_state": listMembers("backend config disable_dependency_optimization disable_init encryption generate", nil),
-		"terraform": listMembers("copy_terraform_lock_file exclude_from_copy include_in_copy mutable source update_source_with_cas version", schema{
+		"terraform": listMembers("copy_terraform_lock_file exclude_from_copy include_in_copy mutable no_dot_terragrunt_cache source update_source_with_cas version", schema{
 			"after_hook": hookSchema, "before_hook": hookSchema, "error_hook": hookSchema,
 			"extra_arguments": {"*": listMembers("arguments commands env_vars optional_var_files required_var_files", nil)},
 		}),
+		"values":    valuesSchema,
+		"variables": listMembers("inputs kind nullable validate", nil),
 	})
 )
 

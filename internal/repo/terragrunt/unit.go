@@ -58,13 +58,14 @@ type Unit struct {
 	// Blocks are the outputs that the rest of the configuration depends on, by the type of
 	// the block or the name of the attribute: generate, remote_state, iam_role and so on.
 	// The terraform block is split into source, hooks, extra_arguments and terraform.
-	// Only entries with references are present.
+	// The entry variables has the inputs that Terragrunt may write to a file. Only entries with references are present.
 	Blocks map[string][]Ref
 
 	Volatile Volatile `json:",omitzero"`
 
 	Binary        string // terraform_binary; "" if unset or unknown
 	BinaryUnknown bool   `json:",omitempty"`
+	Engine        string `json:",omitempty"` // the position of the engine block, or ""
 
 	Unknowns []Unknown // places where a command, a secret or the environment decides what the unit reads
 	// Incomplete is the position of an include, a read_terragrunt_config call or a unit block

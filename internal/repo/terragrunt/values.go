@@ -29,7 +29,7 @@ func (c *config) recordOpened(text string, at hcl.Range) (name string, ok bool) 
 	return name, ok
 }
 
-var readsInputs = lazy.Regexp(`\.\s*inputs\b|\[\s*"inputs"\s*\]`)
+var readsInputs = lazy.Regexp(`\.\s*(inputs|variables)\b|\[\s*"(inputs|variables)"\s*\]`)
 
 // SelectValueFiles returns those of the named files whose values reach only the variables of the same names in the unit's
 // module: var files, and configurations as far as their inputs go. Neither a hook nor another block can use the values.

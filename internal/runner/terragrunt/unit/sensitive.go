@@ -39,7 +39,11 @@ func (u *Unit) sensitiveInputs() (names []string) {
 	}
 	variables := u.work.Module().Variables
 	inputs := u.storedInputs()
-	for _, name := range slices.Sorted(maps.Keys(inputs)) {
+	usesFile := len(u.scanned.Blocks["variables"]) > 0
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if _, inEnvironment := inputs[name]; !inEnvironment && (!usesFile || variables[name].Ephemeral) {
+			continue
+		}
 		holds := func(secret string) bool {
 			quoted, _ := json.Marshal(secret) // a string always encodes
 			return secret != "" && (inputs[name] == secret || strings.Contains(inputs[name], string(quoted)))

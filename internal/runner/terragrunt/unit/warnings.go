@@ -66,9 +66,6 @@ func (u *Unit) overrideWarnings() (warnings []Warning) {
 		warnings = append(warnings, Warning{running + ", not with " + filepath.Base(claim.Value) + " of " + claim.Source,
 			"The tool setting, ASSIZE_TOFU_BIN and ASSIZE_TERRAFORM_BIN take precedence; the program is " + tool.Path + "."})
 	}
-	if u.scanned.HasEngine() {
-		warnings = append(warnings, Warning{running + ", not with its engine block", "Assize runs the tool itself, to apply exactly the plan that it has checked."})
-	}
 	return warnings
 }
 

@@ -2,12 +2,16 @@ package unitrun
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"os"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -130,15 +134,48 @@ func (u *Unit) CheckMocks(given Outputs, allows func(dependency, output string) 
 func (u *Unit) checkReference(ref terragrunt.Ref, given Outputs, allows func(dependency, output string) bool) error {
 	for _, d := range u.inEffect(u.findDependency(ref.Dependency), given) {
 		for _, dir := range possibleDirs(d) {
-			if upstream := u.upstreamUnits()[dir]; upstream != nil {
-				d = d.WithMocksOf(upstream.Unit)
+			upstream := u.upstreamUnits()[dir]
+			if upstream == nil {
+				if err := u.checkStackMocks(d, dir, ref.Key, given, allows); err != nil {
+					return err
+				}
+				continue
 			}
+			upstream, err := upstream.reload() // a remote template is known only once it is generated
+			if err != nil {
+				return err
+			}
+			d = d.WithMocksOf(upstream.Unit)
 		}
 		outputs := u.receivedOutputs(d, given)
 		for _, name := range u.mockedOutputs(d, ref.Key, outputs) {
 			if !allows(d.Name, name) {
 				return u.mockError(d, name, outputs)
 			}
+		}
+	}
+	return nil
+}
+
+// checkStackMocks checks a reference to the units of the stack file in dir, if there is one. Each unit may supply mocks
+// with its outputs block. key names a unit or a nested stack, but the whole stack is checked, because the name of a
+// unit does not tell its directory.
+func (u *Unit) checkStackMocks(d terragrunt.Dependency, dir, key string, given Outputs, allows func(dependency, output string) bool) error {
+	if !disk.Exists(u.absolutePath(path.Join(dir, terragrunt.StackName))) || allows(d.Name, key) {
+		return nil
+	}
+	options := u.options
+	options.Fetched = true
+	loader := terragrunt.NewLoader(os.DirFS(options.Root), options)
+	for _, member := range loader.StackFile(dir).Units {
+		upstream, problems := loader.Load(member, nil)
+		if len(problems) > 0 {
+			return problems[0]
+		}
+		own := terragrunt.Dependency{Name: d.Name, Dir: member, Enabled: d.Enabled, SkipOutputs: d.SkipOutputs, Position: d.Position, MergeStrategy: d.MergeStrategy}
+		own = own.WithMocksOf(upstream)
+		if len(u.mockedOutputs(own, "", given[member])) > 0 {
+			return u.mockError(own, cmp.Or(key, "*"), nil)
 		}
 	}
 	return nil

@@ -44,3 +44,25 @@ func TestMocksOfAnOutputsBlockAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestMocksOfAGeneratedUnitAreRefused(t *testing.T) {
+	root := t.TempDir()
+	if err := os.CopyFS(root, fstest.MapFS{
+		"catalog/terragrunt.hcl":   {Data: []byte("outputs {\n output \"id\" { mock_value = \"invented\" }\n}\n")},
+		"net/terragrunt.stack.hcl": {Data: []byte("unit \"vpc\" {\n source = \"../catalog\"\n path = \"main\"\n}\n")},
+		"app/terragrunt.hcl":       {Data: []byte("dependency \"net\" { config_path = \"../net\" }\ninputs = { id = dependency.net.outputs.vpc.id }\n")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	app, err := Load("app", terragrunt.Options{Root: root})
+	if err != nil {
+		t.Fatal(err)
+	}
+	none := func(_, _ string) bool { return false }
+	if err := app.CheckMocks(Outputs{}, none); err == nil || !strings.Contains(err.Error(), "dependency.net.outputs.vpc would come from") {
+		t.Errorf("before the apply: got %v", err)
+	}
+	if err := app.CheckMocks(Outputs{"net/.terragrunt-stack/main": {"id": {Value: "real"}}}, none); err != nil {
+		t.Errorf("after the apply: got %v", err)
+	}
+}

@@ -97,7 +97,11 @@ func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run
 	} else if o.Command[0] == "plan" {
 		u.commands = append(u.commands, "apply")
 	}
-	r := &Run{Options: o, unit: u, env: terragruntEnvironment(session.Tool()), cache: filepath.Join(disk.RealPath(u.absolutePath(u.Dir)), terragrunt.CacheDir),
+	env, err := u.terragruntEnvironment(session.Tool())
+	if err != nil {
+		return nil, err
+	}
+	r := &Run{Options: o, unit: u, env: env, cache: filepath.Join(disk.RealPath(u.absolutePath(u.Dir)), terragrunt.CacheDir),
 		calls: make(chan *Call), kill: make(chan struct{}), given: Outputs{}}
 	r.session = tofu.NewSession(tofu.Config{
 		Tool:     session.Tool(),
@@ -158,16 +162,14 @@ func unpreparedError(err error) error {
 	return problem.New(api.Unavailable, "cannot prepare Terragrunt: %w", err).WithHint("set TMPDIR to a writable directory with a short path")
 }
 
-// overridden matches the environment variables that Terragrunt must not get, because they
-// would make it run other units, move its cache or bypass the tool.
-var overridden = lazy.Regexp(`^(TG|TERRAGRUNT)_(ALL|GRAPH|FILTER\w*|CONFIG|WORKING_DIR|DOWNLOAD(_DIR)?|TFPATH|PROVIDER_CACHE\w*|` +
-	`(NO_)?AUTO_INIT|(DEPENDENCY_)?FETCH_\w+|EXPERIMENTAL_ENGINE|CTX_\w+)=`)
-
-func terragruntEnvironment(tool tofu.Tool) []string {
-	env := slices.DeleteFunc(slices.Clone(tool.Environ()), overridden().MatchString)
+func (u *Unit) terragruntEnvironment(tool tofu.Tool) ([]string, error) {
+	env, err := u.FilterEnvironment(u.root, tool.Environ())
+	if err != nil {
+		return nil, err
+	}
 	return append(env, "TG_TF_PATH="+tool.Path, // TG_TF_PATH is for a nested Terragrunt that a hook starts
 		"TG_NON_INTERACTIVE=true", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true", "TG_NO_ENGINE=true",
-		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_CUSTOM_FORMAT=terragrunt: %msg")
+		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_CUSTOM_FORMAT=terragrunt: %msg"), nil
 }
 
 // listenForShim creates the shim, a link to this program that Terragrunt calls as its tool, and

@@ -68,7 +68,7 @@ func (r *Run) handleCall(ctx context.Context, call *Call) (response, error) {
 		return response{Out: fmt.Appendf(nil, "%s v%s\non %s_%s\n", selection.Product(r.session.Tool().Name), r.Version, runtime.GOOS, runtime.GOARCH)}, nil
 	case !inCache:
 		return response{}, problem.New(api.Invalid, "terragrunt runs the tool in %s, outside %s", call.Dir, terragrunt.CacheDir).
-			WithHint("remove download_dir from the unit and its dependencies, and use Terragrunt 1.0 or later")
+			WithHint("remove download_dir and no_dot_terragrunt_cache from the unit and its dependencies, and use Terragrunt 1.0 or later")
 	case owner == filepath.Dir(r.cache):
 		if r.hasStandIn() && command == r.unit.standIn {
 			call.Args = planArguments(call.Args)

@@ -176,9 +176,6 @@ func literalValue(e hclsyntax.Expression) (decoded any, ok bool) {
 	return decoded, err == nil
 }
 
-// HasEngine reports whether the unit has an engine block.
-func (u *Unit) HasEngine() bool { return len(u.findBlocks("engine")) > 0 }
-
 // HasHooks reports whether the unit may have a hook.
 func (u *Unit) HasHooks() bool {
 	hasHook := func(terraform *hclsyntax.Block) bool {
