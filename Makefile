@@ -134,7 +134,7 @@ NEWER_PACKAGES := $(addprefix ./internal/,compat server/signin policy policy/reg
 # compat is slow too, and would end the run alone if it came last.
 SCENARIO_PACKAGES := $(NEWER_PACKAGES) $(SLOW_PACKAGES)
 # These are in cmd/assize.
-SCENARIO_TESTS := ^Test(ScenarioScript|Clients|ClientRuns|(Server|Run|Disk|Move|Restore)?Chaos)$$
+SCENARIO_TESTS := ^Test(ScenarioScript|Clients|ClientRuns|(Server|Run|Disk|Checkout|Move|Restore)?Chaos)$$
 
 # Packages start in the order given, and cmd/assize would otherwise end the run alone.
 test: TOOLS := $(OTHER_TOOLS) $(addprefix prebuilt/,$(LARGE_TOOLS))
@@ -244,7 +244,7 @@ chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) 
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) RESTORES=$(RESTORES) SEED=$(SEED) $(FAST_TOOLS) \
-	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk|Move|Restore)?Chaos$$' ./cmd/assize
+	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk|Checkout|Move|Restore)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/checkout/modeltest -histories $(HISTORIES) -pipeline-histories $$(($(HISTORIES) / 10))
 

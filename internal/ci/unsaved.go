@@ -42,11 +42,11 @@ func (j *Job) RecoverHint(key string) string {
 }
 
 // Keep stores a state file that the tool could not write to its backend and left in a stack's directory, and puts the
-// stack on hold.
-func (u UnsavedStates) Keep(ctx context.Context, rolloutID, key, file string) error {
+// stack on hold. If state is not nil, it stands for the content of the file.
+func (u UnsavedStates) Keep(ctx context.Context, rolloutID, key, file string, state []byte) error {
 	// Derive the ID from the file and not the stack, because all instances of a directory see the same files.
 	id := fmt.Sprintf("%.8x", sha256.Sum256([]byte(rolloutID+file)))
-	stored := u.store(ctx, id, file)
+	stored := u.store(ctx, id, file, state)
 	held := u.Job.UpdateRecord(ctx, u.History, func() (rollout.PipelineRecord, error) {
 		return u.History.Record.Edit([]string{key}, func(p *rollout.StackProgress) {
 			p.Pending, p.Unsaved = true, slices.Compact(append(p.Unsaved, id))
@@ -55,27 +55,34 @@ func (u UnsavedStates) Keep(ctx context.Context, rolloutID, key, file string) er
 	return errors.Join(stored, held)
 }
 
-func (u UnsavedStates) store(ctx context.Context, id, file string) error {
-	state, err := os.ReadFile(file)
-	if err != nil {
-		return err
+func (u UnsavedStates) store(ctx context.Context, id, file string, state []byte) (err error) {
+	if state == nil {
+		if state, err = os.ReadFile(file); err != nil {
+			return err
+		}
 	}
-	var encrypted bytes.Buffer
-	err = encrypt(&encrypted, u.Key, func(w io.Writer) error {
-		_, err := w.Write(state)
-		return err
-	})
+	encrypted, err := EncryptState(state, u.Key)
 	if err != nil {
 		return err
 	}
 
-	copied := os.WriteFile(u.copyPath(id), encrypted.Bytes(), 0o644)
+	copied := os.WriteFile(u.copyPath(id), encrypted, 0o644)
 	for range pushAttempts {
-		if err = u.Job.pusher().PushFile(ctx, u.ref(id), encrypted.Bytes()); err == nil {
+		if err = u.Job.pusher().PushFile(ctx, u.ref(id), encrypted); err == nil {
 			return nil
 		}
 	}
 	return errors.Join(err, copied)
+}
+
+// EncryptState compresses a state and encrypts it with the key of a [PlanFile].
+func EncryptState(state []byte, key string) ([]byte, error) {
+	var encrypted bytes.Buffer
+	err := encrypt(&encrypted, key, func(w io.Writer) error {
+		_, err := w.Write(state)
+		return err
+	})
+	return encrypted.Bytes(), err
 }
 
 // Read returns the unsaved states that hold a stack, by ID.

@@ -308,6 +308,11 @@ func (c *ciApply) concludeStack(ctx context.Context, j *checkout.Job, failure er
 		return nil
 	}
 	files := j.Stack.UnsavedStates()
+	copied := "this job's " + c.out + "/unsaved-*.age"
+	rescued := j.Stack.RescuedState()
+	if rescued != nil {
+		files, copied = []string{j.Key.String()}, "this job's log"
+	}
 	if len(files) == 0 {
 		if command.ExitCode(failure) == command.ExitRefused {
 			return adviseRerun(failure)
@@ -319,11 +324,11 @@ func (c *ciApply) concludeStack(ctx context.Context, j *checkout.Job, failure er
 	defer c.mu.Unlock()
 	var err error
 	for _, file := range files {
-		err = errors.Join(err, c.unsavedStates(&c.history).Keep(context.WithoutCancel(ctx), c.manifest.Rollout.ID, j.Key.String(), file))
+		err = errors.Join(err, c.unsavedStates(&c.history).Keep(context.WithoutCancel(ctx), c.manifest.Rollout.ID, j.Key.String(), file, rescued))
 	}
 	if err != nil {
 		return replaceHint(fmt.Errorf("%w; cannot keep that state on origin: %w", failure, err),
-			"before any other pipeline runs, restore it from this job's "+c.out+"/unsaved-*.age (docs/reference/ci.md#unsaved-states)")
+			"before any other pipeline runs, restore it from "+copied+" (docs/reference/ci.md#unsaved-states)")
 	}
 	return replaceHint(failure, "the unsaved state is kept on origin, encrypted; "+c.job.RecoverHint(j.Key.String()))
 }

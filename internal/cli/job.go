@@ -56,6 +56,7 @@ func (g *globals) attachJob(ctx context.Context, j *checkout.Job, json bool) (co
 	console.Force = force
 	console.Terse = console.Terse || g.exchange != nil
 	j.Stack.Variables.Prompt = g.variablePrompter(ctx, j, p.progress.Pause)
+	j.Stack.Rescue = g.stateRescuer(j, "", p.progress.Pause)
 	j.Stack.Step, j.Emit = p.progress.StartStep, p.printEvent
 	return ctx, p, func() {
 		p.progress.Stop()

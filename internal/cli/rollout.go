@@ -33,6 +33,7 @@ type rolloutCommand struct {
 	interrupted context.Context // ends at the first Ctrl-C; used for prompts
 	hints       applyOptions    // for the commands that hints suggest
 	secrets     []string        // masked in the output of every stack
+	stateKey    string          // encrypts a state that must be printed; "" prints it as it is
 
 	board  *board // nil unless stacks are running
 	kind   api.RolloutKind
@@ -123,6 +124,7 @@ func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
 	console.Terse = true
 	console.Force = r.force
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
+	j.Stack.Rescue = r.g.stateRescuer(j, r.stateKey, r.pauseOutput)
 	j.Emit = func(event checkout.Event) error {
 		if w, ok := event.(checkout.Waiting); ok && r.board != nil {
 			printWait(r.board.lineWriter(), j.Key.String(), w)

@@ -52,6 +52,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	v.started = true
 	s.log.discardIfEncrypted()
 	session = session.WithRelay(s.log.relaySettings())
+	if s.Rescue != nil {
+		session = session.WithRescue(func(state []byte) { s.rescued, s.restore = state, s.Rescue(state) })
+	}
 	session, note := s.Spec.AnnotateDiagnostics(session)
 	if v.IsCloudRun() {
 		session = cloudrun.WatchWaits(session, s.ReportWait)

@@ -76,6 +76,9 @@ func (s *Stack) erroredFiles() (names []string) {
 	return append(names, renamed...)
 }
 
+// RescuedState returns the state that [Stack.Rescue] has received, or nil. Any file that the tool has left is then incomplete.
+func (s *Stack) RescuedState() []byte { return s.rescued }
+
 // UnsavedStates returns the paths of the files, such as errored.tfstate, in which the tool
 // has left states that it could not write to the backend.
 func (s *Stack) UnsavedStates() (paths []string) {
@@ -89,16 +92,17 @@ func (s *Stack) UnsavedStates() (paths []string) {
 // first, because the file could be lost and the backend's state lacks the resources that the tool has created.
 func (s *Stack) stateWriteError(err error) error {
 	files := s.erroredFiles()
+	if s.rescued != nil {
+		file := append(files, erroredName)[0]
+		return problem.New(api.Unavailable, "%w; the tool could write the state neither to the backend nor to %s", err, s.showErrored(file)).
+			WithHint("before anything else: free some disk space, and %s as that file; then `%s state push %s`, and remove it", s.restore, s.Session().UserCommand(), problem.ShellWord(file))
+	}
 	if len(files) == 0 {
 		return err
 	}
 	what := "the state"
 	if s.sharesDirectory() {
 		what = "the state of this or another instance"
-	}
-	if s.isCutOff(files[0]) {
-		return problem.New(api.Unavailable, "%w; the tool could write %s neither to the backend nor to %s", err, what, s.showErrored(files[0])).
-			WithHint("before anything else: free some disk space, and replace that file with the state that the tool has printed above; then `%s state push` it, and remove it", s.Session().UserCommand())
 	}
 	shown := make([]string, len(files))
 	for i, file := range files {

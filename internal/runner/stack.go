@@ -44,6 +44,12 @@ type Stack struct {
 	Host     *tofu.Hosting      // nil runs commands without the provider host
 	Remote   unit.Remote        // set in a remote run, for this unit and for the units whose outputs the stack reads
 
+	// Rescue receives a state that the tool could write neither to its backend nor to a file, with its secrets. It
+	// returns the step that turns its copy into a file again. If it is nil, the state is masked like any other output.
+	Rescue  func(state []byte) (restore string)
+	rescued []byte // the argument of Rescue
+	restore string // its result
+
 	SkipFinalState bool // do not read the state after a successful apply
 
 	EndCloudRun func(cloudrun.Bookmark) // called when a plan that a server made is dropped; may be nil

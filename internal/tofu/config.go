@@ -84,8 +84,9 @@ type Session struct {
 	grace      time.Duration
 	kill       <-chan struct{}
 
-	spool string // see [Session.WithSpool]
-	relay *Relay // see [Session.WithRelay]
+	spool  string             // see [Session.WithSpool]
+	relay  *Relay             // see [Session.WithRelay]
+	rescue func(state []byte) // see [Session.WithRescue]
 }
 
 // NewSession returns the session that c describes. It copies the slices of c, so later changes to them do not
@@ -243,6 +244,13 @@ func (s Session) WithKill(kill <-chan struct{}) Session {
 // if it cannot do so in memory.
 func (s Session) WithSpool(dir string) Session {
 	s.spool = dir
+	return s
+}
+
+// WithRescue returns a session whose apply hands rescue the state that the tool prints if it can write that state
+// nowhere. The state then stays out of the session's streams, which would mask it. rescue may be nil.
+func (s Session) WithRescue(rescue func(state []byte)) Session {
+	s.rescue = rescue
 	return s
 }
 

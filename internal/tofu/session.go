@@ -270,6 +270,8 @@ func (s Session) Apply(ctx context.Context, file string, flags ...string) (err e
 	defer s.stopwatch.StartCommand(diagnostic.StepApply)()
 	end := s.recordOutput(diagnostic.StepApply, &c)
 	defer func() { end(err) }()
+	endGuard := s.guardState(&c)
+	defer func() { endGuard(err) }()
 	shown := newSpool()
 	if c, err = shown.redirectCall(s.spool, c); err != nil {
 		return problem.New(api.Unavailable, "cannot create a temporary file for the output of %s, which was not started: %w", s.commandName(args), err)

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tofu/stateguard"
 )
 
 // redactedStreams returns the session's writers with its secrets redacted. The writers hold back text that may
@@ -17,6 +18,24 @@ func (s Session) redactedStreams() (out, err io.Writer, finish func()) {
 	}
 	err, endErr := redactedWriter(s.secrets, s.err)
 	return out, err, func() { endOut(); endErr() }
+}
+
+// guardState takes a state out of an apply's standard error, for [Session.WithRescue]. Call end with the apply's error
+// once all output has been written.
+func (s Session) guardState(c *call) (end func(error)) {
+	if s.rescue == nil || outlivesProcess(c.err) {
+		return func(error) {}
+	}
+	guard := &stateguard.Guard{To: c.err}
+	if SameStream(c.out, c.err) {
+		c.out = guard
+	}
+	c.err = guard
+	return func(err error) {
+		if guard.Finish(); err != nil && guard.State != nil {
+			s.rescue(guard.State)
+		}
+	}
 }
 
 // printStderr prints the output of a failed command.

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/stateguard"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -151,7 +152,7 @@ func (ph *applyPhase) Execute(ctx context.Context) error {
 }
 
 func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision, log io.Writer) error {
-	guard := &stateGuard{to: ph.stack.CaptureApply(log)}
+	guard := &stateguard.Guard{To: ph.stack.CaptureApply(log), Max: attempt.FileMax}
 	reencrypt, err := ph.prepareReencryption(ctx)
 	if err != nil {
 		return err
@@ -159,7 +160,7 @@ func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decisio
 	stopSnapshots := ph.uploadSnapshots()
 	err = ph.stack.ApplyRemote(ctx, saved, decision, guard)
 	stopSnapshots()
-	guard.finishOutput()
+	guard.Finish()
 	var errEncrypt error
 	if err == nil {
 		errEncrypt = reencrypt()
@@ -174,14 +175,14 @@ func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decisio
 
 // rescueState uploads a state that the tool could not save to its backend. It returns nil only if neither errored.tfstate
 // nor the tool's output suggests that such a state exists.
-func (ph *applyPhase) rescueState(guard *stateGuard) error {
+func (ph *applyPhase) rescueState(guard *stateguard.Guard) error {
 	state, err := readFile(ph.module, erroredFile)
 	switch {
-	case guard.state != nil:
+	case guard.State != nil:
 		// Use the state that was captured from the tool's output. The tool prints the state if it can write neither to
 		// its backend nor to errored.tfstate.
-		state, err = guard.state, nil
-	case errors.Is(err, fs.ErrNotExist) && guard.ambiguous:
+		state, err = guard.State, nil
+	case errors.Is(err, fs.ErrNotExist) && guard.Ambiguous:
 		return errors.New("the tool's output contained an incomplete or repeated state, which was withheld")
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -197,16 +198,16 @@ func (ph *applyPhase) rescueState(guard *stateGuard) error {
 
 // checkExit marks an apply's error as uncertain unless the tool never started or
 // stopped in an orderly way.
-func checkExit(err error, guard *stateGuard) error {
+func checkExit(err error, guard *stateguard.Guard) error {
 	exit, started := errors.AsType[*exec.ExitError](err)
 	switch {
-	case err == nil, !started && !guard.printed:
+	case err == nil, !started && !guard.Printed:
 		return err
-	case guard.alarm != "":
-		return uncertainError{fmt.Errorf("%w (%s)", err, guard.alarm)}
+	case guard.Alarm != "":
+		return uncertainError{fmt.Errorf("%w (%s)", err, guard.Alarm)}
 	case started && exit.ExitCode() == 1:
 		return err
-	case started && !guard.printed && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGINT:
+	case started && !guard.Printed && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGINT:
 		return err // The failure is certain: SIGINT ended the tool before it had installed its signal handler.
 	}
 	return uncertainError{err}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/support/testkit"
+	"github.com/assize-iac/assize/internal/tofu/stateguard"
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
@@ -32,7 +33,7 @@ func TestLargeLogSurvivesOutage(t *testing.T) {
 	log, err := newLog(t.TempDir(), &client{http: server.Client(), url: address, deadline: time.Now().Add(time.Hour)})
 	testkit.Must(t, err)
 	redacted := redact.New([]string{"canary"}).Writer(log)
-	w := io.MultiWriter(want, &stateGuard{to: redacted})
+	w := io.MultiWriter(want, &stateguard.Guard{To: redacted})
 	for i := range byte(50) {
 		w.Write(append(bytes.Repeat([]byte{'Z' + i}, 1<<20), '\n'))
 	}

@@ -1,4 +1,5 @@
-package job
+// Package stateguard takes a state out of the output of an apply.
+package stateguard
 
 import (
 	"io"
@@ -6,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // alarms matches the tool's error messages, such as "Failed to save state", after which the state may lack changes that
@@ -15,30 +15,32 @@ var alarms = lazy.Regexp(`^(?:│ )?(?:Error: )?(Failed to (?:save|persist|seria
 
 const headMax = 200
 
-// A stateGuard keeps state out of an apply's log. A tool that can save its state nowhere prints the state, so the guard
+// A Guard keeps state out of an apply's log. A tool that can save its state nowhere prints the state, so the guard
 // holds back each JSON object that starts a line until the object's top-level keys are known
 // (docs/concepts/execution.md#apply).
-type stateGuard struct {
-	to     io.Writer
+type Guard struct {
+	To  io.Writer
+	Max int // the size of the largest state; 0 for any
+
 	head   []byte // the start of the current line
 	object *heldObject
 
-	printed   bool
-	state     []byte
-	ambiguous bool // the remaining output may contain state, so it is kept out of the log
-	alarm     string
+	Printed   bool // the tool has printed something
+	State     []byte
+	Ambiguous bool   // the remaining output may contain state, so it is kept out of the log
+	Alarm     string // the last of the tool's [alarms]
 }
 
-func (g *stateGuard) Write(p []byte) (int, error) {
-	g.printed = true
-	for rest := p; len(rest) > 0 && !g.ambiguous; {
+func (g *Guard) Write(p []byte) (int, error) {
+	g.Printed = true
+	for rest := p; len(rest) > 0 && !g.Ambiguous; {
 		if g.object == nil {
 			rest = rest[g.forwardText(rest):]
 			continue
 		}
 		n, ended := g.object.scanBytes(rest)
 		rest = rest[n:]
-		if len(g.object.text) > attempt.FileMax {
+		if g.Max > 0 && len(g.object.text) > g.Max {
 			g.withholdOutput()
 		} else if ended {
 			g.releaseObject()
@@ -49,11 +51,11 @@ func (g *stateGuard) Write(p []byte) (int, error) {
 
 // forwardText forwards the tool's output up to the start of the next JSON object, and returns the number of bytes
 // forwarded.
-func (g *stateGuard) forwardText(p []byte) (n int) {
+func (g *Guard) forwardText(p []byte) (n int) {
 	for ; n < len(p); n++ {
 		if c := p[n]; c == '\n' {
 			if match := alarms().FindStringSubmatch(ansi.Strip(string(g.head))); match != nil {
-				g.alarm = match[1]
+				g.Alarm = match[1]
 			}
 			g.head = g.head[:0]
 		} else if len(g.head) < headMax {
@@ -64,33 +66,33 @@ func (g *stateGuard) forwardText(p []byte) (n int) {
 			g.head = append(g.head, c)
 		}
 	}
-	_, _ = g.to.Write(p[:n])
+	_, _ = g.To.Write(p[:n])
 	return n
 }
 
-func (g *stateGuard) releaseObject() {
+func (g *Guard) releaseObject() {
 	o := g.object
 	g.object = nil
 	isState := o.keys["lineage"] && (o.keys["resources"] || o.keys["outputs"] || o.keys["terraform_version"] || o.keys["encrypted_data"])
 	switch {
-	case o.depth > 0 && (o.keys["lineage"] || o.keys["terraform_version"]), isState && g.state != nil:
+	case o.depth > 0 && (o.keys["lineage"] || o.keys["terraform_version"]), isState && g.State != nil:
 		g.withholdOutput()
 	case isState:
-		g.state = o.text
-		_, _ = io.WriteString(g.to, "[The state was removed from this log.]")
+		g.State = o.text
+		_, _ = io.WriteString(g.To, "[The state was removed from this log.]")
 	default:
-		_, _ = g.to.Write(o.text)
+		_, _ = g.To.Write(o.text)
 	}
 }
 
-func (g *stateGuard) withholdOutput() {
-	g.ambiguous, g.state, g.object = true, nil, nil
-	_, _ = io.WriteString(g.to, "[The remaining output may contain state and is not shown.]\n")
+func (g *Guard) withholdOutput() {
+	g.Ambiguous, g.State, g.object = true, nil, nil
+	_, _ = io.WriteString(g.To, "[The remaining output may contain state and is not shown.]\n")
 }
 
-// finishOutput is called when the tool has exited. If the output ended inside a JSON object, that object is withheld,
+// Finish is called when the tool has exited. If the output ended inside a JSON object, that object is withheld,
 // because it may be part of a state.
-func (g *stateGuard) finishOutput() {
+func (g *Guard) Finish() {
 	if g.object != nil {
 		g.withholdOutput()
 	}

@@ -1,28 +1,10 @@
-package job
+package stateguard
 
 import (
 	"slices"
 	"strings"
 	"testing"
 )
-
-func assertContains(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			t.Errorf("no %q in:\n%s", part, text)
-		}
-	}
-}
-
-func assertLacks(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if strings.Contains(text, part) {
-			t.Errorf("unexpected %q in:\n%s", part, text)
-		}
-	}
-}
 
 func TestStateGuard(t *testing.T) {
 	const state = "{\n \"outputs\": {\"a\": [\"canary\\\"}\", -1.5e3, null]},\n \"serial\": 1, \"lineage\": \"x\"\n}"
@@ -42,25 +24,29 @@ func TestStateGuard(t *testing.T) {
 	} {
 		for _, size := range []int{1, 7, 1000} {
 			var log strings.Builder
-			g := &stateGuard{to: &log}
+			g := &Guard{To: &log}
 			for piece := range slices.Chunk([]byte(c.output), size) {
 				g.Write(piece)
 			}
-			g.finishOutput()
-			assertLacks(t, log.String(), "canary")
-			if (string(g.state) == state) != c.found || g.ambiguous != c.ambiguous || !c.found && !c.ambiguous && log.String() != c.output {
-				t.Errorf("%q by %d: state %q, ambiguous %t, log %q", c.output, size, g.state, g.ambiguous, &log)
+			g.Finish()
+			if strings.Contains(log.String(), "canary") {
+				t.Errorf("%q by %d: the log has the state: %q", c.output, size, &log)
+			}
+			if (string(g.State) == state) != c.found || g.Ambiguous != c.ambiguous || !c.found && !c.ambiguous && log.String() != c.output {
+				t.Errorf("%q by %d: state %q, ambiguous %t, log %q", c.output, size, g.State, g.Ambiguous, &log)
 			}
 		}
 	}
 }
 
 func TestProviderCrashRaisesAlarm(t *testing.T) {
-	g := &stateGuard{to: new(strings.Builder)}
+	g := &Guard{To: new(strings.Builder)}
 	g.Write([]byte("a (local-exec): Error: Plugin did not respond\n"))
-	if g.alarm != "" {
+	if g.Alarm != "" {
 		t.Error("a provisioner's output raised the alarm")
 	}
 	g.Write([]byte("\x1b[31m│\x1b[0m \x1b[1m\x1b[31mError: \x1b[0m\x1b[1mPlugin did not respond\x1b[0m\n"))
-	assertContains(t, g.alarm, "Plugin did not respond")
+	if g.Alarm != "Plugin did not respond" {
+		t.Errorf("the alarm is %q", g.Alarm)
+	}
 }
