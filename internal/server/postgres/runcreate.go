@@ -90,7 +90,10 @@ func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack stri
 	if err := s.checkMigrated(); err != nil {
 		return in, err
 	}
-	return v.readInputs(ctx, s, key)
+	if in, err = v.readInputs(ctx, s, code.Key); err == nil && code.Unreviewed {
+		in.Withheld, err = v.listWithheld(ctx, stack, in, code.Reads)
+	}
+	return in, err
 }
 
 func (v *View) readInputs(ctx context.Context, s Stack, key string) (in RunInputs, err error) {
