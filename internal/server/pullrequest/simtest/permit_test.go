@@ -133,7 +133,7 @@ func (w *world) meets(p *pull, user string, need rules, approvers []string) bool
 	if p.merge != nil && !w.OnMerge { // the branch applies it
 		need.Mergeable = false
 	}
-	if w.withholdsAllSecrets() {
+	if w.WithholdSecrets { // without an approval, the commit has no plans to apply
 		need.Approvals = max(need.Approvals, 1)
 	}
 	return w.findUnmetRule(p, need, slices.DeleteFunc(slices.Clone(approvers), isAuthor), w.moment) == ""
