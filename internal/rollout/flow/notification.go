@@ -79,12 +79,15 @@ func (st *State) notifyPullRequest(g gist) {
 	case pub.Comment == 0 && st.Rollout.IsLive(): // an ended rollout gets no first comment, but a stalled replica may still post its earlier one
 		pub.observeNotified(g)
 		if g.Status != unsettled {
-			pub.First = rollout.ShortDigest(st.renderSticky())
+			pub.observeFirst(st.renderSticky())
 		}
 	case isDue && !st.Rollout.PlanOnly: // what a trial has left untold is news when it ends
 		pub.observeForetold(g)
 	}
 }
+
+// observeFirst notes the text with which the sticky comment will be created.
+func (pub *Publisher) observeFirst(body string) { pub.First = rollout.ShortDigest(body) }
 
 // notifyOfBranchWait tells those who await the result of a branch's apply that it cannot go on.
 func (st *State) notifyOfBranchWait(g gist) {
