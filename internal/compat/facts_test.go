@@ -55,9 +55,21 @@ func (f facts) brokenFacts(released facts) []string {
 	return broken
 }
 
+// stricterFacts maps released values to those that a safer default gives instead. Each has its step in the upgrade guide.
+var stricterFacts = map[string]string{
+	`repo list: [0][0].secrets = "always"`:                  `repo list: [0][0].secrets = "chosen"`,
+	`run list linked: [0][0].blockers[0].what = "approval"`: `run list linked: [0][0].blockers[0].what = "link"`,
+}
+
 func (f facts) verify(t *testing.T, path string) {
 	t.Helper()
-	for _, broken := range f.brokenFacts(loadFacts(t, path)) {
+	released := loadFacts(t, path)
+	for was, now := range stricterFacts {
+		if released[was] && f[now] {
+			delete(released, was)
+		}
+	}
+	for _, broken := range f.brokenFacts(released) {
 		t.Error(broken)
 	}
 }

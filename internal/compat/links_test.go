@@ -23,12 +23,19 @@ func recordLinks(s forgeSession) {
 
 // continueLinks applies the released run, and checks that each link follows only new commits.
 func continueLinks(s forgeSession) {
+	// Earlier releases accepted the link without the exclusion, whose absence now holds the waiting run.
+	const ban = "a link cannot enforce"
+	s.awaitOutput("run list linked --json", ban)
+	s.repository.Commit("main", map[string]string{"assize.yaml": repositorySettings})
+	s.waitUntil("the end of the hold", func() (any, bool) {
+		out := s.runAssize("run list linked --json")
+		return out, !strings.Contains(out, ban)
+	})
 	s.runAssize("run approve " + s.run("linked"))
 	s.awaitRun("linked", "applied")
 	s.expectOutput(0, "state pull linked", `"two"`)
 
 	commit := s.repository.Commit("main", map[string]string{
-		"assize.yaml":    repositorySettings, // earlier releases accepted the link without the exclusion
 		"linked/main.tf": resourceWith("three"), "policies/p.rego": strings.Replace(policyText, "bad input", "reworded", 1),
 	})
 	s.repository.Tag("v1.1.0", commit)

@@ -70,6 +70,7 @@ func (f *jobForge) handler() http.Handler {
 	}
 
 	handle("GET /user", func(*http.Request, *jobPull) any { return self })
+	handle("GET /repos/acme/infra", func(*http.Request, *jobPull) any { return document{"private": true, "visibility": "private"} })
 	handle("GET /repos/acme/infra/pulls/{number}", func(_ *http.Request, p *jobPull) any {
 		return document{"head": document{"sha": p.Head}}
 	})
