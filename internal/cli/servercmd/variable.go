@@ -94,7 +94,8 @@ with --env), and 200 variables and 1 MiB a command.
 
 A variable that is named like a secret is sensitive without --sensitive=false.
 The plan of a pull request that needs a sensitive variable waits for an approval,
-unless the variable has --pull-requests. A new value keeps that choice.`
+unless the variable has --pull-requests. A new value keeps that choice, but must
+repeat it if the variable also has an --apply-only secret.`
 
 func newVariableSetCmd(g *globals) *cobra.Command {
 	var scope variableScope

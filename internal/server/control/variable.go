@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"net/url"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -160,8 +161,14 @@ func (c *Control) encryptValue(ctx context.Context, variable, value string) ([]b
 // namesSomethingElse matches the names that identify or configure a secret, and those of dynamic credentials' settings.
 var namesSomethingElse = lazy.Regexp(`(?i)^TFC_|_(name|id|arn|path|file|ttl|version|type|length|days|count|prefix)s?$`)
 
-// IsNamedLikeSecret reports whether a variable is sensitive unless the user says otherwise.
-func IsNamedLikeSecret(key, value string) bool {
+// IsLikelySecret reports whether a variable is sensitive unless the user says otherwise.
+func IsLikelySecret(key, value string) bool {
+	if address, err := url.Parse(value); err == nil {
+		if _, hasPassword := address.User.Password(); hasPassword {
+			return true
+		}
+	}
 	isSwitch := value == "true" || value == "false"
-	return redact.Setting.IsSecret(key) && !namesSomethingElse().MatchString(key) && !isSwitch
+	isNamed := redact.Setting.IsSecret(key) || redact.Attribute.IsSecret(key) || strings.HasSuffix(strings.ToLower(key), "app_key")
+	return isNamed && !namesSomethingElse().MatchString(key) && !isSwitch
 }

@@ -59,12 +59,16 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 			return nil, problem.New(api.Invalid, "a variable set cannot limit variable %.100q to applies", wanted.Key).WithHint("set it on a stack, repository or project")
 		}
 		x := findVariable(existing, pattern, wanted.VariableName)
+		ofApplies := findVariable(existing, pattern, v1.VariableName{Key: wanted.Key, Env: wanted.Env, ApplyOnly: true})
+		if err := checkPhaseIsClear(wanted, x, ofApplies); err != nil {
+			return nil, err
+		}
 		if x.ID == "" {
 			x.ID = postgres.NewVariableID()
 			x.Stack, x.Project, x.Repository, x.Set = owner.Stack, owner.Project, owner.Repository, owner.Set
 		}
 		x.HCL, x.Missing = wanted.HCL, false
-		x.Sensitive = x.Sensitive || wanted.Sensitive || !wanted.Readable && IsNamedLikeSecret(x.Key, wanted.Value)
+		x.Sensitive = x.Sensitive || wanted.Sensitive || !wanted.Readable && IsLikelySecret(x.Key, wanted.Value)
 		if wanted.PullRequests != nil {
 			x.PullRequests = *wanted.PullRequests && x.Sensitive
 		}
@@ -80,6 +84,17 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 		return nil, err
 	}
 	return c.decryptVariables(ctx, slices.Concat(batch.Set, batch.Choose)...)
+}
+
+// checkPhaseIsClear refuses a value that may be meant to replace the secret for applies, but would go to more runs than that.
+func checkPhaseIsClear(wanted v1.VariableValue, stored, ofApplies postgres.Variable) error {
+	isStated := wanted.ApplyOnly || wanted.PullRequests != nil
+	widens := stored.ID == "" || stored.PullRequests
+	if isStated || !ofApplies.Sensitive || !widens {
+		return nil
+	}
+	return problem.New(api.Invalid, "variable %.100q has a secret value for applies only, and this value would go to plans", wanted.Key).
+		WithHint("add --apply-only to replace that secret; for the plans' value, add --pull-requests or --pull-requests=false")
 }
 
 func checkVariableChanges(in v1.VariableChanges) error {

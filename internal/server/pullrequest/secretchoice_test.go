@@ -45,6 +45,7 @@ func TestUnapprovedPlansGetOnlyChosenSecrets(t *testing.T) {
 	} {
 		w.runAssize(command)
 	}
+	w.runAssize("variable set --repository acme/infra --env --sensitive READER=new-writer-canary", "error", "add --apply-only")
 
 	p := w.openPull("second", files{"app/main.tf": stackFile("a3", "net"), "dns/main.tf": stackFile("d3", "")})
 	comment := p.awaitComment("Waiting to plan 1 stack", "--repository acme/infra --stacks 'dn*' --env AWS_SECRET_ACCESS_KEY`",

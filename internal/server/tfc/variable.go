@@ -96,7 +96,7 @@ func (c variableChange) toVariable() postgres.Variable {
 	x := postgres.Variable{Key: valueOrZero(c.Key), Description: valueOrZero(c.Description), Category: valueOrZero(c.Category), HCL: valueOrZero(c.HCL),
 		Sensitive: valueOrZero(c.Sensitive), Missing: c.Missing && c.Value == nil, PullRequests: valueOrZero(c.PullRequests)}
 	if c.Sensitive == nil {
-		x.Sensitive = control.IsNamedLikeSecret(x.Key, valueOrZero(c.Value))
+		x.Sensitive = control.IsLikelySecret(x.Key, valueOrZero(c.Value))
 	}
 	return x
 }

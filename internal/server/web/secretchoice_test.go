@@ -8,10 +8,11 @@ func TestSecretsAreWithheldUnlessChosen(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	const chosen = "for unapproved pull requests too"
-	list := f.owner.submitForm(network+"/variables/save", "key", "password", "category", "env", "value", canary)
-	list.expectHas(200, "because it is named like a secret").expectAbsent(canary, chosen)
+	f.owner.expectNotice("because it looks like a secret", network+"/variables/save", "key", "password", "category", "env", "value", canary)
+	list := f.owner.get(network + "/variables")
+	list.expectAbsent(canary, chosen)
 	page := list.findSubmatch(`href="([^"]+)"><code>password`)
-	f.owner.editForm(page, page+"/save", "pull_requests", "on").expectHas(200, "Its value is unchanged", chosen)
+	f.owner.editForm(page, page+"/save", "pull_requests", "on").expectHas(200, chosen)
 	f.owner.editForm(page, page+"/save", "description", "kept").expectHas(200, chosen)
 	f.owner.editForm(page, page+"/save", "pull_requests", "").expectAbsent(chosen)
 

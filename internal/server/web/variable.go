@@ -131,7 +131,7 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		}
 	}
 	if id == "" {
-		byName := !x.Sensitive && !r.isChecked("readable") && control.IsNamedLikeSecret(x.Key, *value)
+		byName := !x.Sensitive && !r.isChecked("readable") && control.IsLikelySecret(x.Key, *value)
 		x.Sensitive = x.Sensitive || byName
 		if _, err := s.control.CreateVariable(r.ctx, r.who, owner.ID, x, *value); err != nil {
 			return err
@@ -140,7 +140,7 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 			return r.redirectTo(owner.List, "Variable added with an empty value.")
 		}
 		if byName {
-			return r.redirectTo(owner.List, "Variable added as sensitive, because it is named like a secret.")
+			return r.redirectTo(owner.List, "Variable added as sensitive, because it looks like a secret.")
 		}
 		return r.redirectTo(owner.List, "Variable added.")
 	}
