@@ -72,12 +72,14 @@ func (c *Control) connectRepository(ctx context.Context, who identity.Principal,
 		if err != nil {
 			return err
 		}
-		old := forge.Repository{Project: o.Project, Executor: forge.Sandbox}
+		old := forge.Repository{Organisation: o.ID, Connection: f.ID, RemoteID: r.RemoteID, Executor: forge.Sandbox}
 		if i := slices.IndexFunc(all, func(other forge.Repository) bool { return other.Connection == f.ID && other.RemoteID == r.RemoteID }); i >= 0 {
 			old = all[i]
+		} else if old, err = u.FormerRepository(ctx, who, old); err != nil {
+			return err
 		}
 		r.ID, r.Organisation, r.Connection = old.ID, o.ID, f.ID
-		r.Project, r.Executor = cmp.Or(in.Project, old.Project), cmp.Or(in.Executor, old.Executor)
+		r.Project, r.Executor = cmp.Or(in.Project, old.Project, o.Project), cmp.Or(in.Executor, old.Executor)
 		r.WithholdsSecrets = in.Secrets == v1.SecretsAfterApproval || in.Secrets == "" && old.WithholdsSecrets
 		r.SharesSecrets = in.Secrets == v1.SecretsAlways || in.Secrets == "" && old.SharesSecrets
 		if r.PlanOnly = *cmp.Or(in.PlanOnly, &old.PlanOnly); r.PlanOnly && old.ID != "" && !old.PlanOnly {

@@ -109,10 +109,27 @@ func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, 
 const sqlDisconnectRepository = `
 	DELETE FROM repositories WHERE id = @id AND (@force OR NOT EXISTS (SELECT FROM repository_stacks WHERE repository = @id AND locked_by <> 0))`
 
-// sqlKeepVariables records the origin of a repository that has variables, by which [sqlReturnVariables] finds them.
-const sqlKeepVariables = `
-	INSERT INTO disconnected_repositories SELECT @organisation, repository_origin(@id), @id WHERE EXISTS (SELECT FROM variables WHERE repository = @id)
-	ON CONFLICT (organisation, origin) DO UPDATE SET id = excluded.id`
+// sqlRememberRepository records a repository under its origin, by which a later connection finds it.
+const sqlRememberRepository = `
+	INSERT INTO disconnected_repositories SELECT organisation, repository_origin(id), id, project, withholds_secrets FROM repositories WHERE id = @id
+	ON CONFLICT (organisation, origin) DO UPDATE SET id = excluded.id, project = excluded.project, withholds_secrets = excluded.withholds_secrets`
+
+const sqlFormerRepository = `
+	SELECT coalesce((SELECT id FROM projects WHERE id = d.project), ''), withholds_secrets FROM disconnected_repositories d
+	WHERE organisation = @organisation AND origin = (SELECT url FROM forge_connections WHERE id = @connection) || '#' || @remote::bigint`
+
+// FormerRepository returns r with the project and the protection of secrets that it had when it was disconnected.
+// The project is "" if it no longer exists. A repository that was never connected is returned as it is.
+func (v *View) FormerRepository(ctx context.Context, who identity.Principal, r forge.Repository) (forge.Repository, error) {
+	if err := v.permitCall(ctx, connectedCall(who, "connect", identity.OrganisationAdmin, r)); err != nil {
+		return r, err
+	}
+	args := pgx.NamedArgs{"organisation": r.Organisation, "connection": r.Connection, "remote": r.RemoteID}
+	if err := v.tx.QueryRow(ctx, sqlFormerRepository, args).Scan(&r.Project, &r.WithholdsSecrets); !errors.Is(err, pgx.ErrNoRows) {
+		return r, err
+	}
+	return r, nil
+}
 
 // DisconnectRepository deletes a repository and its rollouts. Its stacks, state and variables remain.
 func (u *Update) DisconnectRepository(ctx context.Context, who identity.Principal, id string) error {
@@ -130,7 +147,7 @@ func (u *Update) disconnectRepository(ctx context.Context, who identity.Principa
 		return err
 	}
 	return u.guardChange(ctx, connectedCall(who, "disconnect", identity.OrganisationAdmin, r), func() error {
-		u.tx.queueStatement(sqlKeepVariables, pgx.NamedArgs{"id": id, "organisation": r.Organisation})
+		u.tx.queueStatement(sqlRememberRepository, pgx.NamedArgs{"id": id})
 		tag, err := u.tx.Exec(ctx, sqlDisconnectRepository, pgx.NamedArgs{"id": id, "force": force})
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Conflict, "pull requests of %s hold locks", r.Name).WithHint("merge, close or unlock them, or run: assize repo disconnect --force")

@@ -23,6 +23,7 @@ func forgeCalls(ctx context.Context, who identity.Principal, r forge.Repository)
 		"DeleteConnection":  func(u *postgres.Update) error { return u.DeleteConnection(ctx, who, c) },
 		"Repository":        func(u *postgres.Update) error { return errOf(u.Repository(ctx, who, r.ID)) },
 		"Repositories":      func(u *postgres.Update) error { return errOf(u.Repositories(ctx, who, r.Organisation)) },
+		"FormerRepository":  func(u *postgres.Update) error { return errOf(u.FormerRepository(ctx, who, r)) },
 		"ConnectRepository": func(u *postgres.Update) error { return errOf(u.ConnectRepository(ctx, who, r)) },
 		"RepositorySources": func(u *postgres.Update) error { return errOf(u.RepositorySources(ctx, who, r.ID)) },
 		"ChangeRepositorySources": func(u *postgres.Update) error {

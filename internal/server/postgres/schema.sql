@@ -290,6 +290,8 @@ TABLE disconnected_repositories
   organisation text NOT NULL
   origin text NOT NULL
   id text NOT NULL
+  project text NOT NULL
+  withholds_secrets boolean NOT NULL
   CONSTRAINT disconnected_repositories_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
   CONSTRAINT disconnected_repositories_pkey PRIMARY KEY (organisation, origin)
 TABLE dispatches
