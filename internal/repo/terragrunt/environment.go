@@ -33,11 +33,12 @@ var variableRules = []variableRule{
 	{names: `LOG_DISABLE LOG_FORMAT JSON_LOG TF_LOGS_TO_JSON DISABLE_LOG_FORMATTING
 		CTX_COMMAND CTX_HOOK_NAME CTX_HOOK_TYPE CTX_SOURCE CTX_TERRAGRUNT_DIR CTX_TF_PATH`},
 	{
-		names: `FILTER FILTERS_FILE QUEUE_EXCLUDE_DIR TERRAGRUNT_EXCLUDE_DIR QUEUE_EXCLUDES_FILE EXCLUDES_FILE QUEUE_INCLUDE_DIR INCLUDE_DIR
+		names: `FILTER FILTERS_FILE QUEUE_EXCLUDES_FILE EXCLUDES_FILE QUEUE_INCLUDE_DIR INCLUDE_DIR
 			QUEUE_INCLUDE_UNITS_READING UNITS_THAT_INCLUDE MODULES_THAT_INCLUDE`,
 		refuses: func(_ *Unit, _, value string) bool { return value != filtersName && value != excludesName },
 		effect:  "may leave out", hint: selectionHint,
 	},
+	{names: "QUEUE_EXCLUDE_DIR TERRAGRUNT_EXCLUDE_DIR", refuses: mayExclude, effect: "may leave out", hint: selectionHint},
 	{
 		names:   "FILTER_AFFECTED",
 		refuses: func(_ *Unit, _, value string) bool { return isOn(value) },
@@ -72,6 +73,15 @@ var variableRules = []variableRule{
 		refuses: func(u *Unit, _, value string) bool { return isOn(value) && u.Generated != nil },
 		effect:  "keeps edits in the generated directory", hint: "move any edits to the stack file or the unit's source, and unset it",
 	},
+}
+
+// mayExclude reports whether one of a list of directories could be the unit's or contain it. The directory in which
+// Terragrunt would start is unknown, so a path counts if its last name occurs in the unit's path, and any glob counts.
+func mayExclude(u *Unit, root, dirs string) bool {
+	names := append(strings.Split(filepath.ToSlash(filepath.Join(root, u.Dir)), "/"), ".", "..", "/")
+	return strings.ContainsAny(dirs, `*?[{\`) || slices.ContainsFunc(strings.Split(dirs, ","), func(dir string) bool {
+		return slices.Contains(names, path.Base(path.Clean(strings.TrimSpace(dir))))
+	})
 }
 
 func isOn(value string) bool {

@@ -36,7 +36,7 @@ var (
 		TG_REPORT_SCHEMA_FILE=ROOT/schema.json TERRAGRUNT_AUTO_INIT=false TERRAGRUNT_DOWNLOAD=ROOT/downloads
 		TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE=true TERRAGRUNT_JSON_LOG=json TERRAGRUNT_TFPATH
 		TG_CONFIG=terragrunt.hcl TG_FILTER= TG_FILTER_AFFECTED=false TG_FILTERS_FILE=.terragrunt-filters TG_NO_DEPENDENCY_OUTPUTS=false
-		TG_NO_STACK_GENERATE=true TG_WORKING_DIR=ROOT`)
+		TG_NO_STACK_GENERATE=true TG_QUEUE_EXCLUDE_DIR=legacy TG_WORKING_DIR=ROOT`)
 	refusedVariables = strings.Fields(`
 		TG_CONFIG=other.hcl TG_FILTER=!app TG_FILTERS_FILE=filters TG_FILTER_AFFECTED=true TG_NO_DEPENDENCY_OUTPUTS=1
 		TG_QUEUE_EXCLUDES_FILE=excludes TG_QUEUE_EXCLUDE_DIR=app TG_QUEUE_INCLUDE_DIR=net TG_QUEUE_INCLUDE_UNITS_READING=a.hcl
@@ -52,7 +52,7 @@ func TestFilterEnvironment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := t.TempDir()
+	root := t.TempDir() + "/app" // the rows exclude that directory
 	for _, row := range slices.Concat(passedVariables, droppedVariables, refusedVariables) {
 		name, _, _ := strings.Cut(row, "=")
 		kept, err := u.FilterEnvironment(root, []string{expandRow(row, root)})
