@@ -37,7 +37,7 @@ func ReadKeys(ctx context.Context, path string) (*artifact.Ring, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, problem.New(api.Invalid, "cannot read the key file: %w", err).
-			WithHint("existing data needs its original key file; for a new server, run: assize server keygen")
+			WithHint("existing data needs its original key file, so pass that with --artifact-key-file; for a new server, run: assize server keygen")
 	}
 	return ParseKeys(ctx, string(text))
 }
