@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -110,7 +111,9 @@ func (p *pass) recreateVariable(ctx context.Context, o object, stored origin.Res
 	return p.replaceIfAllowed(o.kind, o.name, []string{"sensitive"}, func() error {
 		path := joinPath(o.collection, stored.ID)
 		// Patch first, so that the server can refuse the new attributes before the variable is deleted.
-		if err := p.destination.patchResource(ctx, path, o.Type, o.Attributes); err != nil {
+		updatable := maps.Clone(o.Attributes)
+		delete(updatable, "sensitive")
+		if err := p.destination.patchResource(ctx, path, o.Type, updatable); err != nil {
 			return err
 		}
 		if _, err := p.destination.callAPI(ctx, http.MethodDelete, "/api/v2/"+path, nil, nil); err != nil {
