@@ -67,8 +67,7 @@ func (c *Control) searchWrittenState(ctx context.Context, v postgres.StateVersio
 	if v.Writer.Kind == identity.Runner || v.Intermediate {
 		return
 	}
-	stored, err := c.store.StoredInputs(ctx, v.Stack)
-	if err == nil && slices.ContainsFunc(stored.Variables, func(x postgres.Variable) bool { return x.Sensitive }) {
+	if has, _ := c.store.HasSensitiveVariables(ctx, v.Stack); has {
 		_ = c.searchState(ctx, v)
 	}
 }

@@ -60,6 +60,16 @@ func (s *Store) StoredInputs(ctx context.Context, id string) (in RunInputs, err 
 	return in, err
 }
 
+// HasSensitiveVariables reports whether a stack's runs get a sensitive variable.
+func (s *Store) HasSensitiveVariables(ctx context.Context, stack string) (has bool, err error) {
+	err = s.Lookup(ctx, func(v *View) error {
+		all, err := v.effectiveVariables(ctx, stack, "")
+		has = slices.ContainsFunc(all, func(x Variable) bool { return x.Sensitive })
+		return err
+	})
+	return has, err
+}
+
 const sqlApplyBefore = `
 	SELECT id FROM runs WHERE stack = @stack AND created_at <= @before AND jsonb_typeof(record->'granted') <> 'null'
 	ORDER BY position DESC LIMIT 1`

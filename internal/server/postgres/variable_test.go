@@ -175,7 +175,7 @@ func TestRunInputPermissions(t *testing.T) {
 
 // callOrder sorts reads first and deletions last, with sets and pools after their contents.
 func callOrder(name string) string {
-	for prefix, at := range map[string]string{"Create": "1", "Keep": "1", "Apply": "1", "Change": "2", "Save": "2", "Rename": "2", "Replace": "2", "Archive": "3", "Remove": "3", "Revoke": "3", "Delete": "4"} {
+	for prefix, at := range map[string]string{"Create": "1", "Keep": "1", "Apply": "1", "Change": "2", "Choose": "2", "Save": "2", "Rename": "2", "Replace": "2", "Archive": "3", "Remove": "3", "Revoke": "3", "Delete": "4"} {
 		if strings.HasPrefix(name, prefix) {
 			return at + name
 		}
@@ -198,7 +198,7 @@ func TestEncryptedColumns(t *testing.T) {
 	}
 	rows, err := conn.Query(t.Context(), `SELECT table_name || '.' || column_name FROM information_schema.columns
 		WHERE table_schema = 'public' AND data_type = 'bytea' AND table_name NOT LIKE 'river%'
-			AND table_name <> 'provider_schemas' ORDER BY 1`) // those come from provider packages, without user input
+			AND table_name NOT IN ('provider_schemas', 'store_claim') ORDER BY 1`) // those hold no user input
 	if err != nil {
 		t.Fatal(err)
 	}

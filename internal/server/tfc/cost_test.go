@@ -41,7 +41,7 @@ func TestCostOfWrite(t *testing.T) {
 			created := s.must(t, 201, token, "POST", path+"/state-versions", versionOf(serial, stateOf(serial), ""))
 			upload = fieldAt[string](t, created, "data", "attributes", "hosted-state-upload-url")
 		}},
-		{"put", 5, func(serial int) {
+		{"put", 11, func(serial int) { // four renew the claim on the artifact store, and two look for sensitive variables
 			to, err := url.Parse(upload)
 			if err != nil {
 				t.Fatal(err)
