@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"crypto/md5" // the checksum that the state protocol requires
 	"encoding/hex"
@@ -69,7 +68,8 @@ func (c *Control) receiveState(ctx context.Context, stack string, body io.Reader
 	name, size, err := c.addArtifact(ctx, stateKind, stack, io.TeeReader(&limit{from: body, left: most, over: TooLarge()}, io.MultiWriter(sum, write)))
 	write.Close()
 	s := <-done
-	if err = cmp.Or(err, (<-claim).Err); err == nil {
+	<-claim // its failure must not lose the state, and the next renewal makes up for it
+	if err == nil {
 		err = c.labelStack(ctx, stack)
 	}
 	if err != nil {
