@@ -46,7 +46,9 @@ func (r *request) operates() bool {
 
 // findRequest returns the oldest unused request for an apply. Otherwise it returns the destroy that a request lacks, if any.
 func (w *world) findRequest(a apply) (_ *request, unseen string) {
-	for _, r := range w.requests {
+	// A comment that could have been forwarded may still be due for its own pull request, so other requests go first.
+	own := slices.DeleteFunc(slices.Clone(w.requests), func(r *request) bool { return r.pull != a.pull })
+	for _, r := range slices.Concat(own, w.requests) {
 		void := r.used[a.slot] || r.at < w.resumed()
 		if !r.asks("apply", a.slot) || r.user != a.requester || void {
 			continue
