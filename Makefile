@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-layouts e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-vault e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-options e2e-pipelines e2e-layouts e2e-clouds e2e-estate e2e-platform e2e-rules e2e-secrets e2e-vault e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -167,17 +167,27 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -timeout 20m $(RACE_PACKAGES)
 	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
 
+# These test features that a user has to turn on, and that also have faster tests.
+OPTION_TESTS := DaytonaExecutor|ScannersOnGitea|DifferentialMinimalRefresh
+
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
-	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint shellcheck docker-compose gitea glab tflint checkov github-openapi chromium node_modules promtool helm
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint shellcheck docker-compose gitea glab github-openapi chromium node_modules promtool helm
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m -skip '^Test(PipelineOn|Planted|Layouts|Vault)' ./e2e
+	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 45m \
+		-skip '^Test(PipelineOn|Planted|Layouts|Vault|$(OPTION_TESTS))' ./e2e
 	GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -p 3 -run 'TestUnit|Pooler|PgBouncer|AgainstTerragrunt|PublishedClients' \
 		$(addprefix ./internal/,compat worker/job server/postgres repo/terragrunt worker/executor/daytona)
 	.bin/e2e/actionlint -shellcheck .bin/e2e/shellcheck .github/workflows/*.yml
 	demo/run.sh >/dev/null
 	demo/ui.sh node e2e/browser/journey.mjs
+
+e2e-options: build ## test the Daytona executor, minimal refresh, and checks by the real tflint and checkov; needs micromamba
+	@tools/install providers moto terraform-1.15 gitea tflint checkov
+	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
+	@tools/mirror
+	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 30m -run '^Test($(OPTION_TESTS))$$' ./e2e
 
 e2e-pipelines: build ## run the pipelines of assize init --ci under act and gitlab-ci-local; needs micromamba and Node.js
 	@tools/install moto act actionlint shellcheck gitlab-ci-local node-26 terragrunt-1.0 providers external-provider tofu-1.11

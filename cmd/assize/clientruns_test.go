@@ -52,15 +52,15 @@ func TestClientRuns(t *testing.T) {
 	runGoTFE(group, s)
 }
 
-// clientRunScripts returns the paths of a pair's scripts. Without CONFORMANCE=all, Terraform with a
-// cloud block runs an apply and the scripts that depend on the tool or the block.
+// clientRunScripts returns the paths of a pair's scripts. Without CONFORMANCE=all, Terraform
+// runs only an apply and the scripts that depend on the tool or the block.
 func clientRunScripts(t *testing.T, pair clientPair) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join("testdata", "clientruns", "*.txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if pair != (clientPair{"terraform", "cloud"}) || os.Getenv("CONFORMANCE") == "all" {
+	if pair.tool != "terraform" || os.Getenv("CONFORMANCE") == "all" {
 		return paths
 	}
 

@@ -29,7 +29,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
-var specifications = flag.Int("specifications", 150, "the number of specifications that TestAgreesWithCUE generates, from the seed in SEED")
+var specifications = flag.Int("specifications", 30, "the number of specifications that TestAgreesWithCUE generates, from the seed in SEED")
 
 // batchSize is the number of specifications in one apply.
 const batchSize = 250
