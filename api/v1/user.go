@@ -20,7 +20,7 @@ func (ListUsers) Route() string { return "GET /v1/users" }
 // DisableUser blocks a user's sign-in and revokes their tokens.
 type DisableUser struct {
 	User          string `path:"user" json:"-" doc:"id of the user"`
-	RevokeCreated bool   `json:"revoke_created,omitempty" doc:"also revoke the tokens that the user created for teams, organisations, agent pools and other users"`
+	RevokeCreated bool   `json:"revoke_created,omitempty" doc:"delete the tokens that the user created for other users, instead of letting them expire"`
 }
 
 // Route returns the request's method and path.
@@ -29,7 +29,7 @@ func (DisableUser) Route() string { return "POST /v1/users/{user}/disable" }
 // DisabledUser is the response to [DisableUser].
 type DisabledUser struct {
 	Revoked   []Token `json:"revoked"`
-	Remaining []Token `json:"remaining" doc:"tokens that the user created for others and that are still valid"`
+	Remaining []Token `json:"remaining" doc:"tokens that the user created for other users; they have expired"`
 }
 
 // EnableUser lets a disabled user sign in again.

@@ -170,7 +170,7 @@ A mapped group does not bring the user back; a new invitation does.`,
 			if err := r.Ask(ctx, v1.RemoveMember{Member: m.ID}, nil); err != nil {
 				return err
 			}
-			return printResult(g, r, m, "Removed %s from %s.\nAny shared tokens that they created there are revoked.\n"+
+			return printResult(g, r, m, "Removed %s from %s.\nAny shared tokens that they created there are revoked; assize audit list names them.\n"+
 				"A site administrator, or a member of another organisation, keeps that access. To end it: assize user disable USER",
 				principalName(m.Name, m.Email, m.Invited), in)
 		},

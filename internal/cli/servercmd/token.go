@@ -2,7 +2,9 @@ package servercmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -129,7 +131,21 @@ type tokenLifetime struct {
 
 func (l *tokenLifetime) addFlag(cmd *cobra.Command, byDefault string) {
 	l.cmd = cmd
-	cmd.Flags().DurationVar(&l.lasts, "expires-in", 0, "token lifetime, such as 720h (default: "+byDefault+")")
+	cmd.Flags().Func("expires-in", "token lifetime as a `duration`, such as 30d or 12h (default: "+byDefault+")", l.parse)
+}
+
+func (l *tokenLifetime) parse(text string) (err error) {
+	days, inDays := strings.CutSuffix(text, "d")
+	if !inDays {
+		l.lasts, err = time.ParseDuration(text)
+		return err
+	}
+	count, err := strconv.ParseUint(days, 10, 16)
+	if err != nil {
+		return errors.New("must be a whole number of days, at most 65535")
+	}
+	l.lasts = time.Duration(count) * 24 * time.Hour
+	return nil
 }
 
 // expiry returns the chosen expiry, or zero for the server's default.

@@ -3,6 +3,7 @@ package servercmd
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -69,10 +70,10 @@ func newUserDisableCmd(g *globals) *cobra.Command {
 	cmd := g.newCommand(commandSpec{
 		use: "disable USER", short: "Block a user's sign-in and revoke their tokens", site: true,
 		args: command.RequireOneArg("user", "assize user disable bob"),
-		long: `Requires a site administrator. USER is a name, email address or ID. Tokens that
-the user created for others, such as a team's CI token, are listed and stay
-valid unless you pass --revoke-created.`,
-		example: `  assize user disable bob@example.com --revoke-created`,
+		long: `Requires a site administrator. USER is a name, email address or ID. This also revokes
+the team, organisation and agent tokens that the user created. Those that they
+created for other users expire, so that you can give those users new ones.`,
+		example: `  assize user disable bob@example.com`,
 		do: func(ctx context.Context, r *connection, args []string) error {
 			u, err := r.findUser(ctx, args[0])
 			if err != nil {
@@ -86,11 +87,18 @@ valid unless you pass --revoke-created.`,
 			if err != nil || r.JSON || len(done.Remaining) == 0 {
 				return err
 			}
-			fmt.Fprintln(g.Out, "These tokens that the user created are still valid; revoke them with --revoke-created:")
-			return showTokens(g, r, done.Remaining)
+			fmt.Fprintln(g.Out, "The tokens that the user created for other users have expired. To give those users new ones, run:")
+			var owners []string
+			for _, t := range done.Remaining {
+				if !slices.Contains(owners, t.Owner) {
+					owners = append(owners, t.Owner)
+					fmt.Fprintf(g.Out, "  assize token create renewed --owner %s\n", t.Owner)
+				}
+			}
+			return nil
 		},
 	})
-	cmd.Flags().BoolVar(&created, "revoke-created", false, "also revoke the tokens that the user created for others")
+	cmd.Flags().BoolVar(&created, "revoke-created", false, "delete the tokens that the user created for other users, who then cannot be given new ones")
 	return cmd
 }
 

@@ -65,14 +65,19 @@ const sqlDisableUser = `
 const sqlRevokeUserTokens = `
 	WITH sessions AS (DELETE FROM browser_sessions WHERE user_id = @id),
 		codes AS (DELETE FROM login_codes WHERE user_id = @id),
-		api AS (DELETE FROM tokens WHERE user_id = @id OR (@created AND @id IN (created_by, first_creator)) RETURNING *),
-		agent AS (DELETE FROM agent_tokens WHERE @created AND @id IN (created_by, first_creator) RETURNING *)
+		api AS (DELETE FROM tokens WHERE user_id = @id OR ((@created OR organisation IS NOT NULL) AND @id IN (created_by, first_creator)) RETURNING *),
+		agent AS (DELETE FROM agent_tokens WHERE @id IN (created_by, first_creator) RETURNING *)
 	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest FROM api
 	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, expires_at, NULL, created_by, false, digest FROM agent`
 
-// DisableUser blocks a user's sign-in and revokes their tokens; with created, also the
-// tokens that they created for others. It returns the revoked tokens.
+// sqlExpireCreatedTokens keeps the tokens, because only a user with expired tokens can be given a new one.
+const sqlExpireCreatedTokens = `
+	UPDATE tokens SET expires_at = @at WHERE @id IN (created_by, first_creator) AND coalesce(expires_at > @at, true)
+	RETURNING id, kind, user_id, '', description, created_at, expires_at, last_used_at, created_by, single, digest`
+
+// DisableUser blocks a user's sign-in and revokes their tokens, and those that they created for teams, organisations and
+// agents. Those that they created for other users expire, or with created are revoked too. It returns the revoked tokens.
 func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user string, created bool) (revoked []identity.Credential, err error) {
 	err = u.guardSite(ctx, call{who: who, action: "user:disable", object: user}, func() error {
 		args := pgx.NamedArgs{"id": user, "created": created, "at": u.at}
@@ -87,7 +92,10 @@ func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user s
 			return problem.New(api.Conflict, "cannot disable the built-in administrator, which is needed for recovery").
 				WithHint("replace its token with: assize server --new-admin-token")
 		}
-		revoked, err = u.revokeTokens(ctx, who, sqlRevokeUserTokens, args)
+		if revoked, err = u.revokeTokens(ctx, who, sqlRevokeUserTokens, args); err != nil {
+			return err
+		}
+		_, err = u.revokeTokens(ctx, who, sqlExpireCreatedTokens, args)
 		return err
 	})
 	return revoked, err
@@ -102,11 +110,11 @@ func (u *Update) DisableMember(ctx context.Context, who identity.Principal, memb
 	if err := u.RemoveMembership(ctx, who, membership); err != nil || m.Invited() {
 		return err
 	}
-	_, err = u.DisableUser(ctx, who, m.User, true)
+	_, err = u.DisableUser(ctx, who, m.User, false)
 	return err
 }
 
-// revokeTokens runs a statement that deletes and returns tokens, and audits each of them.
+// revokeTokens runs a statement that ends and returns tokens, and audits each of them.
 func (u *Update) revokeTokens(ctx context.Context, who identity.Principal, query string, args pgx.NamedArgs) ([]identity.Credential, error) {
 	rows, err := u.tx.Query(ctx, query, args)
 	if err != nil {

@@ -38,19 +38,55 @@ func TestAccountAdministration(t *testing.T) {
 	if problem.Code(err) != api.Conflict {
 		t.Errorf("disabling the built-in administrator: %v", err)
 	}
-	mustUpdate(t, store, func(u *postgres.Update) error { _, err := u.DisableUser(ctx, builtIn, w.owner.ID, false); return err })
-	mustView(t, store, func(v *postgres.View) error {
-		for who, want := range map[identity.Principal]int{stranger: 0, w.owner: 0, builtIn: 2} { // one is an agent token
-			if got, err := v.TokensCreatedBy(ctx, who, w.owner.ID); err != nil || len(got) != want {
-				t.Errorf("%s sees %d tokens (%v), want %d", who.Name, len(got), err, want)
+	expectCreated := func(counts map[identity.Principal]int) {
+		t.Helper()
+		mustView(t, store, func(v *postgres.View) error {
+			for who, want := range counts {
+				if got, err := v.TokensCreatedBy(ctx, who, w.owner.ID); err != nil || len(got) != want {
+					t.Errorf("%s sees %d tokens (%v), want %d", who.Name, len(got), err, want)
+				}
 			}
-		}
+			return nil
+		})
+	}
+	expectCreated(map[identity.Principal]int{stranger: 0, builtIn: 2}) // a team's and an agent's
+	mustUpdate(t, store, func(u *postgres.Update) error { _, err := u.DisableUser(ctx, builtIn, w.owner.ID, false); return err })
+	expectCreated(map[identity.Principal]int{builtIn: 0})
+	mustView(t, store, func(v *postgres.View) error {
 		// Temporary URLs act as the user without a token.
 		if _, err := v.Stack(ctx, w.owner, w.stack.ID); problem.Code(err) != api.NotFound {
 			t.Errorf("a disabled owner reads a stack: %v", err)
 		}
 		return nil
 	})
+}
+
+func TestDisablingEndsTheTokensOfCreatedUsers(t *testing.T) {
+	t.Parallel()
+	store, conn := openStore(t)
+	ctx := t.Context()
+	leaver, org := createOrganisation(t, store, "acme")
+	admin, _, err := store.Administrator(ctx, "default")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var member postgres.Membership
+	var token identity.Token
+	mustUpdate(t, store, func(u *postgres.Update) (err error) {
+		member, token, err = u.CreateMember(ctx, leaver, org.Organisation, postgres.NewMember{Name: "new"})
+		return err
+	})
+	if _, err := store.Authenticate(ctx, token); err != nil {
+		t.Fatal(err)
+	}
+
+	mustUpdate(t, store, func(u *postgres.Update) error { _, err := u.DisableUser(ctx, admin, leaver.ID, false); return err })
+	if _, err := store.Authenticate(ctx, token); problem.Code(err) != api.Unauthenticated {
+		t.Errorf("the token that the leaver has seen: %v", err)
+	}
+	if queryCount(t, conn, `SELECT count(*) FROM tokens WHERE user_id = $1`, member.User) != 1 {
+		t.Error("the expired token is gone, so its user cannot be given a new one")
+	}
 }
 
 func TestMaxTokenLifetime(t *testing.T) {
