@@ -38,7 +38,7 @@ var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`(?i)(Authorization: +(?:Bearer|Basic|token) +)[A-Za-z0-9._~+/=-]{6,}`),
 	lazy.Regexp(`(--(?:[\w-]*(?:token|secret)|auth-?key|api-?key)[= ]["']?)[A-Za-z0-9][A-Za-z0-9_+=:.-]{5,}([\s"';&|]|$)`),
 	urlToken,
-	lazy.Regexp(`()\b(?:gh[pousr]_|github_pat_|glpat-|glrt-|xox[abp]-|tskey-|hvs\.|sk_live_)[\w-]{16,}`),
+	lazy.Regexp(`()\b(?:assize_[utoar]_|gh[pousr]_|github_pat_|glpat-|glrt-|xox[abp]-|tskey-|hvs\.|sk_live_)[\w-]{16,}`),
 	lazy.Regexp(`(--password |\b(?:mysql|mariadb)\w* (?:.* )?-p)[^\s$"'-][^\s$;&|]{5,}`),
 	lazy.Regexp(`(\b(?:curl|wget)\b.* (?:-u ?|--user[= ])["']?[^\s:"']+:)[^\s$"'][^\s$"';&|]*`),
 	lazy.Regexp(`(\b(?:echo|printf) +["']?[\w.-]+:)[^\s$"'][^\s$"'|]*(["']? *\| *(?:sudo +)?chpasswd)`),

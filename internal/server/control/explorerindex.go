@@ -59,6 +59,9 @@ func (c *Control) indexStack(ctx context.Context, claim *postgres.IndexClaim) (m
 				return false, err
 			}
 		}
+		if err := c.recordHeldInputs(ctx, claim.Stack, from); err != nil {
+			return false, err
+		}
 		index, err := c.buildIndex(ctx, claim.Stack, from, filter)
 		if err != nil {
 			return false, err
@@ -85,7 +88,7 @@ func digestSources(from postgres.IndexSources) string {
 		fmt.Fprintln(h)
 	}
 	for _, x := range from.Secrets {
-		fmt.Fprintf(h, "%s %x\n", x.ID, x.Value)
+		fmt.Fprintf(h, "%s %x %t\n", x.ID, x.Value, x.PullRequests)
 	}
 	return fmt.Sprintf("%x", h.Sum(nil))
 }

@@ -94,10 +94,10 @@ func (c *Control) recordCopies(ctx context.Context, v postgres.StateVersion, cur
 	// The version's own list is stored last, because it says that the search is complete.
 	added := slices.DeleteFunc(found.Lasting, func(text string) bool { return slices.Contains(recorded.Lasting, text) })
 	if len(added) > 0 {
-		err = c.storeSecretTexts(ctx, v.Stack, "", added)
+		err = c.storeSecretTexts(ctx, v.Stack, postgres.StateSecrets{}, added)
 	}
 	if err == nil && !isSearched {
-		err = c.storeSecretTexts(ctx, v.Stack, v.ID, found.Marked)
+		err = c.storeSecretTexts(ctx, v.Stack, postgres.StateSecrets{Version: v.ID}, found.Marked)
 	}
 	return statediff.Copies{Lasting: append(recorded.Lasting, added...), Marked: found.Marked}, err
 }
@@ -115,8 +115,8 @@ func (c *Control) findCopies(ctx context.Context, v postgres.StateVersion, varia
 	return statediff.FindCopies(body, d.Outputs, variables)
 }
 
-func (c *Control) storeSecretTexts(ctx context.Context, stack, version string, texts []string) error {
-	x := postgres.StateSecrets{ID: postgres.NewStateSecretsID(), Version: version}
+func (c *Control) storeSecretTexts(ctx context.Context, stack string, x postgres.StateSecrets, texts []string) error {
+	x.ID = postgres.NewStateSecretsID()
 	if len(texts) > 0 {
 		list, err := json.Marshal(texts)
 		if err != nil {
@@ -149,6 +149,9 @@ func (c *Control) recordedCopies(ctx context.Context, v postgres.StateVersion) (
 		return copies, false, err
 	}
 	for _, x := range lists {
+		if x.Input != "" {
+			continue
+		}
 		texts, err := c.openSecretTexts(ctx, x)
 		if err != nil {
 			return copies, false, err

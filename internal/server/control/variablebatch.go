@@ -37,10 +37,14 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 	var batch postgres.VariableBatch
 	for _, name := range slices.Concat(in.Allow, in.Disallow) {
 		x := findVariable(existing, pattern, name)
-		if x.ID == "" {
-			return nil, missingVariable(x)
-		}
 		allowed := slices.Contains(in.Allow, name)
+		if !x.Sensitive && allowed && owner.Stack != "" && !name.Env {
+			batch.AllowFormer = append(batch.AllowFormer, x)
+			continue
+		}
+		if x.ID == "" {
+			return nil, postgres.MissingVariable(x)
+		}
 		if !x.Sensitive && !allowed {
 			return nil, problem.New(api.Invalid, "variable %.100q is not sensitive, so every plan gets it", x.Key).WithHint("set it again with --sensitive")
 		}
@@ -50,7 +54,7 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 	for _, name := range in.Delete {
 		x := findVariable(existing, pattern, name)
 		if x.ID == "" {
-			return nil, missingVariable(x)
+			return nil, postgres.MissingVariable(x)
 		}
 		batch.Remove = append(batch.Remove, x)
 	}
@@ -60,7 +64,7 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 		}
 		x := findVariable(existing, pattern, wanted.VariableName)
 		ofApplies := findVariable(existing, pattern, v1.VariableName{Key: wanted.Key, Env: wanted.Env, ApplyOnly: true})
-		if err := checkPhaseIsClear(wanted, x, ofApplies); err != nil {
+		if err := c.checkPhaseIsClear(ctx, who, wanted, x, ofApplies); err != nil {
 			return nil, err
 		}
 		if x.ID == "" {
@@ -87,14 +91,20 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 }
 
 // checkPhaseIsClear refuses a value that may be meant to replace the secret for applies, but would go to more runs than that.
-func checkPhaseIsClear(wanted v1.VariableValue, stored, ofApplies postgres.Variable) error {
-	isStated := wanted.ApplyOnly || wanted.PullRequests != nil
-	widens := stored.ID == "" || stored.PullRequests
-	if isStated || !ofApplies.Sensitive || !widens {
+// ofApplies is the secret of the same owner and pattern. If unapproved plans would get the value, the secrets of other owners count too.
+func (c *Control) checkPhaseIsClear(ctx context.Context, who identity.Principal, wanted v1.VariableValue, stored, ofApplies postgres.Variable) (err error) {
+	if wanted.ApplyOnly || wanted.PullRequests != nil {
 		return nil
 	}
+	isUnclear := stored.ID == "" && ofApplies.Sensitive
+	if stored.PullRequests {
+		isUnclear, err = Read(ctx, c, who, (*postgres.View).HasApplyOnlySecret, stored)
+	}
+	if err != nil || !isUnclear {
+		return err
+	}
 	return problem.New(api.Invalid, "variable %.100q has a secret value for applies only, and this value would go to plans", wanted.Key).
-		WithHint("add --apply-only to replace that secret; for the plans' value, add --pull-requests or --pull-requests=false")
+		WithHint("to replace that secret, add --apply-only, and name its owner as assize variable list shows it; for the plans' value, add --pull-requests or --pull-requests=false")
 }
 
 func checkVariableChanges(in v1.VariableChanges) error {
@@ -139,13 +149,4 @@ func findVariable(all []postgres.Variable, pattern string, name v1.VariableName)
 		}
 	}
 	return wanted
-}
-
-func missingVariable(x postgres.Variable) error {
-	kind := x.Category
-	if x.ApplyOnly {
-		kind = "apply-only " + kind
-	}
-	return problem.New(api.NotFound, "no %s variable %.100q is set there", kind, x.Key).
-		WithHint("find it with assize variable list, and repeat the --repository, --stacks, --project, --set, --env and --apply-only that it was set with")
 }

@@ -147,16 +147,20 @@ func TestQuarantineIsBounded(t *testing.T) {
 			return err
 		})
 	}
+	mustUpdate(t, store, func(u *postgres.Update) error {
+		_, err := u.Quarantine(t.Context(), w.owner, postgres.Quarantined{Stack: w.stack.ID, Artifact: fmt.Sprintf("sha256:%064d", 999), Size: 10, Reason: "emergency"})
+		return err
+	})
 	for i := range 105 {
 		refuse(i, 10)
 		refuse(i, 10)
 	}
-	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 100 {
-		t.Errorf("%d states are quarantined, want 100", n)
+	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 101 {
+		t.Errorf("%d states are quarantined, want 100 and the emergency state", n)
 	}
 	refuse(1000, 3<<30) // the newest, and larger than the total limit
-	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 1 {
-		t.Errorf("%d states remain quarantined besides the oversized one", n-1)
+	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 2 {
+		t.Errorf("%d states remain quarantined, want the oversized one and the emergency state", n)
 	}
 	if n := queryCount(t, conn, "SELECT count(*) FROM audit_entries WHERE action = 'state:quarantine_drop'"); n != 106 { // including the world's own
 		t.Errorf("%d dropped states were logged, want 106", n)

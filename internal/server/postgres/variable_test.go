@@ -73,6 +73,10 @@ func (w world) variableCalls(ctx context.Context, who identity.Principal) map[st
 			_, err := u.ChangeVariable(ctx, who, w.stack.ID, w.variable, postgres.VariableChange{})
 			return err
 		},
+		"HasApplyOnlySecret": func(u *postgres.Update) error {
+			_, err := u.HasApplyOnlySecret(ctx, who, postgres.Variable{Organisation: org, Project: w.project.Project})
+			return err
+		},
 		"OwnedVariables": func(u *postgres.Update) error {
 			_, err := u.OwnedVariables(ctx, who, postgres.VariableOwner{Project: w.project.Project})
 			return err

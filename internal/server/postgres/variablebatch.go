@@ -87,6 +87,18 @@ type VariableBatch struct {
 	Set    []Variable // created if the version is 0, and otherwise replaced
 	Choose []Variable // only PullRequests is stored
 	Remove []Variable
+
+	AllowFormer []Variable // by key: inputs that the stack no longer gets, but whose values its state holds
+}
+
+// MissingVariable is the error for a variable that its owner does not have.
+func MissingVariable(x Variable) error {
+	kind := x.Category
+	if x.ApplyOnly {
+		kind = "apply-only " + kind
+	}
+	return problem.New(api.NotFound, "no %s variable %.100q is set there", kind, x.Key).
+		WithHint("find it with assize variable list, and repeat the --repository, --stacks, --project, --set, --env and --apply-only that it was set with")
 }
 
 // SaveVariables makes the changes of a batch.
@@ -117,6 +129,12 @@ func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o Va
 	}
 	for _, x := range batch.Choose {
 		if err := write("variable:change", sqlChooseVariable, x); err != nil {
+			return err
+		}
+	}
+	for _, x := range batch.AllowFormer {
+		x.Organisation, x.Project, x.Stack, x.PullRequests = scope.Organisation, scope.Project, scope.Stack, true
+		if err := u.allowFormerInput(ctx, who, x); err != nil {
 			return err
 		}
 	}
@@ -153,4 +171,24 @@ func checkPattern(pattern string) error {
 			WithHint("use a key or a quoted glob, such as 'infra/**' or '**:prod'")
 	}
 	return stack.CheckPattern(pattern)
+}
+
+const sqlHasApplyOnlySecret = `
+	WITH near AS (SELECT id FROM projects WHERE organisation = @organisation AND @project IN ('', id))
+	SELECT EXISTS (
+		SELECT FROM (
+			SELECT v.* FROM near JOIN variables v ON v.project = near.id
+			UNION ALL SELECT v.* FROM near JOIN stacks k ON k.project = near.id JOIN variables v ON v.stack = k.id
+			UNION ALL SELECT v.* FROM near JOIN repositories r ON r.organisation = @organisation AND r.project = near.id JOIN variables v ON v.repository = r.id
+		) v WHERE apply_only AND sensitive AND category = @category AND key = @key)`
+
+// HasApplyOnlySecret reports whether any owner in the project of a stored variable has a secret of the same name for applies only.
+// For a variable of an organisation's set, all projects count.
+func (v *View) HasApplyOnlySecret(ctx context.Context, who identity.Principal, x Variable) (found bool, err error) {
+	if err := v.permitCall(ctx, variableCall(who, "variable:read", identity.VariableRead, x)); err != nil {
+		return false, err
+	}
+	args := pgx.NamedArgs{"organisation": x.Organisation, "project": x.Project, "category": x.Category, "key": x.Key}
+	err = v.tx.QueryRow(ctx, sqlHasApplyOnlySecret, args).Scan(&found)
+	return found, err
 }

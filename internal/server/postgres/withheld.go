@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -15,8 +16,19 @@ const withheldMax = 20 // the most secrets that a waiting stack names
 // isWithheld reports whether a plan that gets x must wait until its pull request is approved.
 func (x Variable) isWithheld() bool { return x.Sensitive && !x.ApplyOnly && !x.PullRequests }
 
-// isInput reports whether x sets an input variable. Unlike a provider's credentials, those end up in states.
-func (x Variable) isInput() bool { return x.Category != "env" || strings.HasPrefix(x.Key, "TF_VAR_") }
+// Input returns the name of the input variable that x sets, or "". Unlike a provider's credentials, those end up in states.
+func (x Variable) Input() string { return InputName(x.Key, x.Category == "env") }
+
+// InputName is [Variable.Input] for a variable's key and category.
+func InputName(key string, isEnv bool) string {
+	if !isEnv {
+		return key
+	}
+	if name, isInput := strings.CutPrefix(key, "TF_VAR_"); isInput {
+		return name
+	}
+	return ""
+}
 
 func (x Variable) describeWithheld() run.WithheldSecret {
 	owner := run.SecretOwner{Kind: run.OfProject, ID: x.Project}
@@ -54,9 +66,10 @@ func (v *View) listWithheld(ctx context.Context, stack string, in RunInputs, rea
 // read in turn, because a state keeps a copy of the outputs that it reads. It lists none if no input is withheld anywhere.
 const sqlReadableStates = `
 	WITH RECURSIVE own AS (
-		SELECT id, organisation, project FROM stacks k WHERE id = @stack AND EXISTS (
-			SELECT FROM variables WHERE organisation = k.organisation AND sensitive AND NOT pull_requests AND NOT apply_only
+		SELECT id, organisation, project FROM stacks k WHERE id = @stack AND (
+			EXISTS (SELECT FROM variables WHERE organisation = k.organisation AND sensitive AND NOT pull_requests AND NOT apply_only
 				AND (category <> 'env' OR starts_with(key, 'TF_VAR_')))
+			OR EXISTS (SELECT FROM state_secrets WHERE withheld))
 	), readable (id) AS (
 		SELECT s.id FROM own JOIN stacks s ON s.organisation = own.organisation WHERE s.id = own.id OR s.id = ANY (@reads)
 			OR s.settings @> '{"global-remote-state": true}' OR s.settings @> '{"project-remote-state": true}' AND s.project = own.project
@@ -67,27 +80,54 @@ const sqlReadableStates = `
 				ORDER BY position DESC LIMIT 1) applied
 		) source (id)
 	)
-	SELECT array(SELECT id FROM readable ORDER BY id)`
+	SELECT id, array(SELECT DISTINCT input FROM state_secrets WHERE stack = readable.id AND withheld ORDER BY input)
+	FROM readable ORDER BY id`
+
+type readableState struct {
+	Stack string
+	Holds []string // the withheld input variables whose values it holds
+}
 
 // listInputsOfStates returns the input variables of the stacks whose values a stack's plan can find in a state.
+// A variable that such a stack no longer gets counts as the stack's own, until its value has left the state.
 func (v *View) listInputsOfStates(ctx context.Context, stack string, reads []string) ([]Variable, error) {
-	var readable []string
-	if err := v.tx.QueryRow(ctx, sqlReadableStates, pgx.NamedArgs{"stack": stack, "reads": reads}).Scan(&readable); err != nil {
+	rows, err := v.tx.Query(ctx, sqlReadableStates, pgx.NamedArgs{"stack": stack, "reads": reads})
+	if err != nil {
+		return nil, err
+	}
+	readable, err := pgx.CollectRows(rows, pgx.RowToStructByPos[readableState])
+	if err != nil {
 		return nil, err
 	}
 	var inputs []Variable
-	for _, id := range readable {
-		all, err := v.effectiveVariables(ctx, id, "")
+	for _, state := range readable {
+		current, err := v.effectiveVariables(ctx, state.Stack, "")
 		if err != nil {
 			return nil, err
 		}
-		for _, x := range all {
-			if x.isInput() {
-				inputs = append(inputs, x)
+		current = slices.DeleteFunc(current, func(x Variable) bool { return x.Input() == "" })
+		inputs = append(inputs, current...)
+		for _, name := range state.Holds {
+			if !slices.ContainsFunc(current, func(x Variable) bool { return x.Input() == name && x.Sensitive && !x.ApplyOnly }) {
+				inputs = append(inputs, Variable{Stack: state.Stack, Category: "terraform", Key: name, Sensitive: true})
 			}
 		}
 	}
 	return inputs, nil
+}
+
+const sqlAllowFormerInput = `
+	UPDATE state_secrets SET withheld = false WHERE stack = @stack AND input = @key`
+
+// allowFormerInput lets unapproved plans read a state that holds the value of a variable which its stack no longer gets.
+func (u *Update) allowFormerInput(ctx context.Context, who identity.Principal, x Variable) error {
+	return u.guardChange(ctx, variableCall(who, "variable:change", identity.VariableWrite, x), func() error {
+		changed, err := u.tx.Exec(ctx, sqlAllowFormerInput, pgx.NamedArgs{"stack": x.Stack, "key": x.Key})
+		if err == nil && changed.RowsAffected() == 0 && x.ID == "" {
+			return MissingVariable(x)
+		}
+		return err
+	})
 }
 
 const sqlOwnerNames = `

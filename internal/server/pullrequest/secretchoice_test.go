@@ -4,6 +4,7 @@ package pullrequest_test
 
 import (
 	"encoding/pem"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -46,6 +47,10 @@ func TestUnapprovedPlansGetOnlyChosenSecrets(t *testing.T) {
 		w.runAssize(command)
 	}
 	w.runAssize("variable set --repository acme/infra --env --sensitive READER=new-writer-canary", "error", "add --apply-only")
+	w.runAssize("variable set --repository acme/infra --env --sensitive --pull-requests DEPLOYER=canary")
+	w.runAssize("variable set --repository acme/infra --stacks net --env --sensitive --apply-only DEPLOYER=writer-canary")
+	w.runAssize("variable set --repository acme/infra --env DEPLOYER=new-writer-canary", "error", "add --apply-only")
+	w.runAssize("variable set --repository acme/infra --env --pull-requests DEPLOYER=rotated-canary")
 
 	p := w.openPull("second", files{"app/main.tf": stackFile("a3", "net"), "dns/main.tf": stackFile("d3", "")})
 	comment := p.awaitComment("Waiting to plan 1 stack", "--repository acme/infra --stacks 'dn*' --env AWS_SECRET_ACCESS_KEY`",
@@ -83,6 +88,42 @@ func TestStatesWithWithheldSecretsWaitForApproval(t *testing.T) {
 		w.openPull(name, changes).awaitComment("Waiting to plan 1 stack", "--stacks 'net' word`")
 	}
 	w.openPull("moves", files{"net": "", "app": "", "tmp/main.tf": stackFile("n2", "")}).awaitComment("--stacks 'net' word`")
+}
+
+func TestDeletedSecretsStayWithheldWhileStatesHoldThem(t *testing.T) {
+	w := newWorld(t, nil, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	keeping := func(name, value string) string {
+		return stackFile(value, "") + "variable \"" + name + "\" { default = \"\" }\n" +
+			"resource \"terraform_data\" \"db\" {\n  input = var." + name + "\n  lifecycle { ignore_changes = [input] }\n}\n"
+	}
+	w.runAssize("variable set --repository acme/infra --sensitive first=first-canary-7f3a9 second=second-canary-c41d2")
+	w.runAssize("variable set --repository acme/infra --sensitive --pull-requests shared=shared-canary-90be4")
+	p := w.openPull("create", files{"net/main.tf": keeping("first", "n2"), "dns/main.tf": keeping("second", "d2"), "web/main.tf": keeping("shared", "w1")})
+	p.awaitComment("Waiting to plan")
+	p.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready to apply")
+	p.applyAndMerge("Applied 4")
+	w.awaitIndex()
+	w.runAssize("variable delete --repository acme/infra first second shared")
+
+	// The value outlasts an apply without the variable, and then leaves with its resource.
+	for _, main := range []string{keeping("first", "n3"), stackFile("n3", "")} {
+		p = w.openPull(fmt.Sprint("net", len(main)), files{"net/main.tf": main})
+		p.awaitComment("Waiting to plan", " first`")
+		p.Review(p.number, "bob", "APPROVED")
+		p.awaitComment("Ready to apply")
+		if !strings.Contains(main, "first") { // an approval that precedes a plan covers no destroy
+			p.Review(p.number, "bob", "APPROVED")
+		}
+		p.applyAndMerge("Applied")
+		w.awaitIndex()
+	}
+
+	p = w.openPull("last", files{"net/main.tf": stackFile("n4", ""), "dns/main.tf": keeping("second", "d3"), "web/main.tf": keeping("shared", "w2")})
+	comment := p.awaitComment("Waiting to plan 1 stack", " second`")
+	w.runAssize("variable allow dns first", "error", "no terraform variable")
+	p.followAdvice(comment)
+	p.awaitComment("Ready to apply 4 stacks")
 }
 
 func TestVaultRoleWaitsForApproval(t *testing.T) {
