@@ -108,7 +108,7 @@ type StackResult struct {
 	Cause         string   `json:"cause,omitempty"`          // the earlier error that left it without a plan
 	RefusalCodes  []string `json:"-"`                        // for the links to the manual in a terminal
 
-	WaitsFor []string `json:"waits_for,omitempty"` // only in assize status: its unfinished counterparts in earlier environments
+	WaitsFor []string `json:"waits_for,omitempty"` // only in assize status: up to 20 unfinished stacks of earlier environments
 
 	Version  int           `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
 	Log      string        `json:"log,omitempty"`     // its output log, relative to the root

@@ -36,7 +36,7 @@ type Stack struct {
 	// These fields are set if assize.yaml lists environments, and the stack is in one of them.
 	EnvironmentOrder int      `json:"environment_order,omitempty"` // the environment's position in that list, from 1
 	Component        string   `json:"component,omitempty"`         // the key without the environment's part
-	PromotedFrom     []string `json:"promoted_from,omitempty"`     // its counterparts in earlier environments
+	PromotedFrom     []string `json:"promoted_from,omitempty"`     // the stacks of its component in earlier environments
 }
 
 // A StateRef identifies where a state is stored.

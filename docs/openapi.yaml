@@ -2482,6 +2482,28 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Publish a version of a module
+  /v1/organisations/{organisation}/releases:
+    get:
+      description: Needs the permission run:read.
+      operationId: listReleases
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/WaitingReleases'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the releases that wait for a promotion
   /v1/organisations/{organisation}/repositories:
     get:
       description: Needs the permission run:read.
@@ -4065,6 +4087,16 @@ paths:
             schema:
               additionalProperties: false
               properties:
+                environments:
+                  description: names; omit for all
+                  items:
+                    type: string
+                  type: array
+                releases:
+                  description: numbers of the pull requests to promote; without them, held stacks are left out
+                  items:
+                    type: integer
+                  type: array
                 stacks:
                   description: keys; omit for all
                   items:
@@ -6503,7 +6535,7 @@ paths:
               additionalProperties: false
               properties:
                 revoke_created:
-                  description: also revoke the tokens that the user created for teams, organisations, agent pools and other users
+                  description: delete the tokens that the user created for other users, instead of letting them expire
                   type: boolean
               type: object
         required: false
@@ -7570,7 +7602,7 @@ components:
       additionalProperties: false
       properties:
         remaining:
-          description: tokens that the user created for others and that are still valid
+          description: tokens that the user created for other users; they have expired
           items:
             $ref: '#/components/schemas/Token'
           type: array
@@ -9112,6 +9144,34 @@ components:
       required:
         - items
       type: object
+    Release:
+      additionalProperties: false
+      properties:
+        by:
+          description: forge login of the user who skipped them
+          type: string
+        environment:
+          description: that lacks it; a release is listed once for each
+          type: string
+        merged:
+          format: date-time
+          type: string
+        pull_request:
+          $ref: '#/components/schemas/PullRequest'
+        reason:
+          type: string
+        stacks:
+          description: keys of the held stacks
+          items:
+            type: string
+          type: array
+      required:
+        - by
+        - merged
+        - pull_request
+        - reason
+        - stacks
+      type: object
     RemovedStack:
       additionalProperties: false
       properties:
@@ -9544,6 +9604,11 @@ components:
           items:
             $ref: '#/components/schemas/Refusal'
           type: array
+        releases:
+          description: 'for the kind push: those that wait for a promotion'
+          items:
+            $ref: '#/components/schemas/Release'
+          type: array
         removed:
           description: deleted stacks, whose resources still exist
           items:
@@ -9703,7 +9768,7 @@ components:
           description: 'shortened text; omitted with plan_output: summary'
           type: string
         promoted_from:
-          description: keys of its counterparts in earlier environments that the change also affects
+          description: keys of the stacks of its component in earlier environments that the change also affects
           items:
             type: string
           type: array
@@ -10220,6 +10285,9 @@ components:
         has_state:
           description: the server holds its state
           type: boolean
+        hold:
+          $ref: '#/components/schemas/Refusal'
+          description: set if it is held for a release
         key:
           description: empty for every stack that is not listed
           type: string
@@ -10321,6 +10389,9 @@ components:
           type: string
         reason:
           type: string
+        release:
+          description: 'for the kind push: number of the oldest pull request that it is held for'
+          type: integer
         via:
           description: key of the skipped stack that it depends on
           type: string
@@ -11024,6 +11095,56 @@ components:
         next:
           description: cursor for the next page; omitted on the last page
           type: string
+      required:
+        - items
+      type: object
+    WaitingRelease:
+      additionalProperties: false
+      properties:
+        by:
+          description: forge login of the user who skipped them
+          type: string
+        environment:
+          description: that lacks it; a release is listed once for each
+          type: string
+        merged:
+          format: date-time
+          type: string
+        pull_request:
+          $ref: '#/components/schemas/PullRequest'
+        reason:
+          type: string
+        repository:
+          description: id
+          type: string
+        repository_name:
+          type: string
+        rollout:
+          description: id of the branch's latest rollout
+          type: string
+        stacks:
+          description: keys of the held stacks
+          items:
+            type: string
+          type: array
+      required:
+        - by
+        - merged
+        - pull_request
+        - reason
+        - repository
+        - repository_name
+        - rollout
+        - stacks
+      type: object
+    WaitingReleases:
+      additionalProperties: false
+      properties:
+        items:
+          description: at most 1,000
+          items:
+            $ref: '#/components/schemas/WaitingRelease'
+          type: array
       required:
         - items
       type: object

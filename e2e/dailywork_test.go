@@ -60,7 +60,7 @@ func TestWorkingDay(t *testing.T) {
 
 	g.callApi("reviewer", "POST /repos/"+repositoryName+"/pulls/1/reviews", object{"event": "COMMENT", "body": "assize apply"}, nil)
 	g.Comment(1, "author", "assize apply --environment prod")
-	j.expectText(j.conversation, "earlier environments must be applied first", "`dev` → `staging` → `prod`", "`app:staging` waits for `app:dev`", "wrote it in a review")
+	j.expectText(j.conversation, "earlier environments must be applied first", "`dev` → `staging` → `prod`", "wrote it in a review")
 	g.Comment(1, "author", `assize skip app:prod --reason "Change freeze"`)
 	g.Comment(1, "author", "assize apply")
 	j.expectText(j.conversation, "Applied 4 stacks; 1 stack skipped", "pending after the merge: Change freeze")
@@ -72,7 +72,7 @@ func TestWorkingDay(t *testing.T) {
 		return state
 	}
 	j.check(g.Merge(1, "author"))
-	j.expectText(j.conversation, "Unapplied changes in 1 stack")
+	j.expectText(j.conversation, "1 stack held", "held until you promote it")
 	j.expectText(func() string { return j.run(*assize, "output", "-C", "estate", "--raw", "token", "keys:dev") }, "hidden-token")
 	if strings.Contains(production(), "v3") || strings.Contains(j.conversation(), "hidden-token") {
 		t.Fatalf("production was applied, or the token is shown:\n%s", j.conversation())

@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"flag"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -21,6 +23,12 @@ import (
 
 const terragruntProgram = "../.bin/e2e/terragrunt-1.0"
 
+var newerTerragrunt = flag.String("terragrunt", "", "compare with this Terragrunt, of 1.2.4 or later, and add the layouts in testdata/layouts/newer")
+
+func locateComparedTerragrunt(t *testing.T) string {
+	return installedPath(t, cmp.Or(*newerTerragrunt, terragruntProgram))
+}
+
 // A layout is a Terragrunt repository: testdata/layouts/base, overlaid with a txtar file whose
 // comment is YAML. Files named "NAME @2" are a second change.
 type layout struct {
@@ -31,12 +39,18 @@ type layout struct {
 	Shows      []string // in the output of the first plan
 	Hides      []string // in no output
 
+	Experiments string // the value of TG_EXPERIMENT
+
 	name    string
 	changes [2]map[string]string
 }
 
 func loadLayouts(t *testing.T) (all []*layout) {
 	files, _ := filepath.Glob("testdata/layouts/*.txtar")
+	if *newerTerragrunt != "" {
+		newer, _ := filepath.Glob("testdata/layouts/newer/*.txtar")
+		files = append(files, newer...)
+	}
 	base, err := txtar.ParseFile("testdata/layouts/base")
 	if err != nil || len(files) < 20 {
 		t.Fatalf("found %d layouts: %v", len(files), err)
@@ -81,7 +95,7 @@ func TestDifferentialTerragrunt(t *testing.T) {
 				configurations = append(configurations, &configuration{name: l.name, Root: true})
 			}
 			server := startDifferentialServer(t, tool, configurations)
-			server.check(os.Symlink(installedPath(t, terragruntProgram), filepath.Join(server.dir, "terragrunt")))
+			server.check(os.Symlink(locateComparedTerragrunt(t), filepath.Join(server.dir, "terragrunt")))
 			for i, l := range selected {
 				t.Run(l.name, func(t *testing.T) {
 					t.Parallel()
@@ -131,7 +145,11 @@ type unitCheckout struct {
 func newUnitCheckout(t *testing.T, server *differentialServer, c *configuration, l *layout) *unitCheckout {
 	w := &unitCheckout{checkout: newCheckout(t, server, c), layout: l}
 	w.check(os.Remove(w.stackPath(backendFile)))
-	w.writeFile("assize.yaml", "tool: "+server.tool.name+"\nterragrunt:\n  enabled: true\n"+l.Settings+"\n")
+	settings := "tool: " + server.tool.name + "\nterragrunt:\n  enabled: true\n" + l.Settings + "\n"
+	if l.Experiments != "" {
+		settings += "env:\n  TG_EXPERIMENT: " + l.Experiments + "\n"
+	}
+	w.writeFile("assize.yaml", settings)
 	return w
 }
 
@@ -165,8 +183,13 @@ func (w *unitCheckout) expectExit(want int, program string, args ...string) {
 func (w *unitCheckout) terragrunt(command ...string) {
 	w.t.Helper()
 	defer func(output string) { w.last.output = output }(w.last.output)
-	w.expectExit(0, installedPath(w.t, terragruntProgram), append([]string{"run", "--all", "--non-interactive", "--no-auto-provider-cache-dir",
-		"--working-dir", "live", "--tf-path", w.server.tool.name, "--parallelism", "1", "--"}, command...)...)
+	args := []string{"run", "--all", "--non-interactive", "--no-auto-provider-cache-dir", "--working-dir", "live", "--tf-path", w.server.tool.name, "--parallelism", "1"}
+	for name := range strings.SplitSeq(w.layout.Experiments, ",") {
+		if name != "" {
+			args = append(args, "--experiment", name)
+		}
+	}
+	w.expectExit(0, locateComparedTerragrunt(w.t), slices.Concat(args, []string{"--"}, command)...)
 }
 
 func (w *unitCheckout) checkShown(first bool) {

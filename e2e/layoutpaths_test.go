@@ -110,8 +110,8 @@ func (p pipelinePromoter) release(change map[string]string) {
 	p.project.Commit("topic", change)
 	n := p.project.Open("author", "topic")
 	p.expectPipeline("topic", n, true, "1 planned")
-	if text := p.comments(); !strings.Contains(text, "` waits for `") {
-		p.t.Errorf("no review says that a stack waits for an earlier environment:\n%s", text)
+	if text := p.comments(); !strings.Contains(text, "`prod`") {
+		p.t.Errorf("no review names the last environment:\n%s", text)
 	}
 	p.check(p.project.Merge(n, "author"))
 	p.expectPipeline("main", 0, true, "2 applied")
@@ -213,9 +213,8 @@ func (p *giteaPromoter) failInDev(change map[string]string) {
 	p.command("assize apply", "Apply failed", "The release does not start", "Not applied: ")
 }
 
-func (p *giteaPromoter) hotfix(change map[string]string, _ string) {
+func (p *giteaPromoter) hotfix(change map[string]string, key string) {
 	p.push(change, "second")
 	p.command(`assize skip --environment dev --environment staging --reason "Hotfix"`, "**Skipped**")
-	p.command("assize apply", "Apply succeeded")
-	p.merge()
+	p.command("assize apply "+key, "Apply succeeded")
 }

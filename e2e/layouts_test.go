@@ -146,12 +146,12 @@ func forEachLayout(t *testing.T, start func(t *testing.T, files firstFiles) (pro
 			p.release(formatRelease(1, "nowhere"))
 			expectReleases(t, aws, "dev/app=1 staging/app=1 prod/app=1 dev/dns=1 prod/dns=1")
 
-			// The postcondition fails after the update, so dev's state has the release.
+			// The postcondition fails after the update, so dev's state has the release. Production gets no part of it.
 			p.failInDev(formatRelease(2, "dev"))
-			expectReleases(t, aws, "dev/app=2 staging/app=1 prod/app=1 dev/dns=2 prod/dns=2")
+			expectReleases(t, aws, "dev/app=2 staging/app=1 prod/app=1 dev/dns=2 prod/dns=1")
 
 			p.hotfix(formatModule("app", 3, "dev"), l.prodApp)
-			expectReleases(t, aws, "dev/app=2 staging/app=1 prod/app=3 dev/dns=2 prod/dns=2")
+			expectReleases(t, aws, "dev/app=2 staging/app=1 prod/app=3 dev/dns=2 prod/dns=1")
 		})
 	}
 }

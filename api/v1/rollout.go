@@ -54,6 +54,8 @@ type Rollout struct {
 	Warnings          []string     `json:"warnings,omitempty"`
 	Risks             []string     `json:"risks,omitempty" doc:"those of the warnings that report a risk of loss"`
 
+	Releases []Release `json:"releases,omitempty" doc:"for the kind push: those that wait for a promotion"`
+
 	ChangesRequestedBy []string `json:"changes_requested_by,omitempty" doc:"logins of the writers whose request for changes stands"`
 
 	ApprovalRule *RuleDecision `json:"approval_rule,omitempty" doc:"set if an approval rule concerns the pull request's author and stacks"`
@@ -165,7 +167,7 @@ type RolloutStack struct {
 	Error       string          `json:"error,omitempty"`
 
 	EnvironmentOrder int      `json:"environment_order,omitempty" doc:"position of its environment in the list of assize.yaml, from 1"`
-	PromotedFrom     []string `json:"promoted_from,omitempty" doc:"keys of its counterparts in earlier environments that the change also affects"`
+	PromotedFrom     []string `json:"promoted_from,omitempty" doc:"keys of the stacks of its component in earlier environments that the change also affects"`
 
 	SkipReason   string `json:"skip_reason,omitempty" doc:"why an unchanged stack was not planned"`
 	RunCancelled bool   `json:"run_cancelled,omitempty" doc:"it has failed because a user cancelled its run"`
@@ -214,6 +216,8 @@ type StackSkip struct {
 	By     string `json:"by" doc:"login on the forge"`
 	Reason string `json:"reason"`
 	Via    string `json:"via,omitempty" doc:"key of the skipped stack that it depends on"`
+
+	Release int `json:"release,omitempty" doc:"for the kind push: number of the oldest pull request that it is held for"`
 }
 
 // A PlannedChange is one resource that a plan changes, or that has drifted.
@@ -248,6 +252,7 @@ type StackGuard struct {
 	Key      string       `json:"key" doc:"empty for every stack that is not listed"`
 	HasState bool         `json:"has_state,omitempty" doc:"the server holds its state"`
 	Lock     *api.Refusal `json:"lock,omitempty" doc:"set if a pull request, a run or another user holds it"`
+	Hold     *api.Refusal `json:"hold,omitempty" doc:"set if it is held for a release"`
 	Pause    *api.Refusal `json:"pause,omitempty" doc:"set if its applies are paused"`
 
 	PolicySet     string `json:"policy_set,omitempty" doc:"one of the mandatory policy sets that cover it"`

@@ -18,6 +18,9 @@ type Approver struct {
 type ApplyRollout struct {
 	Rollout string   `path:"rollout" json:"-" doc:"id of the latest rollout of the kind push"`
 	Stacks  []string `json:"stacks,omitempty" doc:"keys; omit for all"`
+
+	Releases     []int    `json:"releases,omitempty" doc:"numbers of the pull requests to promote; without them, held stacks are left out"`
+	Environments []string `json:"environments,omitempty" doc:"names; omit for all"`
 }
 
 // Route returns the method and path.

@@ -51,8 +51,9 @@ data "terraform_remote_state" "slow" {
   backend = "http"
   config  = { address = "%[1]s/plan" }
 }
-resource "terraform_data" "database" {
-  input = "created-before"
+resource "terraform_data" "database" { input = "created-before" }
+resource "terraform_data" "interrupted" {
+  depends_on = [terraform_data.database]
   provisioner "local-exec" {
     interpreter = ["bash", "-c"]
     command     = "exec 3<>/dev/tcp/%[2]s; printf 'GET /apply HTTP/1.0\\r\\n\\r\\n' >&3; read -r <&3"

@@ -52,8 +52,8 @@ func TestLaterPlanOfAFinishedStack(t *testing.T) {
 }
 
 // The rollout has a plan for net, and a preview of app. A policy then denies a separate plan of app.
+// The test is not parallel, because another test's child process could briefly inherit the record's lock.
 func TestSeparateDenialHoldsUpstream(t *testing.T) {
-	t.Parallel()
 	c := newCheckout(t, nil)
 	c.planRollout(api.RolloutPlan, api.Summary{Update: 1}, "net")
 	c.check(c.record.putResult(api.StackResult{Stack: "app", Status: api.StackConditional, Upstream: []string{"net"}}))

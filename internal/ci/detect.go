@@ -115,6 +115,8 @@ func readBitbucketPipelines(getenv func(string) string) service {
 		forge:  Forge{Kind: forge.Bitbucket, API: bitbucketAPI, Repository: name},
 		jobURL: "https://bitbucket.org/" + name + "/pipelines/results/" + getenv("BITBUCKET_BUILD_NUMBER"),
 		event:  newPushEvent(getenv("BITBUCKET_BRANCH"), getenv("BITBUCKET_TAG")),
+
+		disposable: true, // a step's files end with its container
 	}
 	if number := getenv("BITBUCKET_PR_ID"); number != "" {
 		s.event = newPullEvent(number, getenv("BITBUCKET_PR_DESTINATION_BRANCH"), getenv("BITBUCKET_COMMIT"))

@@ -29,7 +29,7 @@ type Holds struct {
 	History    History
 	Reviews    *Reviews
 	Variables  Variables
-	Awaited    []stack.Key // pending stacks that this job does not plan
+	Awaited    Awaited
 	Named      []stack.Key // the stacks that a manual run names
 
 	Notes []string // notes about the differences from the reviews that cause no hold
@@ -71,7 +71,7 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	g := h.Repository.Graph
 	s, _ := g.Stack(k)
 	references := len(s.Reads) + len(s.PartialReads) + len(s.DependsOn) + len(s.MayDependOn) + len(s.OutputInputs) + len(s.After)
-	if s.Stage.IsPromoted() && s.Stage.Position > 1 { // its counterpart may be among the stacks that cannot be read
+	if s.Stage.IsPromoted() && s.Stage.Position > 1 { // a stack of an earlier environment may be among the stacks that cannot be read
 		references++
 	}
 	if len(h.Repository.TreeProblems()) > 0 || len(h.Repository.Scan.Problems) > 0 && references > 0 {
@@ -85,9 +85,11 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 
 	order := rollout.NewOrder(g, api.RolloutApply)
 	order.HasChanges = func(other stack.Key) bool { return other == k && changing }
+	required := g.Sequenced().Dependencies(k)
 	for _, first := range order.ListAwaited(k) {
 		switch {
-		case !slices.Contains(h.Awaited, first):
+		case !slices.Contains(h.Awaited.Keys, first):
+		case !slices.Contains(required, first) && !h.Awaited.goesFirst(first, k, h.History.Base(k.String())):
 		case slices.Contains(h.Named, k) && !slices.Contains(h.Named, first):
 			h.Notes = append(h.Notes, fmt.Sprintf("%s is named, so it does not wait for the unapplied %s", k, first))
 		default:

@@ -82,7 +82,7 @@ func TestStackWaitsForOtherJobs(t *testing.T) {
 		{name: "a manual run names the stack", awaited: "net", named: "app", note: "app is named, so it does not wait for the unapplied net"},
 		{name: "a manual run names both", awaited: "net", named: "app net", waitsFor: "net"},
 	} {
-		h := Holds{Repository: repository, Awaited: keys(tc.awaited), Named: keys(tc.named)}
+		h := Holds{Repository: repository, Awaited: Awaited{Keys: keys(tc.awaited)}, Named: keys(tc.named)}
 		want := "<nil>"
 		if tc.waitsFor != "" {
 			want = "it waits for " + tc.waitsFor + ", which is not applied yet"

@@ -39,8 +39,9 @@ type Manifest struct {
 	Rollout v1.Rollout             `json:"rollout"`
 
 	Work      rollout.PipelineWork `json:"work"`
-	Selection string               `json:"selection"` // the plan job's stack selection; see [Job]
-	Named     []stack.Key          `json:"named"`     // the stacks that a manual run names
+	Selection string               `json:"selection"`          // the plan job's stack selection; see [Job]
+	Named     []stack.Key          `json:"named"`              // the stacks that a manual run names
+	Accepted  []string             `json:"accepted,omitempty"` // the codes that a manual run accepts
 
 	// Withheld holds the secret values that the plans contain (see [SecretSearch]). The apply job must mask them, and
 	// may lack the variables that they came from.

@@ -121,7 +121,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	if err != nil {
 		return err
 	}
-	released, left, err := c.reviewDeletions(ctx, r.Repository, h, s, slices.Concat(keys, awaited))
+	released, left, err := c.reviewDeletions(ctx, r.Repository, h, s, slices.Concat(keys, awaited.Keys))
 	if err != nil {
 		return err
 	}
@@ -144,17 +144,17 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	search := ci.NewSecretSearch(c.withheld)
 	r.overview.scanPlan = search.ScanPlan
 	planned, failure := c.planStacks(ctx, r, keys, planOptions{backUpMoves: true})
-	pending := slices.Concat(keys, awaited)
+	pending := slices.Concat(keys, awaited.Keys)
 	if len(s.named) > 0 { // a named stack does not wait for other jobs
 		pending = keys
 	}
 	c.describeEnvironments(r.Repository.Graph, pending)
-	if err := c.checkPlaced(r.Repository, awaited); err != nil {
+	if err := c.checkPlaced(r.Repository, awaited.Keys); err != nil {
 		c.addRisks(problem.Join(err.Error()+", so no job applies it", problem.Hint(err)))
 	}
 	c.addRisks(holds.Notes...)
 	c.addRisks(left...)
-	c.noteUnpreviewed(r.Repository.Graph, planned, awaited)
+	c.noteUnpreviewed(r.Repository.Graph, planned, awaited.Keys)
 	if !onlyStacksFailed(failure) || ctx.Err() != nil {
 		return cmp.Or(failure, ctx.Err())
 	}
@@ -164,6 +164,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Named: s.named, Seen: h.Record, Rollout: c.report.Rollout}
 	m.Work = listWork(r.Repository, s, planned)
 	m.Withheld = search.Found()
+	m.Accepted = c.holds.Accepted
 	m.Work.Released = released
 	for _, text := range left {
 		m.Left = append(m.Left, c.withheld.ForMessage()(text))
@@ -178,15 +179,13 @@ func onlyStacksFailed(err error) bool {
 }
 
 // findDue returns the pending stacks: those that the job selects, and those that it leaves to others.
-func (c *ciCommand) findDue(ctx context.Context, r *repo.Repository, h ci.History, s ciSelection) (due, awaited []stack.Key, err error) {
-	if others := keysWhere(s.branch, func(k stack.Key) bool { return !slices.Contains(s.selected, k) }); len(others) > 0 {
-		if awaited, _, err = c.job.FindPending(ctx, r, h, others); err != nil {
-			return nil, nil, err
-		}
-		awaited, _ = r.WithoutSkipped(awaited)
+func (c *ciCommand) findDue(ctx context.Context, r *repo.Repository, h ci.History, s ciSelection) (due []stack.Key, awaited ci.Awaited, err error) {
+	others := keysWhere(s.branch, func(k stack.Key) bool { return !slices.Contains(s.selected, k) })
+	if awaited, err = c.job.FindAwaited(ctx, r, h, s.selected, others); err != nil {
+		return nil, awaited, err
 	}
-	if len(awaited) > 0 {
-		report.Problem(c.g.Err, "note", "left to other jobs: "+stack.Abbreviate(keyNames(awaited), 10))
+	if len(awaited.Keys) > 0 {
+		report.Problem(c.g.Err, "note", "left to other jobs: "+stack.Abbreviate(keyNames(awaited.Keys), 10))
 	}
 
 	due, c.report.BaseCommit, err = c.job.FindPending(ctx, r, h, s.selected)

@@ -195,7 +195,7 @@ func listPipelineWarnings(r *repo.Repository, p workflow.Pipeline, top string) [
 	for i, e := range p.Environments[1:] {
 		besideShared := len(stages) > 0 && (stages[i].Shared || stages[i+1].Shared)
 		if !besideShared && len(r.Graph.Ordered().Dependencies(e.Stacks...)) == 0 {
-			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s, because none has a counterpart there; to order them, use the after setting (docs/guides/environments.md)", e.Previous, e.Name))
+			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s, because assize.yaml does not order them; list them under environments (docs/guides/environments.md)", e.Previous, e.Name))
 		}
 	}
 	return warnings

@@ -115,8 +115,8 @@ func (r *rolloutCommand) narrowApply(keys []stack.Key) ([]stack.Key, error) {
 	return kept, nil
 }
 
-// checkEarlierEnvironments guards a plan of only some environments, which replaces the last rollout and its order. It refuses if an
-// earlier counterpart has failed there, and warns if one is not applied. A hotfix names its stacks instead.
+// checkEarlierEnvironments guards a plan of only some environments, which replaces the last rollout and its order. It refuses if a
+// stack of an earlier environment has failed there, and warns if one is not applied. A hotfix names its stacks instead.
 func (r *rolloutCommand) checkEarlierEnvironments(keys []stack.Key) error {
 	if len(r.choice.environments) == 0 {
 		return nil
@@ -127,7 +127,7 @@ func (r *rolloutCommand) checkEarlierEnvironments(keys []stack.Key) error {
 	}
 	unapplied := map[string]bool{}
 	for _, k := range keys {
-		for _, earlier := range r.Repository.Graph.EarlierCounterparts(k) {
+		for _, earlier := range r.Repository.Graph.Earlier(k) {
 			switch result := rollout.Find(&last, earlier); {
 			case result.Status == "" || slices.Contains(keys, earlier):
 			case result.Status == api.StackFailed:

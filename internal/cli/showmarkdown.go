@@ -10,6 +10,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	grouping "github.com/assize-iac/assize/internal/report/group"
@@ -25,6 +26,7 @@ type markdownReview struct {
 	stacks   []v1.RolloutStack
 	diffs    grouping.Diffs
 	warnings []string
+	blockers []problem.Notice
 }
 
 func newMarkdownReview() *markdownReview { return &markdownReview{diffs: grouping.Diffs{}} }
@@ -104,6 +106,19 @@ func (m *markdownReview) addResult(result api.StackResult) {
 	m.stacks = append(m.stacks, s)
 }
 
+// addScanProblems fails the review of a plan that could not read every directory. The rollout does not store the errors.
+func (m *markdownReview) addScanProblems(ctx context.Context, root string) error {
+	r, err := repo.Open(ctx, root)
+	if err != nil {
+		return err
+	}
+	m.blockers = append(m.blockers, problem.Notice{Message: incompleteRollout})
+	for _, p := range r.Scan.Problems {
+		m.blockers = append(m.blockers, problem.Notice{Message: p.Message, Hint: p.Hint})
+	}
+	return nil
+}
+
 // showLastPlan prints the review of every stack that the last plan command has selected.
 func (g *globals) showLastPlan(ctx context.Context) error {
 	cfg, err := g.loadSettings(".")
@@ -122,6 +137,11 @@ func (g *globals) showLastPlan(ctx context.Context) error {
 	}
 
 	m := newMarkdownReview()
+	if last.Incomplete {
+		if err := m.addScanProblems(ctx, cfg.Root); err != nil {
+			return err
+		}
+	}
 	for _, result := range last.Stacks {
 		for _, warning := range result.Warnings {
 			m.warnings = append(m.warnings, result.Stack+": "+warning)
@@ -155,14 +175,17 @@ func (g *globals) showLastPlan(ctx context.Context) error {
 // write prints the review, within the size of a comment.
 func (m *markdownReview) write(w io.Writer) error {
 	r := v1.Rollout{Verdict: "Planned", Status: v1.RolloutPlanned, Stacks: m.stacks, Diffs: m.diffs, Warnings: m.warnings, Commit: disk.Commit(".")}
+	r.Blockers = problem.Refusals(m.blockers)
 	has := func(status api.StackStatus) bool {
 		return slices.ContainsFunc(m.stacks, func(s v1.RolloutStack) bool { return s.Status == status })
 	}
 	switch {
-	case has(api.StackFailed), has(api.StackBlocked):
+	case has(api.StackFailed), has(api.StackBlocked), len(r.Blockers) > 0:
 		r.Verdict, r.Status = "Failed", v1.RolloutFailed
 	case has(api.StackRefused):
 		r.Verdict, r.Status = "Denied", v1.RolloutFailed
+	case has(api.StackSkipped), has(api.StackApplying):
+		r.Verdict, r.Status = "Unfinished", v1.RolloutFailed
 	case has(api.StackPlanned), has(api.StackConditional), has(api.StackDeferred):
 	case has(api.StackApplied):
 		r.Verdict, r.Status = "Applied", v1.RolloutApplied

@@ -23,7 +23,7 @@ import (
 
 const statusHelp = `Show each stack of the last rollout with its status, and the next command to run.
 This reads the saved record and does not run the tool. A stack that waits for an
-earlier environment names its counterparts there.
+earlier environment names the stacks there.
 
 Exit codes: 2 for an unfinished rollout with --detailed-exitcode, 3 for a damaged record.`
 
@@ -233,7 +233,7 @@ func nextStepHint(r api.Rollout, c stackSelection, hasLaterPlan bool) string {
 	return "Next: follow the hints, or start again with " + plan + inDir(dir)
 }
 
-// waitsForOthers reports whether a stack of r waits for a counterpart that r does not list.
+// waitsForOthers reports whether a stack of r waits for an earlier one that r does not list.
 func waitsForOthers(r api.Rollout) bool {
 	listed := map[string]bool{}
 	for _, s := range r.Stacks {

@@ -23,7 +23,7 @@ func (r *Repository) FormerDependencies(ctx context.Context, h *MoveHistory, sel
 
 	former := map[string][]string{}
 	for _, commit := range sortedSet(append(slices.Collect(maps.Values(r.appliedAt)), h.base())) {
-		found, edited, err := r.compareDependencies(ctx, commit)
+		found, edited, err := r.CompareDependencies(ctx, commit)
 		if err != nil {
 			return nil, err
 		}
@@ -38,9 +38,9 @@ func (r *Repository) FormerDependencies(ctx context.Context, h *MoveHistory, sel
 	return former, nil
 }
 
-// compareDependencies returns [stack.Graph.FormerDependencies] relative to commit, and the stacks whose own inputs have
+// CompareDependencies returns [stack.Graph.FormerDependencies] relative to commit, and the stacks whose own inputs have
 // changed since commit.
-func (r *Repository) compareDependencies(ctx context.Context, commit string) (former map[string][]string, edited []stack.Key, _ error) {
+func (r *Repository) CompareDependencies(ctx context.Context, commit string) (former map[string][]string, edited []stack.Key, _ error) {
 	if commit == "" {
 		return nil, nil, nil
 	}

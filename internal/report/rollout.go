@@ -187,7 +187,7 @@ func DriftCheckIssue(r v1.Rollout) string {
 }
 
 // DriftIssue returns the text of the issue that reports a stack's drift. The diff goes after this text.
-func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
+func DriftIssue(r v1.Rollout, s v1.RolloutStack, isHeld bool) string {
 	if s.Status == api.StackFailed {
 		return fmt.Sprintf("%s could not be checked at commit `%.8s`, so its drift is unknown. See [the error](%s), then run %s.\n",
 			Code(s.Key), r.Commit, cmp.Or(s.RunURL, r.URL), Code("assize rollout drift "+r.RepositoryName))
@@ -197,7 +197,11 @@ func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 	}
 	var c comment
 	fmt.Fprintf(&c, "%s [differs](%s) from commit `%.8s`. To keep the change, update the configuration in a pull request. ", Code(s.Key), s.RunURL, r.Commit)
-	c.WriteString("To undo it, comment `assize plan` here, review the plan, then comment `assize apply`.\n")
+	if isHeld {
+		fmt.Fprintf(&c, "To undo it, open a pull request and comment %s. That leaves out the release which the stack is held for, although the diff below has it.\n", Code("assize plan "+s.Key))
+	} else {
+		c.WriteString("To undo it, comment `assize plan` here, review the plan, then comment `assize apply`.\n")
+	}
 	fmt.Fprintf(&c, "This issue closes once the stack is applied, or a check finds no drift; %s starts one.\n", Code("assize rollout drift "+r.RepositoryName))
 	var items []string
 	for _, change := range s.Changes {

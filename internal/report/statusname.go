@@ -33,6 +33,8 @@ func StatusName(s api.StackStatus) string {
 // StackStatusName is [StatusName] for a stack of a rollout, whose other fields can call for a more exact word.
 func StackStatusName(s v1.RolloutStack) string {
 	switch {
+	case s.Skip != nil && s.Skip.Release != 0:
+		return "held"
 	case s.Status == api.StackUnchanged && s.SkipReason != "" || s.Skip != nil:
 		return StatusName(api.StackSkipped)
 	case s.RunCancelled:

@@ -82,6 +82,9 @@ func (f AdmissionFacts) listFirmRefusals() (refusals []problem.Notice) {
 	if lock := f.Guard.Lock; lock != nil {
 		refusals = append(refusals, problem.Notice{What: "lock", Message: "on " + f.Server + ", " + lock.Message, Hint: lock.Hint})
 	}
+	if hold := f.Guard.Hold; hold != nil {
+		refusals = append(refusals, problem.Notice{What: "hold", Message: "on " + f.Server + ", " + hold.Message, Hint: hold.Hint})
+	}
 	if f.Guard.HasState && f.LocalBackend {
 		message := f.Server + " holds the stack's state, but the local backend reads this checkout's own file"
 		refusals = append(refusals, problem.Notice{What: "server_state", Message: message, Hint: throughPullRequest})

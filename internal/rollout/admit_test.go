@@ -56,6 +56,7 @@ var protections = []struct {
 		with: AdmissionFacts{Guard: v1.StackGuard{NeedsApproval: true}}, without: AdmissionFacts{Guard: v1.StackGuard{NeedsApproval: true}, RemoteRuns: true},
 	},
 	{name: "a pause", code: "runs_paused", with: AdmissionFacts{Guard: v1.StackGuard{Pause: &api.Refusal{Hint: "wait"}}}, refuses: "xxxxxx"},
+	{name: "a hold", code: "hold", with: AdmissionFacts{Guard: v1.StackGuard{Hold: &api.Refusal{Hint: "promote"}}}, refuses: "xxxxxx"},
 	{name: "a lock", code: "lock", with: AdmissionFacts{Guard: v1.StackGuard{Lock: &api.Refusal{Hint: "wait"}}}, refuses: "xxxxxx"},
 	{
 		name: "a held state, or a remote backend", code: "server_state", refuses: "xxxxxx",

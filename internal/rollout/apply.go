@@ -139,7 +139,7 @@ func CheckOrder(g stack.Graph, r *api.Rollout, keys ...stack.Key) error {
 	earlier := g.Ordered().Dependencies(keys...)
 	dependencies := g.Dependencies(keys...)
 	if r.Kind == api.RolloutDestroy {
-		earlier = g.Ordered().Dependents(keys...)
+		earlier = g.OrderedForDestroy().Dependents(keys...)
 		dependencies = g.Dependents(keys...)
 	}
 	for _, k := range earlier {

@@ -22,6 +22,8 @@ type ContinuationFacts struct {
 	Moving []string // the stacks whose plans move objects between states
 	// Overtaken has a refusal for each plan that destroys objects of a stack which a newer commit has changed.
 	Overtaken map[string]error
+	// Unended has a refusal for each plan that may create objects again which a killed job has left out of the state.
+	Unended map[string]error
 	// Dependencies has the direct and indirect dependencies of each stack. Predecessors also has the stacks that are only
 	// ordered before it.
 	Dependencies, Predecessors map[string][]string
@@ -91,12 +93,14 @@ func (f ContinuationFacts) classify(c *Continuation, key string) {
 	// A manual run can be meant to repair drift or to apply new variables, which another job's apply may not have done.
 	isSettled := !isDue && (!f.Work.Forced || now.Rollout == f.ID)
 	switch {
-	case !isDisturbed:
-	case isSettled:
+	case isDisturbed && isSettled:
 		c.Applied = append(c.Applied, key)
 	case f.isTakenOver(key):
 		c.Held[key] = f.CheckOrder([]string{key})
 	case !slices.Contains(f.Work.Ready, key): // the plan job has left it out already
+	case f.Unended[key] != nil:
+		c.Held[key] = f.Unended[key]
+	case !isDisturbed:
 	case len(now.Unsaved) > 0:
 		c.Held[key] = problem.New(api.Refused, "an apply could not write the state of %s, so its plan may create resources again", key).
 			WithRefusal("unsaved_state").

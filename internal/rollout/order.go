@@ -18,7 +18,7 @@ type Order[K comparable] struct {
 	HasChanges func(K) bool
 }
 
-// NewOrder returns the order of a rollout's stacks, which a destroy reverses.
+// NewOrder returns the order of a rollout's stacks, in which a destroy reverses all but the environments.
 func NewOrder(g stack.Graph, kind api.RolloutKind) Order[stack.Key] {
 	before := stack.Graph.Dependencies
 	if kind == api.RolloutDestroy {
@@ -38,6 +38,8 @@ func orderedFor(g stack.Graph, kind api.RolloutKind) stack.Graph {
 		return g.IgnoringCycles()
 	case api.RolloutPlan:
 		return g
+	case api.RolloutDestroy:
+		return g.OrderedForDestroy()
 	}
 	return g.Ordered()
 }

@@ -30,6 +30,7 @@ type StackProgress struct {
 	Applies int      `json:"applies,omitempty"` // how many attempts have started to change it; a repeated job has the same rollout
 	Pending bool     `json:"pending,omitempty"` // the stack needs a plan even if no diff shows that, as after a revert
 	Unsaved []string `json:"unsaved,omitempty"` // IDs of the states that an apply could not write
+	Unended bool     `json:"unended,omitempty"` // the job of Rollout has not recorded its end, so it is running or was killed
 
 	// The entry of a deleted stack stays until its state is empty (docs/reference/ci.md#deleted-stacks).
 	Existed   string `json:"existed,omitempty"`   // once an apply starts for a commit without the stack: the commit of the apply before it
@@ -217,6 +218,7 @@ func (r PipelineRecord) startWork(id, commit string, w PipelineWork) PipelineRec
 	return r.Edit(w.Changing, func(p *StackProgress) {
 		p.Rollout = id
 		p.Applies++
+		p.Unended = true
 	})
 }
 
@@ -234,6 +236,7 @@ func (r PipelineRecord) Finish(commit string, keys []string) PipelineRecord {
 // FinishWork is [PipelineRecord.Finish] for the stacks that an apply job has finished.
 func (r PipelineRecord) FinishWork(commit string, w PipelineWork, finished []string) PipelineRecord {
 	r = r.Finish(commit, finished)
+	r = r.Edit(slices.Concat(w.Changing, finished), func(p *StackProgress) { p.Unended = false })
 	if w.DestroyAt == "" {
 		return r
 	}

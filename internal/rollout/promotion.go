@@ -7,8 +7,11 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// NoteWaits returns a copy of a rollout in which each unfinished stack names its unfinished counterparts in earlier
-// environments. A destroy runs in the reverse order, so it is returned as it is.
+// waitsMax limits [api.StackResult.WaitsFor].
+const waitsMax = 20
+
+// NoteWaits returns a copy of a rollout in which each unfinished stack names the first unfinished stacks of earlier
+// environments that it waits for. A destroy is returned as it is.
 func NoteWaits(g stack.Graph, r api.Rollout) api.Rollout {
 	if r.Kind == api.RolloutDestroy {
 		return r
@@ -20,8 +23,8 @@ func NoteWaits(g stack.Graph, r api.Rollout) api.Rollout {
 	r.Stacks = slices.Clone(r.Stacks)
 	for i, s := range r.Stacks {
 		k, _ := stack.ParseKey(s.Stack) // the graph has no stack for an invalid key
-		for _, earlier := range g.EarlierCounterparts(k) {
-			if unfinished[s.Stack] && unfinished[earlier.String()] {
+		for _, earlier := range g.Earlier(k) {
+			if unfinished[s.Stack] && unfinished[earlier.String()] && len(r.Stacks[i].WaitsFor) < waitsMax {
 				r.Stacks[i].WaitsFor = append(r.Stacks[i].WaitsFor, earlier.String())
 			}
 		}

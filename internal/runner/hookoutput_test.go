@@ -40,6 +40,22 @@ func TestHookSetsVariablesAndAddsASection(t *testing.T) {
 	}
 }
 
+func TestHookCredentialsAreMasked(t *testing.T) {
+	t.Parallel()
+	e := newCheckout(t, map[string]string{"s/main.tf": ""})
+	e.writeHook("pre-plan", `printf 'DB_URL=postgres://app:canary-41f@db/app\nDB_PASS=canary-52a\nSITE=https://example.test:8443/a\n' >> "$ASSIZE_ENV"`)
+	e.writeHook("post-plan", `echo "$DB_URL $DB_PASS $SITE"`)
+	st := e.openStack(settings.Plan, settings.Effective{Path: "s"})
+	for _, hook := range []string{"pre-plan", "post-plan"} {
+		if err := st.Hooks.Run(t.Context(), hook, hooks.Input{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if diff := cmp.Diff("(sensitive) (sensitive) https://example.test:8443/a\n", st.output.String()); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestInvalidHookOutput(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{

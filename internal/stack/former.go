@@ -109,7 +109,7 @@ func (g Graph) Predecessors(key string) []string {
 	if !ok {
 		return nil
 	}
-	return g.nodeNames(g.Ordered().directDependencies(i))
+	return g.nodeNames(g.Sequenced().directDependencies(i))
 }
 
 // WithOrder returns the graph in which the stack with each key k also comes after the stacks in earlier[k], as with an
@@ -125,7 +125,8 @@ func (g Graph) WithOrder(earlier map[string][]string) Graph {
 		}
 	}
 	if len(follows) > 0 {
-		g.ordered = new(g.Ordered().addOrder(follows, nil))
+		g.sequenced = new(g.Sequenced().addOrder(follows, nil))
+		g.ordered = new(g.sequenced.addStages(1))
 	}
 	return g
 }

@@ -14,7 +14,7 @@ import (
 // use.
 //
 // Stacks and their dependencies are nodes, numbered from 0: first the stacks of this repository in
-// the order of their keys, then the absent ones. Modules are numbered separately. Every list of
+// the order of their keys, then the absent ones, then the environments. Modules are numbered separately. Every list of
 // numbers is in ascending order, and so everything derived from the graph is the same whatever
 // order it was scanned in.
 type Graph struct {
@@ -34,13 +34,16 @@ type Graph struct {
 	components [][]int
 	cycles     map[int]string // for each node on a cycle, a description of that cycle
 
-	// ordered is the graph with the edges of the after settings and of promotion added. It is nil if there are none.
-	ordered  *Graph
-	follows  map[int][]int  // for each node, the stacks that its after setting names, and those in promotedFrom
+	// sequenced is the graph with the edges of the after settings added, and ordered also has those of the
+	// environments. Each is nil if there are no such edges.
+	sequenced, ordered *Graph
+
+	follows  map[int][]int  // for each node, the stacks that its after setting names
 	cycleAt  map[int]string // for each node on a cycle, the position of a setting that is part of the cycle
 	dangling map[Key][]Reference
 
-	promotedFrom map[int][]int // for each node, its counterparts in earlier environments
+	stageNodes  map[int]int      // by its position, the node that stands for a whole environment
+	byComponent map[string][]int // the promoted stacks of each component, by environment
 
 	loose []looseRead
 	// unordered lists, for each node, the stacks that probably read its state but get no edge, because the edge would
@@ -76,9 +79,9 @@ func Build(s Scanned) (Graph, error) {
 		b.addReadEdges(i)
 	}
 	b.addProbable()
+	b.addStageNodes()
 	b.connectEdges()
 	b.arrangeComponents()
-	b.addPromotions()
 	b.buildOrder()
 	b.describeGraph()
 	return b.Graph, nil

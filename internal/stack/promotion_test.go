@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestPromotionOrder checks generated graphs: a stack comes after each earlier counterpart, unless that one comes after it.
+// TestPromotionOrder checks generated graphs: a stack comes after each one of an earlier environment, unless that one comes after it.
 func TestPromotionOrder(t *testing.T) {
 	for seed := range 200 {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))
@@ -32,10 +32,10 @@ func TestPromotionOrder(t *testing.T) {
 		for _, later := range stacks {
 			for _, earlier := range stacks {
 				a, b := earlier.Stage, later.Stage
-				isCounterpart := !a.Shared && !b.Shared && a.Component == b.Component && a.Position < b.Position
+				isEarlier := !a.Shared && !b.Shared && a.Position < b.Position
 				isReversed := slices.Contains(g.Ordered().Dependencies(earlier.Key), later.Key)
-				if got := slices.Contains(g.EarlierCounterparts(later.Key), earlier.Key); got != (isCounterpart && !isReversed) {
-					t.Errorf("seed %d: %s is promoted from %s: %t", seed, later.Key, earlier.Key, got)
+				if got := slices.Contains(g.Earlier(later.Key), earlier.Key); got != (isEarlier && !isReversed) {
+					t.Errorf("seed %d: %s waits for %s: %t", seed, later.Key, earlier.Key, got)
 				}
 			}
 			if len(later.DependsOn) == 0 && len(g.Dependencies(later.Key)) > 0 {
@@ -45,17 +45,17 @@ func TestPromotionOrder(t *testing.T) {
 	}
 }
 
-func TestPromotionToAnotherRegion(t *testing.T) {
-	newStack := func(dir string, position int) Stack {
-		return Stack{Key: Key{Path: fmt.Sprint(position, "/", dir)}, Stage: Stage{Position: position, Component: dir}}
+func TestDestroyStartsWithTheFirstEnvironment(t *testing.T) {
+	newStack := func(dir string, position int, dependsOn ...string) Stack {
+		return Stack{Key: Key{Path: dir}, Stage: Stage{Position: position}, DependsOn: dependsOn}
 	}
-	g, err := Build(Scanned{Stacks: []Stack{newStack("us/app", 1), newStack("asia/app", 1), newStack("us/app", 2), newStack("eu/app", 2), newStack("eu/db", 2)}})
+	g, err := Build(Scanned{Stacks: []Stack{newStack("dev/db", 1), newStack("dev/app", 1, "dev/db"), newStack("prod/db", 2), newStack("prod/app", 2, "prod/db")}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for key, want := range map[string]string{"2/us/app": "[1/us/app]", "2/eu/app": "[1/asia/app 1/us/app]", "2/eu/db": "[]"} {
-		if got := fmt.Sprint(g.EarlierCounterparts(Key{Path: key})); got != want {
-			t.Errorf("%s is promoted from %s, want %s", key, got, want)
+	for key, want := range map[string]string{"dev/app": "[]", "dev/db": "[dev/app]", "prod/app": "[dev/app dev/db]", "prod/db": "[dev/app dev/db prod/app]"} {
+		if got := fmt.Sprint(g.OrderedForDestroy().Dependents(Key{Path: key})); got != want {
+			t.Errorf("%s is destroyed after %s, want %s", key, got, want)
 		}
 	}
 }

@@ -66,8 +66,16 @@ func (g Graph) InputSources(k Key) []string {
 	return sortedTexts(keys)
 }
 
-// Ordered returns the graph with an edge for each entry of the stacks' after settings, and for each counterpart in an earlier
-// environment. Those edges only order the stacks.
+// Sequenced returns the graph with an edge for each entry of the stacks' after settings. Those edges only order the stacks.
+func (g Graph) Sequenced() Graph {
+	if g.sequenced == nil {
+		g.ordered = nil
+		return g
+	}
+	return *g.sequenced
+}
+
+// Ordered is [Graph.Sequenced] with the order of environments added.
 func (g Graph) Ordered() Graph {
 	if g.ordered == nil {
 		return g
@@ -75,7 +83,7 @@ func (g Graph) Ordered() Graph {
 	return *g.ordered
 }
 
-// Follows returns the stacks that the after setting of k names, and its counterparts in earlier environments.
+// Follows returns the stacks that the after setting of k names.
 func (g Graph) Follows(k Key) []string {
 	i, ok := g.byKey[k.String()]
 	if !ok {
@@ -154,11 +162,13 @@ func (b *builder) findAll(from Key, text string) []int {
 
 // buildOrder makes the result of [Graph.Ordered].
 func (b *builder) buildOrder() {
-	if len(b.follows) == 0 {
-		return
+	if len(b.follows) > 0 {
+		b.sequenced = new(b.addOrder(b.follows, b.positions))
+		b.warnings = b.sequenced.warnings
 	}
-	ordered := b.addOrder(b.follows, b.positions)
-	b.ordered, b.warnings = &ordered, ordered.warnings
+	if len(b.follows)+len(b.stageNodes) > 0 {
+		b.ordered = new(b.Sequenced().addStages(1))
+	}
 }
 
 // addOrder returns a copy of the graph with further edges: from each node i to the nodes in follows[i].

@@ -14,8 +14,8 @@ func (b *builder) describeGraph() {
 	b.shape.Stacks = make([]api.Stack, 0, len(b.keys))
 	for i, s := range b.stacks {
 		described := s.toAPI(b.keys[i])
-		if earlier := b.promotedFrom[i]; len(earlier) > 0 {
-			described.PromotedFrom = b.nodeNames(earlier)
+		for _, earlier := range b.EarlierCounterparts(s.Key) {
+			described.PromotedFrom = append(described.PromotedFrom, earlier.String())
 		}
 		b.shape.Stacks = append(b.shape.Stacks, described)
 	}

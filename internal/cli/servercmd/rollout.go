@@ -69,7 +69,7 @@ func (g *globals) rolloutAction(a commandSpec, done string, request func(id stri
 func newRolloutListCmd(g *globals) *cobra.Command {
 	var q v1.ListRollouts
 	var limit uint16
-	cmd := g.newCommand(commandSpec{use: "list [OWNER/NAME]", short: "List rollouts, newest first", args: cobra.MaximumNArgs(1),
+	cmd := g.newCommand(commandSpec{use: "list [OWNER/NAME]", short: "List rollouts, newest first, and the releases that wait for a promotion", args: cobra.MaximumNArgs(1),
 		example: "  assize rollout list acme/infra --status failed",
 		do: func(ctx context.Context, r *connection, args []string) (err error) {
 			var repository v1.Repository
@@ -86,9 +86,14 @@ func newRolloutListCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printTable(g, r, all, "ID,FOR,COMMIT,STATUS,VERDICT,CREATED", func(x v1.Rollout) []string {
+			err = printTable(g, r, all, "ID,FOR,COMMIT,STATUS,VERDICT,CREATED", func(x v1.Rollout) []string {
 				return []string{x.ID, rolloutSubject(x), fmt.Sprintf("%.8s", x.Commit), x.Status, x.Verdict, command.FormatTime(x.Created)}
 			})
+			isFiltered := q.Status+q.Commit != "" || (q.Kind != "" && q.Kind != v1.RolloutPush)
+			if err != nil || r.JSON || isFiltered {
+				return err
+			}
+			return printReleases(ctx, g, r, q)
 		}})
 	cmd.Flags().StringVar(&q.Status, "status", "", "list only rollouts with this `STATUS`")
 	cmd.Flags().StringVar(&q.Kind, "kind", "", "list only one `KIND`: pull_request, push, merge_group, drift or upstream")

@@ -27,11 +27,14 @@ See docs/reference/default-branch.md for the rules.`
 )
 
 func newRolloutApplyCmd(g *globals) *cobra.Command {
-	return g.newCommand(commandSpec{use: "apply ROLLOUT [KEY...]", short: "Apply the default branch's unapplied changes, and wait for the result",
-		long: pushArgument, args: cobra.MinimumNArgs(1), example: "  assize rollout apply ROLLOUT network:prod",
+	var in v1.ApplyRollout
+	cmd := g.newCommand(commandSpec{use: "apply ROLLOUT [KEY...]", short: "Apply the default branch's unapplied changes, and wait for the result",
+		long: pushArgument, args: cobra.MinimumNArgs(1), example: "  assize rollout apply ROLLOUT network:prod\n  assize rollout apply ROLLOUT --release 12 --environment prod",
 		do: func(ctx context.Context, r *connection, args []string) error {
-			keys := args[1:]
-			x, err := r.sendRolloutRequest(ctx, args[0], func(id string) httpbind.Request { return v1.ApplyRollout{Rollout: id, Stacks: keys} })
+			x, err := r.sendRolloutRequest(ctx, args[0], func(id string) httpbind.Request {
+				in.Rollout, in.Stacks = id, args[1:]
+				return in
+			})
 			if err != nil {
 				return err
 			}
@@ -41,11 +44,14 @@ func newRolloutApplyCmd(g *globals) *cobra.Command {
 			if x, err = r.awaitApply(ctx, g.Err, x.ID); err != nil {
 				return err
 			}
-			if err := applyOutcome(x, keys); err != nil {
+			if err := applyOutcome(x, in); err != nil {
 				return err
 			}
 			return printResult(g, r, x, "%s.", x.Verdict)
 		}})
+	cmd.Flags().IntSliceVar(&in.Releases, "release", nil, "promote the pull request with this `NUMBER` to the stacks that are held for it (repeatable)")
+	cmd.Flags().StringArrayVar(&in.Environments, "environment", nil, "apply only the environment with this `NAME` (repeatable)")
+	return cmd
 }
 
 func newRolloutApproveCmd(g *globals) *cobra.Command {
@@ -143,9 +149,13 @@ func gateRefusal(x v1.Rollout) error {
 
 // applyOutcome returns nil if every named stack of a rollout is applied or unchanged, and otherwise an error with the exit
 // code. Without keys, it checks all stacks.
-func applyOutcome(x v1.Rollout, keys []string) error {
+func applyOutcome(x v1.Rollout, in v1.ApplyRollout) error {
 	left := slices.DeleteFunc(slices.Clone(x.Stacks), func(s v1.RolloutStack) bool {
-		return len(keys) > 0 && !slices.Contains(keys, s.Key) || s.Status == api.StackApplied || s.Status == api.StackUnchanged
+		isNamed := len(in.Stacks) == 0 || slices.Contains(in.Stacks, s.Key)
+		isInEnvironment := len(in.Environments) == 0 || slices.Contains(in.Environments, s.Environment)
+		// A promotion leaves out the stacks of other changes, and ends the holds of those that it starts.
+		isMeant := s.Skip == nil && (len(in.Releases) == 0 || !s.Status.Good()) || s.Skip != nil && slices.Contains(in.Releases, s.Skip.Release)
+		return !isNamed || !isInEnvironment || !isMeant || s.Status == api.StackApplied || s.Status == api.StackUnchanged
 	})
 	ignored := x.Status == v1.RolloutSuperseded && x.AppliedBy == ""
 	if len(left) == 0 && !ignored && x.Error == "" && len(x.Refusals) == 0 {

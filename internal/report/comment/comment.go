@@ -218,12 +218,16 @@ func skipNotes(stacks []v1.RolloutStack) (items []string) {
 	keys := map[string][]string{}
 	for _, s := range stacks {
 		if s.Skip != nil {
-			why := report.Code(s.Skip.By) + ", and pending after the merge: " + report.Prose(s.Skip.Reason)
+			why := "skipped by " + report.Code(s.Skip.By) + ", and pending after the merge: "
+			if s.Skip.Release != 0 {
+				why = fmt.Sprintf("held for #%d by %s: ", s.Skip.Release, report.Code(s.Skip.By))
+			}
+			why += report.Prose(s.Skip.Reason)
 			keys[why] = append(keys[why], s.Key)
 		}
 	}
 	for _, why := range slices.Sorted(maps.Keys(keys)) {
-		items = append(items, "- "+report.StackList(keys[why])+" skipped by "+why)
+		items = append(items, "- "+report.StackList(keys[why])+" "+why)
 	}
 	return items
 }

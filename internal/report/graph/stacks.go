@@ -9,7 +9,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // Stacks lists stacks, one per line: the key, the workspace, and the state's location, if the code
@@ -36,9 +35,6 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 		}
 		if s.Workspace != "" {
 			state += ", workspace " + page.Visible(s.Workspace)
-		}
-		if len(s.PromotedFrom) > 0 {
-			state += ", after " + page.Visible(stack.Abbreviate(s.PromotedFrom, namesMax))
 		}
 		p.Line(indent, key+strings.Repeat(" ", wide-utf8.RuneCountInString(key))+"  "+p.Paint(page.Dim, state))
 	}

@@ -71,6 +71,7 @@ const (
 	Relocated Obstacle = "is new, is renamed or gets another state"
 	Undoes    Obstacle = "would undo what another pull request has applied"
 	Pending   Obstacle = "has unapplied changes on the base branch"
+	Held      Obstacle = "reads changed outputs, and is held for a release that hides their effect"
 	Exceeds   Obstacle = "has changes that no rule had approved before the merge"
 )
 

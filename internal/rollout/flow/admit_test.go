@@ -210,7 +210,7 @@ func TestTableHasEveryRefusal(t *testing.T) {
 	}
 	source := readGateSource(t)
 	delete(source, "LoweringRefusals") // they hold only a merge
-	for _, phrase := range source.listRefusals("admit") {
+	for _, phrase := range slices.Concat(source.listRefusals("admit"), source.listRefusals("selectPromoted")) {
 		if !slices.ContainsFunc(expected, func(text string) bool { return strings.Contains(text, phrase) }) {
 			t.Errorf("no protection in the table expects the refusal %q", phrase)
 		}

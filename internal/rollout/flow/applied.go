@@ -28,7 +28,7 @@ func (st *State) recordUnmerged(x *run.Remote) {
 
 	m := st.Rollout.Member(x.Rollout.Key)
 	before, repeated := st.indexAliases().collectUnmerged(m)[st.PullRequest.Number]
-	addresses := rollout.Union(before.Addresses, listAddresses(m))
+	addresses := rollout.Union(before.Addresses, m.ListAddresses())
 	tooMany := m.ChangesOmitted > 0 || len(addresses) > unmergedAddressesMax
 	earlierUnknown := repeated && before.Addresses == nil
 	if tooMany || earlierUnknown {
@@ -68,13 +68,6 @@ func (st *State) ListPastMoves(m *hosted.Member) (entries []statemove.Entry) {
 	return slices.Concat(m.DroppedMoves, slices.Compact(entries))
 }
 
-func listAddresses(m *hosted.Member) (addresses []string) {
-	for _, c := range m.Changes {
-		addresses = append(addresses, c.Address)
-	}
-	return addresses
-}
-
 // ownApplies returns the keys of the stacks to which the pull request has applied unmerged
 // changes, whether or not it still holds their locks.
 func (st *State) ownApplies() []string {
@@ -101,7 +94,7 @@ func (st *State) noteUndoneApplies() {
 		var parts []string
 		for _, number := range slices.Sorted(maps.Keys(unmerged)) {
 			applied := unmerged[number].Addresses
-			touched := slices.DeleteFunc(listAddresses(m), func(address string) bool { return applied != nil && !slices.Contains(applied, address) })
+			touched := slices.DeleteFunc(m.ListAddresses(), func(address string) bool { return applied != nil && !slices.Contains(applied, address) })
 			if number == st.PullRequest.Number || len(touched)+m.ChangesOmitted == 0 {
 				continue
 			}
@@ -163,7 +156,7 @@ func (st *State) SelectMergedApplies() map[string][]int {
 func (st *State) matchesMergedCommit(m *hosted.Member) bool {
 	r := st.Rollout
 	pr := st.PullRequest
-	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
+	if m.Incomplete || m.LeftOut || !slices.Contains(r.Finished(), m.Key) {
 		return false
 	}
 	// An operation such as a destroy leaves the stack different from the commit. The exception is the destroy of a

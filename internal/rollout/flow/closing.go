@@ -84,8 +84,12 @@ func hasFailed(m *hosted.Member) bool {
 // describeApply returns what the closing comment needs to know about the rollout's apply in progress.
 func (st *State) describeApply() hosted.OpenApply {
 	r := st.Rollout
+	var runs []string // they tell two applies apart even if the clock has not advanced
+	for _, m := range r.Members {
+		runs = append(runs, m.Run)
+	}
 	a := hosted.OpenApply{
-		ID:            rollout.ShortDigest(r.ID, st.Now.UnixNano(), r.Applies, r.Selected, st.Published.Known),
+		ID:            rollout.ShortDigest(r.ID, st.Now.UnixNano(), r.Applies, r.Selected, st.Published.Known, runs),
 		Selected:      r.Selected,
 		AppliesBefore: r.Applies,
 		Login:         r.AppliedBy,
@@ -256,6 +260,8 @@ func (st *State) adviseAfterApply() string {
 	// Do not use r.NextStep, which is written for users of the server and not for readers of the merged pull request.
 	case onBranch && r.Status == v1.RolloutFailed:
 		return first + "Open a pull request with a fix, or comment `assize plan` to try again."
+	case onBranch && len(r.Unapplied()) == 0:
+		return "To promote a release to the held stacks, comment `assize apply` on its pull request."
 	case onBranch:
 		return "Review the remaining plans and resolve any blockers below, then comment `assize apply`."
 	}

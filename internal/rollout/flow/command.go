@@ -53,6 +53,8 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
 		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")
+	case len(c.Releases) > 0 && (len(c.Stacks) == 0 || c.Operation.HasOptions()):
+		st.refuseCommand(c, "`--release` needs the stacks or an environment to promote the release to, and takes no plan options.")
 	case c.Verb == hosted.VerbSkip:
 		e.Skip = &c
 	case c.Verb == hosted.VerbOverride:

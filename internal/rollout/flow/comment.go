@@ -26,6 +26,7 @@ type Inbox struct {
 	Edited          []int64     `json:"edited,omitempty"`           // the IDs of the edited comments that have got the reply that edits are ignored
 	Reviewed        []int64     `json:"reviewed,omitempty"`         // the IDs of the reviews that have got the reply that commands in reviews are ignored
 	Recent          []time.Time `json:"recent,omitempty"`           // the times of recent commands, for the rate limit
+	Limited         time.Time   `json:"limited,omitzero"`           // when the last command was written that got the reply about the limit
 	Denied          []string    `json:"denied,omitempty"`           // one login for each reply that has told a commenter that they lack write access
 	AtlantisReplies int         `json:"atlantis_replies,omitempty"` // the number of replies to commands for Atlantis
 
@@ -216,16 +217,27 @@ func (in *Inbox) replyToAtlantis(out outbox, repository forge.Repository, body s
 func (in *Inbox) admitCommand(out outbox, users People, c forge.Comment) bool {
 	switch {
 	case users.CanPush(c.Author):
-		in.Recent = append(slices.DeleteFunc(in.Recent, func(t time.Time) bool { return c.Created.Sub(t) >= time.Minute }), c.Created)
-		if len(in.Recent) == commandsPerMinute+1 {
-			out.queueReply("**Command refused:** a pull request accepts 10 commands a minute. Further ones are ignored until it has had fewer.")
-		}
-		return len(in.Recent) <= commandsPerMinute
+		return in.countCommand(out, c.Created)
 	case users.Err() != nil:
 		out.queueReply("**Command refused:** the forge did not confirm your permissions. Comment again later.")
 	case len(in.Denied) < deniedRepliesMax:
 		in.Denied = append(in.Denied, c.Author)
 		out.queueReply("**Command refused:** " + report.Code(c.Author) + " has no write access to this repository.")
+	}
+	return false
+}
+
+// countCommand reports whether a command is within the rate limit. An ignored one does not count, or a user who
+// repeats it would never get an answer.
+func (in *Inbox) countCommand(out outbox, written time.Time) bool {
+	isOld := func(t time.Time) bool { return written.Sub(t) >= time.Minute }
+	if in.Recent = slices.DeleteFunc(in.Recent, isOld); len(in.Recent) < commandsPerMinute {
+		in.Recent = append(in.Recent, written)
+		return true
+	}
+	if isOld(in.Limited) {
+		in.Limited = written
+		out.queueReply("**Command refused:** a pull request accepts 10 commands a minute. Further ones are ignored until it has had fewer.")
 	}
 	return false
 }

@@ -106,7 +106,7 @@ func describePlan(m *hosted.Member, heads []string) approval.Plan {
 		p.Within = m.Within
 	}
 	if m.ChangesOmitted == 0 {
-		p.Addresses = listAddresses(m)
+		p.Addresses = m.ListAddresses()
 	}
 	return p
 }

@@ -38,7 +38,7 @@ func (st *State) issueUpdates() []IssueUpdate {
 	for _, m := range r.Members {
 		name := report.Code(page.Clip(m.Key, 150))
 		u := IssueUpdate{key: m.Key, changes: digestChanges(m),
-			Issue: forge.Issue{Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
+			Issue: forge.Issue{Body: report.DriftIssue(r.Rollout, m.RolloutStack, len(m.Holds) > 0), Closed: m.Is(api.StackUnchanged)}}
 		if m.Is(api.StackFailed) {
 			u.changes = checkFailed
 		}

@@ -122,6 +122,9 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	case r.Rules.OnMerge && !pr.Merged:
 		st.queueReply("**Apply refused:** this repository applies on merge (`apply.mode: on_merge`).")
 		return nil, nil
+	case len(c.Releases) > 0:
+		st.queueReply("**Apply refused:** to promote a release with this pull request, comment `assize plan STACK --release NUMBER`, review the plans, then comment `assize apply`.")
+		return nil, nil
 	case st.refuseSkippedApply(unknown):
 		return nil, nil
 	case len(unknown) > 0:
@@ -131,7 +134,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		if c.KeepOpen {
 			st.Gate.keepOpen()
 		}
-		reply := "There is nothing to apply. " + r.Members.ResumeAdvice()
+		reply := "There is nothing to apply. " + r.ResumeAdvice()
 		if problem.HasNotice(r.Blockers, hosted.DeletionUndecided) {
 			reply += "\n\n" + report.GateRefusals(problem.Refusals(r.Blockers))
 		}
@@ -210,7 +213,7 @@ func (st *State) StartApply(a *Apply, locked bool) {
 		st.Push.observeStart(a.request)
 	}
 	r.TrackApply(st.describeApply())
-	r.Settle()
+	st.Settle()
 }
 
 // refuseLinkedApply rejects an apply command that selects only linked stacks, because write

@@ -15,7 +15,7 @@ const (
 | 'assize apply [STACK...]' | Applies all plans, or the named ones |
 | 'assize cancel' | Drops waiting plans and applies, and interrupts the running ones |
 | 'assize approve' | Approves the plans after the merge, with 'apply.mode: on_merge' |
-| 'assize skip STACK... --reason "TEXT"' | Leaves stacks unapplied; they stay pending after the merge. For a deleted stack, leaves its resources behind |
+| 'assize skip STACK... --reason "TEXT"' | Leaves stacks unapplied. After the merge they are held, until 'assize apply' here promotes the change. For a deleted stack, leaves its resources behind |
 | 'assize unlock [STACK...]' | Releases the locks of this pull request |
 | 'assize plan STACK -target=ADDRESS' | Plans only part of a stack |
 | 'assize plan STACK -replace=ADDRESS' | Plans to replace a resource |

@@ -15,7 +15,7 @@ import (
 type unappliedEdits map[string]api.Operation
 
 // ObserveBaseBranch notes the unapplied work of the base branch that the pull request would apply along with its
-// own changes: pending stacks, skipped stacks, imports and state removals. others are the merged pull requests.
+// own changes: pending stacks, holds, imports and state removals. others are the merged pull requests.
 func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	st.edits = unappliedEdits{}
 	st.base = branch.Push
@@ -23,14 +23,7 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 		st.edits[key] = pending.Edits
 	}
 
-	st.baseSkips = map[string]int{}
-	for _, other := range others {
-		for key := range other.Skips {
-			if branch.Push.Pending[key] != nil && other.PullRequest.Number != st.PullRequest.Number {
-				st.baseSkips[key] = max(st.baseSkips[key], other.PullRequest.Number)
-			}
-		}
-	}
+	st.ObserveHolds(branch, slices.DeleteFunc(slices.Clone(others), func(c Contributor) bool { return c.PullRequest.Base != st.PullRequest.Base }))
 
 	// Update what the rollout inherits from the base branch's unapplied changes, because the rollout may have begun
 	// before the server had processed that branch's newest commit.

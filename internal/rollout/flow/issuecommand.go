@@ -17,7 +17,7 @@ import (
 
 // This file carries out the commands on a branch's issues.
 
-const issueUsage = "An issue takes these commands: `assize plan`, `assize approve`, `assize override [STACK...] --reason TEXT`, `assize apply [STACK...]` and `assize cancel`. For any other, open a pull request."
+const issueUsage = "An issue takes these commands: `assize plan`, `assize approve`, `assize override [STACK...] --reason TEXT`, `assize apply [STACK...] [--release NUMBER] [--environment NAME]` and `assize cancel`. For any other, open a pull request."
 
 // An IssueCommand is a command from a comment on an issue, whose author has write access.
 type IssueCommand struct {
@@ -67,8 +67,8 @@ func (st *State) RunIssueCommand(c IssueCommand, pushes []forge.Push) IssueEffec
 
 	r := st.Rollout
 	isKnown := slices.Contains([]string{hosted.VerbPlan, hosted.VerbApprove, hosted.VerbOverride, hosted.VerbApply, hosted.VerbCancel}, c.Verb)
-	hasFlags := c.Operation.HasOptions() || c.Project != (hosted.Project{}) || len(c.Except)+len(c.Environments) > 0
-	from := &hosted.PushRequest{Issue: x.Number, Login: c.login, Written: c.written}
+	hasFlags := c.Operation.HasOptions() || c.Project != (hosted.Project{}) || len(c.Except) > 0 || (len(c.Environments) > 0 && c.Verb != hosted.VerbApply)
+	from := &hosted.PushRequest{Issue: x.Number, Login: c.login, Written: c.written, Releases: c.Releases, Environments: c.Environments}
 	switch {
 	case c.Verb == hosted.VerbHelp && c.Err != nil:
 		st.queueReply("**Not a command:** " + explainError(c.Err) + "\n\n" + issueUsage)

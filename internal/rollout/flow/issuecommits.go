@@ -51,7 +51,7 @@ func (b *Branch) ObserveSummary(commit string, s hosted.CommitSummary) {
 func (b *Branch) describeOrigins(keys []string) string {
 	var items []string
 	for _, key := range keys {
-		if source := b.pendingOf(key).Source; source != nil {
+		if source := b.pendingOf(key).Source; source != nil && len(b.pendingOf(key).Holds) == 0 { // releases have a table of their own
 			items = rollout.Union(items, []string{fmt.Sprintf("- %s, by %s", hosted.HolderName(source.PullRequest), report.Code(source.Author))})
 		}
 	}

@@ -47,7 +47,7 @@ func (st *State) SettleIssues(users People) (repaired []string) {
 	st.Issues.observeSettled(digest)
 
 	for _, x := range st.Issues.listActive() {
-		if x.Drift != "" && !st.settleDriftIssue(x, users) {
+		if x.Drift != "" && st.Push.Promotion == nil && !st.settleDriftIssue(x, users) {
 			repaired = append(repaired, x.Drift)
 		}
 	}
@@ -88,8 +88,8 @@ func (x *branchIssue) finishRepair() {
 func (st *State) selectUnfinished(keys []string) []string {
 	r := st.Rollout
 	unfinished := r.Unfinished()
-	needed := hosted.Members(r.Members.Needed(append([]string{}, keys...))).Keys()
-	return slices.DeleteFunc(needed, func(key string) bool { return !slices.Contains(unfinished, key) || hasOperation(r, []string{key}) })
+	needed := append(hosted.Members(r.Members.Needed(append([]string{}, keys...))).Keys(), keys...) // held stacks are never needed
+	return slices.DeleteFunc(unfinished, func(key string) bool { return !slices.Contains(needed, key) || hasOperation(r, []string{key}) })
 }
 
 // listUnattended returns the stacks with unapplied changes that nobody is seeing to elsewhere: on the server, on a drift
@@ -104,7 +104,8 @@ func (st *State) listUnattended() []string {
 	asked = r.Members.WithDependents(asked)
 	return slices.DeleteFunc(r.Unfinished(), func(key string) bool {
 		m := r.Member(key)
-		return m.Is(api.StackUnchanged) || slices.Contains(asked, key) || st.isLeftToMerge(m)
+		isAttended := slices.Contains(asked, key) || st.isLeftToMerge(m)
+		return m.Is(api.StackUnchanged) || (isAttended && len(st.Push.pendingOf(key).Holds) == 0)
 	})
 }
 
@@ -211,7 +212,7 @@ func (st *State) describeStacks(keys []string) v1.Rollout {
 
 // renderPlans leaves room for the issue's own text. It drops the marker of a pull request's sticky comment.
 func renderPlans(doc v1.Rollout) string {
-	return strings.TrimPrefix(comment.PullRequestWithin(doc, comment.PullRequestMax-8000), report.StickyMarker)
+	return strings.TrimPrefix(comment.PullRequestWithin(doc, comment.PullRequestMax-8000-1000*min(len(doc.Releases), listedReleasesMax)), report.StickyMarker)
 }
 
 // reportPlans gives an issue its stacks, and returns the text of their plans. It also posts that text, if the issue
@@ -220,12 +221,19 @@ func (st *State) reportPlans(x *branchIssue, keys []string, users People) string
 	r := st.Rollout
 	x.assignKeys(keys)
 	x.countApprovals(r, st.Push.facts, users)
-	reviews := r.IssueRefusals(users, "", keys, st.Push.reviews, x.review.IssueReview)
+	offered := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return r.Member(key) != nil && r.Member(key).IsSkipped() })
+	if !overlaps(offered, r.Unapplied()) { // only a promotion is left
+		offered = keys
+	}
+	reviews := r.IssueRefusals(users, "", offered, st.Push.reviews, x.review.IssueReview)
 	doc := st.describeStacks(keys)
 	st.addIssueVerdict(&doc, x, reviews)
 	x.answerApprovals(doc.NextStep + "\n\n" + report.GateRefusals(doc.Blockers))
 
 	text := strings.TrimRight(renderPlans(doc), "\n") + st.Push.describeOrigins(keys)
+	if x.Drift == "" {
+		text += st.Push.describePostponed(r) + describeReleases(r.Releases)
+	}
 	if isNews := x.observeResults(r); isNews || !st.showsPlans(x, x.Ledger.Shown) {
 		x.queuePost(r, text)
 	}
@@ -238,7 +246,19 @@ func (st *State) addIssueVerdict(doc *v1.Rollout, x *branchIssue, reviews []prob
 	r := st.Rollout
 	members := x.listMembers(r)
 	others := r.IssueStackRefusals(append([]string{}, x.Keys...))
-	apply := "comment `assize apply`." + members.ApplyWarnings()
+	apply := "comment `assize apply`."
+	switch held := members.SkippedKeys(); {
+	case len(held) == 0:
+	case overlaps(x.Keys, r.Unapplied()):
+		apply += " It leaves out the held stacks."
+	case x.Drift != "":
+		doc.Status, doc.Verdict = v1.RolloutPlanned, "The stack is held for a release, which these plans would ship"
+		doc.NextStep = "To repair only the drift, " + hosted.CatchUpHint + "."
+		return
+	default:
+		apply = "promote a release with its command below."
+	}
+	apply += members.ApplyWarnings()
 	if r.Paused != "" {
 		apply += " Note that " + report.Prose(r.Paused) + ". The apply of a paused stack waits, and starts by itself when the pause ends."
 	}

@@ -27,6 +27,9 @@ func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 	st.Propagated = 0
 	st.Requests.observeNewRollout()
 	st.TakeoverAllowed = false
+	if st.Kind == v1.RolloutPush {
+		st.Push.markHeld(r, nil)
+	}
 	if st.Kind == v1.RolloutPullRequest {
 		st.Renames = slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Renames })
 		st.Requests.followSkips(st.Stacks, r)

@@ -39,8 +39,7 @@ func (st *State) ForwardCommands(commands []Command, users People) (forwarded []
 			continue
 		}
 		if st.resolveProject(&c) && st.resolveExclusions(&c) {
-			c.Push = &hosted.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
-			forwarded = append(forwarded, c.Command)
+			forwarded = append(forwarded, st.addressBranch(c))
 		}
 	}
 	st.Inbox.ObserveDecided()

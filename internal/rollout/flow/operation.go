@@ -48,6 +48,7 @@ func (st *State) planCommand(c Command) {
 		requested = nil
 	}
 	st.Requests.setRequested(requested)
+	st.Requests.setPromotes(c.Stacks, c.Releases)
 	if len(notes) > 0 {
 		st.queueReply(strings.Join(notes, "\n\n"))
 	}

@@ -43,6 +43,17 @@ func onDB(edit func(*hosted.Member)) func(*gateCase) {
 	return func(c *gateCase) { edit(dbOf(c.State)) }
 }
 
+// heldOnBranch holds db for some releases, if the rollout is a branch's.
+func heldOnBranch(releases ...int) func(*gateCase) {
+	return func(c *gateCase) {
+		for _, number := range releases {
+			if db := c.Push.Pending["db"]; db != nil {
+				db.Holds = append(db.Holds, hold{Hold: hosted.Hold{PullRequest: number}})
+			}
+		}
+	}
+}
+
 func requires(s require.Set) func(*gateCase) {
 	return onDB(func(m *hosted.Member) { m.Requires = m.Requires.Strictest(s) })
 }
@@ -123,6 +134,24 @@ var protections = []protection{
 		met: approvedOnForge, answersOnceMet: answers{"R": ruleEnds}},
 	{name: "withheld secrets", given: with(withholding), answers: answers{pullRequest: "withholds secrets until the pull request is approved"},
 		met: approvedOnForge, answersOnceMet: answers{"R": ruleEnds}},
+
+	{name: "a held release", given: func(c *gateCase) {
+		held := hosted.Hold{PullRequest: 3}
+		if dbOf(c.State).Holds = []hosted.Hold{held}; c.Kind == v1.RolloutPush {
+			c.Push.Pending["db"].Holds = []hold{{Hold: held}}
+		}
+	}, answers: answers{pullRequest: "db is held for #3", "NIA": "held for #3: db"}},
+	{name: "a release behind another", given: heldOnBranch(3, 5), answers: answers{"N": "the plans would also ship #3 to db", "IA": "held for #3: db"}},
+	{name: "a release that is promoted out of order", given: both(heldOnBranch(5), func(c *gateCase) {
+		if db := c.Push.Pending["db"]; db != nil {
+			db.Promoted, db.EnvironmentOrder = true, 2
+			c.Push.Pending["dev"] = &pendingStack{Promoted: true, EnvironmentOrder: 1, Holds: db.Holds}
+		}
+	}), answers: answers{"N": "earlier environments must get the release first: dev", "IA": "held for #5: db"}},
+	{name: "the plans of another release's commit", given: both(heldOnBranch(3), func(c *gateCase) { c.Push.Promotion = &promotion{PullRequest: 3} }),
+		answers: answers{"NIA": "the plans were for the commit of #3"}},
+	{name: "a release that dev lacks", given: func(c *gateCase) { dbOf(c.State).Lacking = []string{"dev"} },
+		answers: answers{everyEntry: "is held for a release that earlier environments must get first"}},
 
 	// Branch protection and checks. Code that is on the branch counts as mergeable.
 	{name: "a rule of branch protection", given: func(c *gateCase) { c.forge.Status.Unmet = []string{forge.ApprovalsRule} },

@@ -172,12 +172,12 @@ const (
 )
 
 // DecideTransition decides whether next, a rollout from a new scan of the pull request, must replace the current rollout.
-// It first adds to next the inherited imports and state removals, and the warnings about earlier applies and skips.
+// It first adds to next the inherited imports and state removals, the holds, and the warnings about earlier applies.
 func (st *State) DecideTransition(next *hosted.Rollout, f Freshness) Transition {
 	next.ObserveTarget(st.PullRequest.Base, st.Links)
 	st.inheritEdits(next)
 	next.ObserveEarlierApplies(st.ownApplies())
-	st.noteEarlierSkips(next)
+	st.AddHolds(next)
 	if st.PullRequest.Merged {
 		if !next.Rules.OnMerge || !st.HasApplyBase() {
 			return Close

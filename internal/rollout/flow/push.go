@@ -36,6 +36,10 @@ type Branch struct {
 	// request's copy of the record, and is not stored.
 	unread TipChanges
 
+	KnowsHolds bool       `json:"knows_holds,omitempty"` // the skips of Merges have become holds; false in the record of an earlier release
+	Promotion  *promotion `json:"promotion,omitempty"`
+	HoldEnded  bool       `json:"hold_ended,omitempty"` // the open pull requests have not been woken since
+
 	// These fields are handed to the branch's next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`
 	Warning   string             `json:"warning,omitempty"`
@@ -84,6 +88,15 @@ type pendingStack struct {
 	FormerState   stack.State            `json:"former_state,omitzero"` // the stack's state address before the first unapplied change to that address
 	Source        *mergedSource          `json:"source,omitempty"`
 	Spent         map[int]approval.Spent `json:"spent,omitempty"` // by merged pull request, the approved changes that the branch's applies have already made
+
+	Holds    []hold `json:"holds,omitempty"`    // oldest first
+	Bypassed bool   `json:"bypassed,omitempty"` // a pull request was merged without applying or holding its change of the stack
+
+	// These fields order the stack among those of other environments.
+	Environment      string   `json:"environment,omitempty"`
+	EnvironmentOrder int      `json:"environment_order,omitempty"`
+	Promoted         bool     `json:"promoted,omitempty"`
+	Pushes           []string `json:"pushes,omitempty"` // the tips with which the stack has changed
 
 	// These fields tell who has written the unapplied changes, and so cannot approve them on an issue.
 	Commits []string `json:"commits,omitempty"` // the newest commits that may have changed the stack, without the merges of pull requests
@@ -181,8 +194,12 @@ func (b *Branch) recheck(r *hosted.Rollout, keys []string) {
 
 // replan has every stack of the branch's rollout planned again. A tip that could not be scanned is tried again too.
 func (b *Branch) replan(r *hosted.Rollout) {
+	promotion := b.Promotion
 	for _, key := range r.Keys() {
 		b.addPending(r, key)
+	}
+	if slices.ContainsFunc(r.Members, (*hosted.Member).FailedInApply) { // the rest of the release must not wait for the next one
+		b.Promotion = promotion
 	}
 	outdate(r, requested)
 	b.Tip = b.Scanned
@@ -190,15 +207,40 @@ func (b *Branch) replan(r *hosted.Rollout) {
 
 // dropFinished removes the pending stacks that the branch's current rollout has applied or found unchanged.
 func (b *Branch) dropFinished(r *hosted.Rollout) {
-	if r != nil && !r.Stale {
-		for _, key := range r.Finished() {
+	if r == nil || r.Retired() {
+		return
+	}
+	b.Due = b.Due || (!b.KnowsHolds && len(b.Pending) > 0)
+	b.endHolds(r)
+	finished := r.Finished()
+	switch {
+	case r.Stale:
+	case b.Promotion != nil: // the tip has further changes
+		b.Promotion.Keys = slices.DeleteFunc(b.Promotion.Keys, func(key string) bool { return slices.Contains(finished, key) })
+		if len(b.Promotion.Keys) == 0 {
+			b.leavePromotion(r)
+		}
+	default:
+		for _, key := range finished {
 			delete(b.Pending, key)
 		}
 	}
 }
 
+// listPushes returns the pushes whose changes an apply of the stack would receive, or nil if they are not known.
+func (p *pendingStack) listPushes(key string) []string {
+	switch {
+	case len(p.Pushes)+len(p.Commits)+len(p.Authors) == 0: // it only differs from the branch
+		return []string{key}
+	case len(p.Pushes) == stackCommitsMax:
+		return nil
+	}
+	return p.Pushes
+}
+
 // addPending makes a stack pending if it is not yet, and returns its entry. r is the branch's current rollout, or nil.
 func (b *Branch) addPending(r *hosted.Rollout, key string) *pendingStack {
+	b.leavePromotion(r)
 	if b.Pending == nil {
 		b.Pending = map[string]*pendingStack{}
 	}

@@ -2,8 +2,10 @@ package flow
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -115,28 +117,36 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 
 	s := &st.Push
 	r := st.Rollout
-	keys := st.Rollout.Keys()
 	if c.Push.Login == "" && c.Push.Rollout != r.ID {
 		return nil // the request is for an earlier rollout; no reply is needed, because the user sees that this rollout is superseded
 	}
-	if n := s.Notices[c.Push.PullRequest]; n != nil && len(c.Stacks) == 0 {
-		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(n.Keys, key) })
-	}
-	if x := st.Issues.find(c.Push.Issue); x != nil {
-		keys = x.listMembers(r).Keys()
-	}
+	keys, strangers := st.listOffered(c)
 	selected, unknown := chooseKeys(keys, c.Stacks)
+	if len(c.Push.Releases)+len(c.Push.Environments) > 0 || s.Promotion != nil { // they only narrow the names
+		_, unknown = chooseKeys(rollout.Union(r.Keys(), sortedKeys(s.Pending)), c.Stacks)
+	}
 	a := &Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push, named: c.Stacks}
+	held := s.selectPromoted(r, a)
+	if s.Due {
+		st.ScheduleAfter(time.Millisecond)
+	}
+	if s.Due && s.Promotion != nil {
+		s.noteAsker(c.Push)
+	}
 	if c.Push.PullRequest != 0 {
 		a.unseen = st.plannedAfter(c.Push.Written)
-		if s.predatesDestroys(r, c.Push, selected) {
-			a.unseen = selected
+		if s.predatesDestroys(r, c.Push, a.Selected) {
+			a.unseen = a.Selected
 		}
 	}
 	refusals := st.admit(a, users)
 	switch {
 	case users.Err() != nil:
 		return nil
+	case len(strangers) > 0:
+		refusals = strangers
+	case len(held) > 0:
+		refusals = held
 	case len(unknown) > 0:
 		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
 	case len(refusals) == 0 && !overlaps(a.Selected, r.Unapplied()):
@@ -144,6 +154,40 @@ func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
 	}
 	r.AnswerRequest(refusals)
 	return st.answerApply(a, refusals)
+}
+
+// listOffered returns the stacks among which a request to apply a branch selects. It refuses the releases and
+// environments that none of the branch's stacks has.
+func (st *State) listOffered(c hosted.Command) (keys []string, refusals []problem.Notice) {
+	s := &st.Push
+	r := st.Rollout
+	keys = r.Keys()
+	switch n, x := s.Notices[c.Push.PullRequest], st.Issues.find(c.Push.Issue); {
+	case x != nil:
+		keys = x.listMembers(r).Keys()
+	case n != nil && len(c.Stacks) == 0:
+		own := slices.Concat(n.Keys, s.listHeldFor(r, []int{c.Push.PullRequest}))
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(own, key) })
+	}
+	if len(c.Push.Releases) > 0 && len(c.Stacks) == 0 {
+		held := s.listHeldFor(r, listNamedReleases(c.Push))
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(held, key) })
+	}
+	if names := c.Push.Environments; len(names) > 0 {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(names, r.Member(key).Environment) })
+	}
+
+	for _, number := range c.Push.Releases {
+		if !slices.ContainsFunc(r.Releases, func(x v1.Release) bool { return x.PullRequest.Number == number }) {
+			refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "no stack is held for " + hosted.HolderName(number), Hint: "see `assize rollout list` for the releases"})
+		}
+	}
+	for _, name := range c.Push.Environments {
+		if s.Promotion == nil && !slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Environment == name }) {
+			refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: fmt.Sprintf("no unapplied stack has the environment %.100q", name)})
+		}
+	}
+	return keys, refusals
 }
 
 // listMergedReviews returns the approvals and checks that count for the branch's stacks, in two entries for each merged pull request. The
@@ -155,8 +199,14 @@ func (b *Branch) listMergedReviews(r *hosted.Rollout, facts PushFacts, users Peo
 		if source == nil {
 			continue
 		}
+		read := facts.Reviews[source.PullRequest]
+		failures := slices.DeleteFunc(slices.Clone(facts.Checks[source.PullRequest]), func(c v1.NamedCheck) bool { return c.Status != "fail" })
+		if b.exceedsPassedRelease(m) { // only what speaks against the release still counts
+			against := hosted.MergedReview{Keys: []string{m.Key}, Objectors: hosted.Objectors(users, read.Reviews), Checks: failures}
+			all = append(all, hosted.MergedReview{}, against)
+			continue
+		}
 		if _, listed := index[source.PullRequest]; !listed {
-			read := facts.Reviews[source.PullRequest]
 			review := hosted.MergedReview{
 				PullRequest: v1.PullRequest{Number: source.PullRequest, Title: source.Title, URL: source.URL, Author: source.Author},
 				Pushers:     listPushers(r, source.Author, source.Pushers, read.Pushers),
@@ -169,7 +219,6 @@ func (b *Branch) listMergedReviews(r *hosted.Rollout, facts PushFacts, users Peo
 			index[source.PullRequest] = len(all)
 			exceeded := review
 
-			failures := slices.DeleteFunc(slices.Clone(review.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" })
 			// The pull request's named checks passed for a different plan, so only their failures carry over.
 			exceeded.Checks = append(failures, r.Checks...)
 			all = append(all, review, exceeded)
@@ -179,7 +228,7 @@ func (b *Branch) listMergedReviews(r *hosted.Rollout, facts PushFacts, users Peo
 		if !b.staysWithin(m) {
 			i++
 		}
-		covering, voided := b.pendingOf(m.Key).splitApprovers(m, facts.Reviews[source.PullRequest].Reviews, all[i].Pushers, users)
+		covering, voided := b.pendingOf(m.Key).splitApprovers(m, read.Reviews, all[i].Pushers, users)
 		all[i].Keys = append(all[i].Keys, m.Key)
 		all[i].Approvers.ByStack[m.Key] = covering
 		all[i].Voided = rollout.Union(all[i].Voided, voided)

@@ -73,6 +73,7 @@ func TestSources(t *testing.T) {
 
 func TestMergedReviewCoversOnlyItsPlans(t *testing.T) {
 	approvedOnServer := func(st *State) { st.Rollout.Approvers = []v1.Approver{{ID: "val"}} }
+	passedRelease := func(st *State) { st.Push.Pending["db"].Holds = []hold{{}} }
 	needsOnlyCost := func(st *State) { dbOf(st).Requires = require.Set{Checks: []string{"assize/cost"}} }
 	for _, tc := range []struct {
 		name       string
@@ -99,6 +100,7 @@ func TestMergedReviewCoversOnlyItsPlans(t *testing.T) {
 		{name: "the merge's ledger covers a plan", given: setup{withSourceLedger, plannedWithin}},
 		{name: "that ledger overrules the last plan", given: setup{withSourceLedger, plannedBeyond, withinSource}, want: "have 0"},
 		{name: "a failed check stays", given: setup{beyondSource, approvedOnServer}, cost: "fail", want: "cost failed"},
+		{name: "it stays for a release that other work has passed", given: setup{beyondSource, approvedOnServer, passedRelease}, cost: "fail", want: "cost failed"},
 	} {
 		st := tc.given.build(onBranch, fromMerge, needsApproval)
 		st.CheckPushGate(newPushFacts(v1.NamedCheck{Key: "db", Name: "cost", Status: tc.cost}), staff{})

@@ -58,6 +58,7 @@ type Contributor struct {
 	Rollout   *hosted.Rollout // empty if the pull request has no rollout
 	Merged    []string        // the keys of the stacks that the merge commit affects; read only if [Branch.IsUnplannedMerge]
 	Objectors []string        // the users who requested changes at the merge; read only if [Branch.LeavesChanges]
+	Commits   []string        // the commits that its merge has added; read only if [Branch.MeetsHolds]
 	Same      []string        // the keys of the stacks in Rollout whose code is the same at the branch's tip
 }
 
@@ -78,7 +79,7 @@ func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 		Standing:    c.Standing,
 		Rule:        c.describeRule(m),
 	}
-	s.TakesCommands = c.Rollout.Rules.OnMerge && !c.Rollout.Retired() && slices.Contains(c.Rollout.Unfinished(), m.Key)
+	s.TakesCommands = c.Rollout.Rules.OnMerge && !c.Rollout.Retired() && slices.Contains(c.Rollout.Unfinished(), m.Key) && !m.IsSkipped()
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
 		s.SameCode = c.listHeads(pr.Head, m.Key)
@@ -187,7 +188,9 @@ func (b *Branch) DeductPullRequests(stacks map[string]hosted.ServerStack, contri
 		finished := c.Rollout.Finished()
 		// A stack that is pending only because of another commit is not this pull request's to hear about.
 		if n := b.Notices[pr.Number]; n != nil && n.Comment == 0 {
-			n.Keys = slices.DeleteFunc(n.Keys, func(key string) bool { return c.hasApplied(key) && !slices.Contains(c.Same, key) })
+			n.Keys = slices.DeleteFunc(n.Keys, func(key string) bool {
+				return c.hasApplied(key) && (!slices.Contains(c.Same, key) || len(c.Rollout.Member(key).Holds) > 0)
+			})
 		}
 		for _, m := range c.Rollout.Members {
 			if b.Pending[m.Key] == nil || !slices.Contains(c.Same, m.Key) {
@@ -200,7 +203,7 @@ func (b *Branch) DeductPullRequests(stacks map[string]hosted.ServerStack, contri
 					sources[m.Key] = found
 				}
 			}
-			if departsFromCommit(m) {
+			if departsFromCommit(m) || len(m.Holds) > 0 {
 				continue
 			}
 			moved[m.Key] = moved[m.Key] || (m.MovedFrom != "" && !slices.Contains(finished, m.Key))
@@ -209,8 +212,11 @@ func (b *Branch) DeductPullRequests(stacks map[string]hosted.ServerStack, contri
 		}
 	}
 	for key, pending := range b.Pending {
-		if pending.Requested || moved[key] {
+		if pending.Requested || moved[key] || len(pending.Holds) > 0 {
 			delete(applied, key)
+		}
+		if holds := b.listHolds(key); len(holds) > 0 && pending.isReviewed() { // what has passed the release had its own review
+			sources[key] = holds[len(holds)-1].Source
 		}
 		if pending.Operation.HasOptions() { // a user requested this replace or destroy on the server, so no pull request has reviewed it
 			continue
@@ -280,13 +286,16 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 	}
 	for _, key := range keys {
 		pending := b.addPending(r, key)
-		pending.Commits = slices.DeleteFunc(pending.Commits, func(commit string) bool { return commit == pr.MergeCommit })
+		pending.Commits = slices.DeleteFunc(pending.Commits, func(commit string) bool {
+			return commit == pr.MergeCommit || (len(pending.Holds) > 0 && slices.Contains(c.Commits, commit))
+		})
 		if c.hasApplied(key) { // the branch's plan may have changes that are gone, as after an apply of an upstream stack on another branch
 			outdateStack(r, key, baseChanged)
 		} else {
 			pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
 			pending.Objectors = rollout.Union(pending.Objectors, c.Objectors)
 		}
+		b.observeMerge(c, key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
 		// Drop the pending imports and state removals that the pull request chose to plan without. The import of a
@@ -314,7 +323,10 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 		return gone.RenamedTo != "" || slices.Contains(c.Rollout.Removed, gone) || destroyed
 	})
 	takesCommands := c.Rollout.Rules.OnMerge && !c.Rollout.Retired()
-	if len(keys) > 0 && !takesCommands {
+	if takesCommands { // it offers the others itself
+		keys = c.Rollout.Members.SkippedKeys()
+	}
+	if len(keys) > 0 {
 		if b.Notices == nil {
 			b.Notices = map[int]*notice{}
 		}

@@ -137,12 +137,17 @@ func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 	destroys := digestDestroys(r.Members)
 	for i, number := range slices.SortedFunc(maps.Keys(b.Notices), func(x, y int) int { return y - x }) {
 		n := b.Notices[number]
-		left := slices.DeleteFunc(slices.Clone(n.Keys), func(key string) bool { return r.Error == "" && !slices.Contains(unfinished, key) })
+		if b.Promotion != nil && b.Promotion.PullRequest != number {
+			continue
+		}
+		held := b.listHeldFor(r, []int{number})
+		added := slices.DeleteFunc(slices.Clone(held), func(key string) bool { return slices.Contains(n.Keys, key) })
+		left := slices.DeleteFunc(slices.Concat(n.Keys, added), func(key string) bool { return r.Error == "" && !slices.Contains(unfinished, key) })
 		if n.Comment == 0 && len(left) == 0 {
 			delete(b.Notices, number)
 			continue
 		}
-		body := renderNotice(r, left, plans, doc)
+		body := renderNotice(r, left, len(held) > 0, plans, doc)
 		needsEdit := n.urgent || (i < noticesMax && rollout.ShortDigest(body) != n.Body)
 		if len(left) == 0 || n.Comment == 0 || needsEdit {
 			updates = append(updates, NoticeUpdate{number, n.Comment, body, len(left) == 0, destroys})
@@ -151,11 +156,14 @@ func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 	return updates
 }
 
-func renderNotice(r *hosted.Rollout, left []string, plans string, doc v1.Rollout) string {
+func renderNotice(r *hosted.Rollout, left []string, isRelease bool, plans string, doc v1.Rollout) string {
 	body := "**Merged without applying**, but nothing of its plans is left to apply now."
 	if len(left) > 0 {
 		body = "**Merged without applying** " + report.StackList(left) + ". The base branch is planned below."
-		if len(r.Blockers) == 0 {
+		switch {
+		case isRelease:
+			body += " The change is held until you promote it. Comment `assize apply` here, with `--environment NAME` for one environment."
+		case len(r.Blockers) == 0 && overlaps(left, r.Unapplied()):
 			body += " Comment `assize apply` here to apply these stacks." + r.Members.ApplyWarnings()
 		}
 	}
@@ -202,6 +210,8 @@ func (st *State) answerMergedPlanRequests() {
 	switch {
 	case r.Status == v1.RolloutFailed:
 		doc.NextStep = "Open a pull request with a fix, or comment `assize plan` to try again."
+	case len(r.Unapplied()) == 0 && len(r.Members.SkippedKeys()) > 0:
+		doc.NextStep = "Review the plans. To promote a release, comment `assize apply` on its pull request."
 	case len(r.Unapplied()) == 0:
 		doc.NextStep = "Nothing is left to apply."
 	case len(r.Blockers) == 0:

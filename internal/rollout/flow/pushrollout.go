@@ -36,6 +36,9 @@ func (b *Branch) isQuiet(r *hosted.Rollout) bool {
 // SelectPending returns the sorted keys of the pending stacks, and whether the branch needs a new rollout for them.
 func (b *Branch) SelectPending(r *hosted.Rollout, f Facts) (keys []string, needed bool) {
 	keys = slices.Sorted(maps.Keys(b.Pending))
+	if b.Promotion != nil {
+		keys = b.Promotion.Keys
+	}
 	alreadyPlanned := len(b.Removed) == 0 && plansExactly(r, f, keys)
 	nothingToShow := len(keys) == 0 && b.isQuiet(r)
 	if alreadyPlanned || nothingToShow {
@@ -59,7 +62,7 @@ func plansExactly(r *hosted.Rollout, f Facts, keys []string) bool {
 // AcceptsPush reports whether the rollout next should replace the branch's current rollout r. It need
 // not if none of the pending stacks exists any more, and the branch has nothing else to report.
 func (b *Branch) AcceptsPush(r, next *hosted.Rollout) bool {
-	if b.isQuiet(r) && next.Error == "" && len(next.Members) == 0 {
+	if b.Promotion == nil && b.isQuiet(r) && next.Error == "" && len(next.Members) == 0 {
 		b.Pending = nil
 		b.Due = false
 	}
@@ -79,9 +82,13 @@ func (b *Branch) handOver(aliases aliasIndex, next *hosted.Rollout) {
 		for _, m := range next.Members {
 			kept := b.pendingOf(m.Key)
 			kept.Set = combinePending(b.pendingOf, aliases, next, m)
+			kept.Environment, kept.EnvironmentOrder, kept.Promoted = m.Environment, m.EnvironmentOrder, m.Promoted
+			m.ObservePushes(kept.listPushes(m.Key))
 			pending[m.Key] = kept
 		}
-		b.Pending = pending
+		if b.Promotion == nil {
+			b.Pending = pending
+		}
 	}
 	if b.Warning != "" {
 		next.AddWarnings(b.Warning)

@@ -64,6 +64,7 @@ func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) 
 	for _, m := range found.Members {
 		pending := b.addPending(r, m.Key)
 		pending.Commits, _ = rollout.Limit(slices.Concat(found.Commits, pending.Commits), stackCommitsMax)
+		pending.Pushes, _ = rollout.Limit(append([]string{tip}, pending.Pushes...), stackCommitsMax)
 		pending.After = rollout.Union(pending.After, m.After)
 		pending.FormerDependencies = rollout.Union(pending.FormerDependencies, m.FormerDependencies)
 		pending.Set = pending.Strictest(keptRequirements(m))
@@ -76,6 +77,11 @@ func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) 
 		}
 		if former := b.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
 			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
+			pending.Bypassed = pending.Bypassed || former.Bypassed
+			for _, h := range former.Holds {
+				h.Commit = "" // that commit has the stack under its former key
+				b.addHold(r, m.Key, h)
+			}
 			pending.FormerDependencies = rollout.Union(pending.FormerDependencies, former.FormerDependencies)
 			pending.Objectors = rollout.Union(pending.Objectors, former.Objectors)
 			pending.Set = former.Strictest(pending.Set)

@@ -27,6 +27,8 @@ type Requests struct {
 	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // by stack key, the ID of the backend's lock that the next plan must release
 	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // by stack key, the digest of the [unappliedEdits] that a user has asked to plan without
 
+	Promotes map[string][]int `json:"promotes,omitempty"` // by name of a requested stack, the releases that its plan includes
+
 	commanded bool // a user has asked for new plans in this pass
 }
 
@@ -53,11 +55,25 @@ func (rq *Requests) observeNewRollout() {
 
 func (rq *Requests) addRequested(names []string) { rq.Requested = append(rq.Requested, names...) }
 
+// setPromotes replaces the releases that the plans of the named stacks include. No name stands for all.
+func (rq *Requests) setPromotes(names []string, releases []int) {
+	kept := map[string][]int{}
+	if len(names) > 0 {
+		maps.Copy(kept, rq.Promotes)
+	}
+	for _, name := range names {
+		kept[name] = releases
+	}
+	maps.DeleteFunc(kept, func(_ string, numbers []int) bool { return len(numbers) == 0 })
+	rq.Promotes = kept
+}
+
 // reset withdraws the operations of the stacks with the given keys, and removes the given names from the requested stacks.
 func (rq *Requests) reset(keys, names []string) {
 	for _, key := range keys {
 		delete(rq.Operations, key)
 	}
+	maps.DeleteFunc(rq.Promotes, func(name string, _ []int) bool { return slices.Contains(names, name) })
 	rq.setRequested(slices.DeleteFunc(rq.Requested, func(name string) bool { return slices.Contains(names, name) }))
 }
 

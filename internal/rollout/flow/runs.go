@@ -48,6 +48,7 @@ func (st *State) ObserveRun(m *hosted.Member, x *run.Remote, conditions run.Cond
 		st.Requests.noteOverride(m.Key, x.ID)
 	}
 	st.Rollout.Observe(m, x)
+	st.Rollout.PassHolds(m)
 	st.spendApprovals(m)
 	if m.FailedInApply() || m.Canceled || m.Is(v1.StackUncertain) {
 		st.Gate.holdRule(st.Rollout.Head)

@@ -11,7 +11,6 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
-	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
@@ -55,7 +54,9 @@ func (st *State) DecideSkip(c Command, users People) error {
 	r.Settle()
 	st.auditOf(c).Stacks = slices.Concat(held, deleted)
 	reply := "**Skipped** " + report.StackList(slices.Concat(held, deleted)) + ". "
-	if len(held) > 0 {
+	if overlaps(held, sortedKeys(r.FindHolds())) {
+		reply += "After the merge, the changes are held until you promote them: comment `assize apply` here, with `--environment NAME` for one environment. "
+	} else if len(held) > 0 {
 		reply += "After the merge, the changes stay pending on the base branch. "
 	}
 	if len(deleted) > 0 {
@@ -71,22 +72,6 @@ func (rq *Requests) followSkips(stacks map[string]hosted.ServerStack, r *hosted.
 	for _, key := range slices.Sorted(maps.Keys(rq.Skips)) {
 		if m := findMember(r, stacks[key]); m != nil && m.Key != key {
 			rq.Skips[m.Key] = rq.Skips[key]
-		}
-	}
-}
-
-// noteEarlierSkips warns the reviewers if a rollout plans, or depends on, a stack that a
-// merged pull request skipped and that is still unapplied.
-func (st *State) noteEarlierSkips(r *hosted.Rollout) {
-	for _, key := range slices.Sorted(maps.Keys(st.baseSkips)) {
-		reads := func(m *hosted.Member) bool {
-			return slices.ContainsFunc(m.Upstream, func(u run.Upstream) bool { return u.Key == key })
-		}
-		skipped := hosted.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
-		if r.Member(key) != nil {
-			r.AddWarnings(skipped + "this plan includes those changes")
-		} else if slices.ContainsFunc(r.Members, reads) {
-			r.AddWarnings(skipped + "its dependents are planned without those changes")
 		}
 	}
 }
@@ -122,9 +107,6 @@ func (st *State) refuseSkippedApply(unknown []string) bool {
 // resolveExclusions replaces a command's patterns and its --skip and --environment flags with the keys of the stacks that
 // remain. It refuses the command and reports false if a pattern matches no stack, or if no stack remains.
 func (st *State) resolveExclusions(c *Command) bool {
-	if len(c.Except)+len(c.Environments) == 0 {
-		return true
-	}
 	candidates := cmp.Or(st.Rollout, &hosted.Rollout{}).Members.ApplicableKeys()
 	if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbDestroy || c.Verb == hosted.VerbReset {
 		candidates = st.KnownKeys()
@@ -132,6 +114,13 @@ func (st *State) resolveExclusions(c *Command) bool {
 		candidates = st.HeldStacks()
 	} else if st.HasEnded() && st.Rollout != nil {
 		candidates = st.Rollout.Unfinished()
+	}
+	return st.resolveExclusionsAmong(c, candidates)
+}
+
+func (st *State) resolveExclusionsAmong(c *Command, candidates []string) bool {
+	if len(c.Except)+len(c.Environments) == 0 {
+		return true
 	}
 
 	keys, unknown := chooseKeys(candidates, c.Stacks)

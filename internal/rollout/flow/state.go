@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
@@ -26,11 +27,11 @@ type State struct {
 	// The following fields hold results that one step of a processing pass derives for its later steps. They are not
 	// stored.
 	edits     unappliedEdits
-	base      Branch         // a pull request's base branch, as read in this pass
-	baseSkips map[string]int // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
-	newPlans  []string       // the keys of the stacks whose new plans were first read in this pass
-	ruleWaits bool           // an approval rule is waiting for a fact that no webhook announces, so the server must poll
-	overtaken bool           // a pull request that was merged later may already have applied one of this merged pull request's stacks
+	base      Branch            // a pull request's base branch, as read in this pass
+	holds     map[string][]hold // of the base branch, by stack key
+	newPlans  []string          // the keys of the stacks whose new plans were first read in this pass
+	ruleWaits bool              // an approval rule is waiting for a fact that no webhook announces, so the server must poll
+	overtaken bool              // a pull request that was merged later may already have applied one of this merged pull request's stacks
 }
 
 // Facts are the inputs that many of the methods of [State] need. The caller sets each field when it has read the value.
@@ -101,6 +102,9 @@ func (st *State) queueReply(text string) { st.Published.queueReply(text) }
 // save.
 func (st *State) Settle() {
 	if r := st.Rollout; r != nil {
+		if st.Kind == v1.RolloutPush && !r.Retired() {
+			st.Push.markHeld(r, r.Selected)
+		}
 		r.ObserveMergeRequest(hosted.MergeRequest{Head: st.Merge.Head, OnApproval: st.mayMergeWithoutApply()})
 		r.Settle()
 	}

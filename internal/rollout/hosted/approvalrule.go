@@ -147,15 +147,19 @@ func (r *Rollout) FindUnplanned(stacks Members) string {
 // DescribeStack returns the facts about a stack that do not depend on why it is in the rollout.
 func (r *Rollout) DescribeStack(m *Member) approvalrule.Stack {
 	changesOutputs := func(key string) bool { return r.Member(key) != nil && r.Member(key).OutputChanges > 0 }
-	return approvalrule.Stack{Key: m.Key, Environment: m.Environment, HidesValues: m.SummaryOnly, Base: m.describeBasePlan(),
+	s := approvalrule.Stack{Key: m.Key, Environment: m.Environment, HidesValues: m.SummaryOnly, Base: m.describeBasePlan(),
 		Obstacle: m.findRuleObstacle(), Outline: m.currentOutline(), ReadsChangedOutputs: slices.ContainsFunc(m.After, changesOutputs)}
+	if m.LeftOut && s.ReadsChangedOutputs {
+		s.Obstacle = cmp.Or(s.Obstacle, approvalrule.Held)
+	}
+	return s
 }
 
 func (m *Member) findRuleObstacle() approvalrule.Obstacle {
 	switch {
 	case m.Linked:
 		return approvalrule.Linked
-	case m.Operation != nil, m.IsSkipped():
+	case m.Operation != nil, m.IsSkipped(), m.Narrowed, len(m.Promotes) > 0:
 		return approvalrule.Operation
 	case m.Added, m.MovedFrom != "", m.LeavesState:
 		return approvalrule.Relocated

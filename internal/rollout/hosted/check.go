@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -239,6 +240,14 @@ func hintKey(key string) string {
 	return "STACK"
 }
 
+// hintKeys is [hintKey] for several arguments. It returns a placeholder for more than a reader would copy.
+func hintKeys(keys []string) string {
+	if len(keys) > 10 || slices.ContainsFunc(keys, func(key string) bool { return hintKey(key) != key }) {
+		return "STACK..."
+	}
+	return strings.Join(keys, " ")
+}
+
 func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 	v := rollout.Violation{Code: found.Code, Stack: hintKey(found.Stack)}
 	for _, key := range found.Others {
@@ -270,6 +279,8 @@ func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 			hint = "to plan the other side, comment: assize plan " + first
 		} else if r.Member(found.Others[0]).Is(api.StackDeferred) {
 			hint = first + " cannot be planned before the other changes are applied; push a commit that leaves only the move"
+		} else if other := r.Member(found.Others[0]); other.IsSkipped() && other.hasFailed() {
+			hint = "the plan of " + first + " has failed. Push a fix, then apply both without a skip"
 		}
 	case rollout.FormerReader:
 		hint = r.formerReaderHint(v, r.Member(found.Others[0]))

@@ -54,6 +54,7 @@ type Command struct {
 	Project      Project       `json:"-"`
 	Except       []string      `json:"-"` // the values of --skip
 	Environments []string      `json:"-"` // the values of --environment
+	Releases     []int         `json:"-"` // the values of --release
 	Operation    api.Operation `json:"-"`
 	Override     Override      `json:"-"`
 	KeepOpen     bool          `json:"-"` // leave the pull request open despite apply.auto_merge

@@ -3,6 +3,7 @@ package hosted
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -68,6 +69,7 @@ var commandFlags = map[string][]string{
 	"replace":             {VerbPlan},
 	"destroy":             {VerbPlan},
 	"auto-merge-disabled": {VerbApply},
+	"release":             {VerbPlan, VerbApply},
 	"environment":         {VerbPlan, VerbApply, VerbUnlock, VerbOverride, VerbSkip, VerbReset},
 	"skip":                {VerbPlan, VerbApply, VerbDestroy, VerbUnlock, VerbOverride, VerbSkip},
 	"reason":              {VerbOverride, VerbSkip}, "justification": {VerbOverride}, "policy": {VerbOverride}, "for": {VerbOverride},
@@ -150,6 +152,12 @@ func (c *Command) setFlag(name, value string) error {
 		c.Except = append(c.Except, cleanStackName(value))
 	case "environment":
 		c.Environments = append(c.Environments, value)
+	case "release":
+		number, err := strconv.ParseUint(strings.TrimLeft(value, "#!"), 10, 31)
+		if err != nil {
+			return problem.New(api.Invalid, "invalid --release %.20q: must be the number of a pull request", value)
+		}
+		c.Releases = append(c.Releases, int(number))
 	case "target":
 		c.Operation.Targets = append(c.Operation.Targets, value)
 	case "replace":

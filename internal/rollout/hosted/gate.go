@@ -90,7 +90,7 @@ func (r *Rollout) IssueStackRefusals(selected []string) []problem.Notice {
 
 func (r *Rollout) listStackRefusals(selected []string, takesComments bool) []problem.Notice {
 	needed := r.Members.Needed(selected)
-	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed, takesComments), r.lockRefusals(needed))
+	return slices.Concat(r.planRefusals(needed), r.holdRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed, takesComments), r.lockRefusals(needed))
 }
 
 func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
@@ -170,24 +170,29 @@ func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
 		if n == v1.HeldByDefaultBranch && r.EnvBranch.Name != "" {
 			name = "the branch " + r.EnvBranch.Name
 		}
+		keys := keysOf(needed, func(m *Member) bool { return m.LockedBy == n })
 		hint := r.subjectName() + " is queued, and is planned again when " + name + " releases them"
 		// Only an open pull request keeps its locks until someone acts. Branches and applies on merge hold locks only
 		// during an apply.
 		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge {
-			hint += ": merge or close it, or comment `assize unlock` there"
+			hint += ": merge or close it, or comment `assize unlock " + hintKeys(keys) + "` there"
 		}
-		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name, hint)
+		out.addForStacks(keys, LayerLock, "locked by "+name, hint)
 	}
 	return out
 }
 
 // Lockable returns the stacks that an apply of the selected stacks locks: the stacks that the apply needs, and every other
-// stack of the rollout that no other pull request holds. It leaves out the stacks that [Members.IsUnchangedReader] reports.
+// stack of the rollout that no other pull request holds, unless its listed environment is not applied. It leaves out the stacks that [Members.IsUnchangedReader] reports.
 func (members Members) Lockable(selected []string) []*Member {
 	needed := members.Needed(selected)
+	applied := map[int]bool{0: true}
+	for _, m := range needed {
+		applied[m.EnvironmentOrder] = true
+	}
 	return slices.DeleteFunc(members.Needed(nil), func(m *Member) bool {
-		unavailable := m.LockedBy != 0 || m.Unreadable || m.Takeover != ""
-		return members.IsUnchangedReader(m) || (unavailable && !slices.Contains(needed, m))
+		unavailable := m.LockedBy != 0 || m.Unreadable || m.Takeover != "" || !applied[m.EnvironmentOrder]
+		return members.IsUnchangedReader(m) || m.LeftOut || (unavailable && !slices.Contains(needed, m))
 	})
 }
 
@@ -226,14 +231,17 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 		changing[m.Key] = steps.of(m) != rollout.Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
 		return changing[m.Key] && !slices.Contains(selected, m.Key)
 	})
-	message := "dependencies must be applied first"
+	message, hint := "dependencies must be applied first", "name them too"
 	if slices.ContainsFunc(needed, func(m *Member) bool { return len(m.Follows) > 0 }) {
 		message = "dependencies and the stacks of after settings must be applied first"
 	}
-	if slices.ContainsFunc(needed, func(m *Member) bool { return len(m.PromotedFrom) > 0 }) {
+	if slices.ContainsFunc(needed, func(m *Member) bool { return slices.ContainsFunc(needed, m.precedes) }) {
 		message = "dependencies and earlier environments must be applied first"
+		if r.Kind == v1.RolloutPullRequest {
+			hint += "; for a hotfix, first comment `assize skip --environment NAME --reason TEXT`"
+		}
 	}
-	out.addForStacks(first, LayerPlan, message, "name them too")
+	out.addForStacks(first, LayerPlan, message, hint)
 	return out
 }
 
@@ -243,7 +251,7 @@ func (members Members) dependenciesOf(selected []string) map[string]bool {
 	needed := map[string]bool{}
 	for _, m := range slices.Backward(members) {
 		if needed[m.Key] || slices.Contains(selected, m.Key) {
-			for _, key := range m.predecessors() {
+			for _, key := range members.listPredecessors(m) {
 				needed[key] = true
 			}
 		}

@@ -367,7 +367,7 @@ func TestLockRefusals(t *testing.T) {
 		want         string
 	}{
 		{name: "one refusal names a holder's stacks", holder: 7, branch: "live", want: "locked by #7: dns, net ["},
-		{name: "a pull request can be unlocked", holder: 7, want: "`assize unlock` there]"},
+		{name: "a pull request can be unlocked", holder: 7, want: "`assize unlock dns net` there]"},
 		{name: "a merge releases them itself", holder: 7, onMerge: true, want: "#7 releases them]"},
 		{name: "the default branch", holder: v1.HeldByDefaultBranch, want: "the default branch releases them]"},
 		{name: "an environment branch", holder: v1.HeldByDefaultBranch, branch: "live", want: "the branch live releases them]"},

@@ -42,7 +42,7 @@ func (r *Rollout) InheritCutovers(cutovers map[string][]string) {
 	}
 }
 
-// InheritFromMerged copies each stack's former dependencies and state address from an earlier rollout of a merged
+// InheritFromMerged copies each stack's former dependencies, state address and own changes from an earlier rollout of a merged
 // pull request. Its later rollouts are not compared with the base branch, and so cannot find them.
 func (r *Rollout) InheritFromMerged(earlier *Rollout) {
 	for _, m := range r.Members {
@@ -50,6 +50,7 @@ func (r *Rollout) InheritFromMerged(earlier *Rollout) {
 		if was == nil {
 			continue
 		}
+		m.Passing = was.Passing
 		m.FormerDependencies = rollout.Union(m.FormerDependencies, was.FormerDependencies)
 		if was.Ties.StateChange.Was.ID != "" {
 			m.Ties.StateChange.Was = was.Ties.StateChange.Was

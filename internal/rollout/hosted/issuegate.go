@@ -83,7 +83,7 @@ func (part reviewedPart) branchCheckRefusals(issue IssueReview) []problem.Notice
 	}
 	out := part.MergeStatusRefusals(forge.MergeStatus{Checks: issue.Checks}, nil)
 	for i := range out {
-		out[i].Hint += "; if they run only for pull requests, " + catchUpHint
+		out[i].Hint += "; if they run only for pull requests, " + CatchUpHint
 	}
 	return out
 }

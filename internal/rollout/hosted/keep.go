@@ -19,7 +19,7 @@ type OfferedPlan struct {
 // MayKeep reports whether a stack has a finished, ordinary plan that a later commit could keep.
 func (r *Rollout) MayKeep(m *Member) bool {
 	heldElsewhere := m.Linked || m.LockedBy != 0
-	ordinary := m.Operation == nil && !m.FollowsApply() && !heldElsewhere
+	ordinary := m.Operation == nil && !m.FollowsApply() && !heldElsewhere && !m.isHeld()
 	outdated := len(m.After) > 0 && r.Applies > m.PlannedAt
 	// A plan with named checks cannot be kept for a later commit: the job that made the plan may have reported those
 	// checks, which hold for only one commit.
@@ -67,7 +67,7 @@ func (r *Rollout) OfferPlans(next *Rollout, affected Members) {
 		if was == nil || !slices.Contains(r.Reserved, was.Run) || affected.Find(m.Key) != nil {
 			continue
 		}
-		if m.Is(v1.StackPending) && m.Operation == nil && r.HasSameBasis(was, next, m) {
+		if m.Is(v1.StackPending) && m.Operation == nil && !m.isHeld() && r.HasSameBasis(was, next, m) {
 			m.Offered = &OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: r.Commit}
 			if was.Kept != nil {
 				m.Offered.Commit = was.Kept.Commit

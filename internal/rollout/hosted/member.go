@@ -24,6 +24,7 @@ type Member struct {
 	Basis
 	Requirements
 	Preparation
+	HoldFacts
 	UnlockCounts
 	CurrentRun
 	LastResult
@@ -45,7 +46,9 @@ type ScanFacts struct {
 	Reads []string    `json:"reads"`          // keys of the stacks whose state it reads
 	// Follows has the keys of the nearest stacks that go first only because of an after setting, and not because
 	// of a dependency.
-	Follows []string `json:"follows,omitempty"`
+	Follows  []string `json:"follows,omitempty"`
+	Promoted bool     `json:"promoted,omitempty"` // the stack takes part in the order of environments
+
 	PerMode []string `json:"per_mode"` // variables that may differ between plan and apply
 
 	// FormerDependencies are the keys of the stacks that the change removes from this stack's dependencies.
@@ -115,6 +118,8 @@ type Preparation struct {
 	Starters     []run.Actor    `json:"starters,omitempty"`      // the users who asked for the plan, the latest one last
 	LocksFormer  bool           `json:"locks_former,omitempty"`  // the stack's runs use the server's stack for the former key MovedFrom
 
+	Pushes []string `json:"pushes,omitempty"` // in a branch's rollout, the pushes that have changed the stack; nil for any
+
 	// RenamedFrom is the stack's former key, if a change on the branch has renamed the stack and is not applied yet.
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Archive is the digest of the files to plan if they are not the rollout's, as for a deleted stack.
@@ -153,6 +158,8 @@ type CurrentRun struct {
 	OnlySoft bool `json:"only_soft,omitempty"`
 	// Within says, for each earlier run by ID, whether that run's plan showed every change of the current plan.
 	Within map[string]bool `json:"within,omitempty"`
+
+	Narrowed bool `json:"narrowed,omitempty"` // the run has the targets of [Member.ListHoldTargets]
 
 	Granted bool `json:"granted,omitempty"` // the run's apply has started
 	// Spent means that the stack's applied changes have been marked as used in the existing approvals, so that those
@@ -199,9 +206,11 @@ type History struct {
 	AppliedAt int `json:"applied_at"` // the rollout's count of completed applies (Rollout.Applies) just after this stack was applied
 	// OperationDone means that the record of the pull request or branch has noted that the operation was applied.
 	OperationDone bool `json:"operation_done,omitempty"`
+
+	HoldsEnded bool `json:"holds_ended,omitempty"` // the branch has ended the holds that the rollout has shipped
 }
 
-// predecessors returns the keys of the nearest stacks that are applied before this stack.
+// predecessors returns the keys of the nearest stacks that a dependency or an after setting puts before this stack.
 func (m *Member) predecessors() []string { return append(slices.Clip(m.After), m.Follows...) }
 
 // Is reports whether the stack has one of the statuses.

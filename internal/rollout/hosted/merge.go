@@ -97,7 +97,7 @@ func (r *Rollout) SelfApprovalRefusals(people require.People, c MergeConsent, lo
 
 	var out refusals
 	if suffice(approvers) && !suffice(others) {
-		out.add(LayerRequester, "ask someone else to apply or approve, or "+catchUpHint,
+		out.add(LayerRequester, "ask someone else to apply or approve, or "+CatchUpHint,
 			"these plans may include changes from other commits, so one user cannot both approve and apply them")
 	}
 	return out

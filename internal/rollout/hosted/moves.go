@@ -19,6 +19,13 @@ func (m *Member) awaitsRelease() bool {
 	return m.Is(api.StackApplied) && statemove.Retains(m.Moves, m.Key)
 }
 
+// hasHalfMove reports whether a stack must take objects from one that has been applied without it.
+func (members Members) hasHalfMove(m *Member) bool {
+	return slices.ContainsFunc(members, func(source *Member) bool {
+		return source.awaitsRelease() && slices.Contains(statemove.Awaited(source.Moves, source.Key), m.Key)
+	})
+}
+
 // mayRelease reports whether every stack that receives objects from m has been applied, so that m can remove
 // them from its state.
 func (members Members) mayRelease(m *Member) bool {

@@ -22,6 +22,9 @@ func (r *Rollout) NextPlans() (ready []*Member) {
 		for _, key := range m.After {
 			before = before.add(upstream[key])
 		}
+		if r.needsLatePreview(m) {
+			m.Status = v1.StackPending
+		}
 		switch {
 		case m.Undecided:
 			m.decideFailure(before)
@@ -37,6 +40,13 @@ func (r *Rollout) NextPlans() (ready []*Member) {
 		upstream[m.Key] = before.add(m.ownProgress(before))
 	}
 	return ready
+}
+
+// needsLatePreview reports whether a stack was deferred only because it reads a deferred one, whose plan has now turned
+// out to remove outputs. Without a preview, the gate would not know that this breaks the reader.
+func (r *Rollout) needsLatePreview(m *Member) bool {
+	removesOutputs := func(upstream *Member) bool { return upstream.HasPlan() && upstream.Ties.RemovesOutputs }
+	return m.Is(api.StackDeferred) && m.Run == "" && r.Selected == nil && slices.ContainsFunc(r.Members.previewedUpstreams(m), removesOutputs)
 }
 
 // admitPlan reports whether a pending stack can be planned now. It marks the stack as blocked if a dependency
@@ -146,7 +156,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 	// Include skipped stacks, because they still order the stacks before and after them.
 	for _, m := range r.Members.withPredecessors(r.Selected) {
 		switch {
-		case slices.ContainsFunc(m.predecessors(), func(key string) bool { return unfinished[key] }):
+		case slices.ContainsFunc(r.Members.listPredecessors(m), func(key string) bool { return unfinished[key] }):
 			unfinished[m.Key] = true
 		case m.IsSkipped():
 		// The stack cannot drop its moved objects until their destination stacks are applied. Count it as finished for
@@ -194,11 +204,15 @@ func (r *Rollout) Settle() {
 		r.Selected = nil
 	}
 	failsRollout := func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() }
+	// A pull request does not wait for the plans of its skipped stacks. A branch offers those of its held ones.
+	isAwaited := func(m *Member) bool {
+		return m.Is(v1.StackPending, v1.StackPlanning) && (!m.IsSkipped() || r.Kind == v1.RolloutPush)
+	}
 	switch {
 	case r.Retired():
 	case r.Selected != nil || len(r.Keys(api.StackApplying)) > 0:
 		r.Status = v1.RolloutApplying
-	case len(r.Members.activeKeys(v1.StackPending, v1.StackPlanning)) > 0 || r.AwaitsBasePlans():
+	case slices.ContainsFunc(r.Members, isAwaited) || r.AwaitsBasePlans():
 		r.Status = v1.RolloutPlanning
 	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, failsRollout):
 		r.Status = v1.RolloutFailed
@@ -207,10 +221,11 @@ func (r *Rollout) Settle() {
 	default:
 		r.Status = v1.RolloutPlanned
 	}
+	r.noteHolds()
 	r.Cost = r.Members.totalCost()
 	r.Blockers = r.listWaits()
 	if r.Appliable() && !r.Stale && !r.Busy() {
-		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.Members.ApplicableKeys(), nil), r.operationBlockers(), r.Members.skipBlockers())
+		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.Members.ApplicableKeys(), nil), r.operationBlockers(), r.skipBlockers())
 		if r.needsReview() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
@@ -231,7 +246,9 @@ func (r *Rollout) Settle() {
 	if len(r.ChangesRequestedBy) > 0 && !r.Retired() {
 		r.Verdict += "; changes requested"
 	}
-	if skipped := r.Members.SkippedKeys(); len(skipped) > 0 {
+	if skipped := r.Members.SkippedKeys(); len(skipped) > 0 && r.Kind == v1.RolloutPush {
+		r.Verdict += "; " + countStacks(skipped) + " held"
+	} else if len(skipped) > 0 {
 		r.Verdict += "; " + countStacks(skipped) + " skipped"
 	}
 }
@@ -241,7 +258,7 @@ func (r *Rollout) needsReview() bool {
 	if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
 		return true
 	}
-	return !r.isMerged() && len(r.Members.SkippedKeys())+len(r.Lowered) > 0
+	return r.Kind != v1.RolloutPush && !r.isMerged() && len(r.Members.SkippedKeys())+len(r.Lowered) > 0
 }
 
 // sharesState reports whether a running or starting stack has the same state as m. Such stacks are applied one

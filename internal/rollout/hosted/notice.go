@@ -28,6 +28,7 @@ const (
 	WrongBase            problem.NoticeCode = "wrong_base"
 	Draft                problem.NoticeCode = "draft"
 	Conflicts            problem.NoticeCode = "conflicts"
+	ReleaseHeld          problem.NoticeCode = "release_held"
 	ChecksFailed         problem.NoticeCode = "checks_failed"
 )
 

@@ -1,7 +1,6 @@
 package hosted
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -48,7 +47,7 @@ func (r *Rollout) operationBlockers() []problem.Notice {
 	out := r.deletionBlockers()
 	out.addForStacks(r.Members.matchingKeys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
 	if r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged {
-		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() }), LayerPlan,
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() && !m.Narrowed }), LayerPlan,
 			"this pull request's own settings leave changes out of the plan of",
 			"remove -target, -exclude, -refresh-only and -destroy from them; to keep an option, merge it first in a pull request that changes nothing else")
 	}
@@ -116,12 +115,10 @@ func (r *Rollout) OrderDestroys() {
 	}
 	r.Members.reverseDestroyedOrder(follows)
 
-	waves := map[string]int{}
 	for _, m := range r.Members {
 		slices.Sort(m.After)
-		m.Wave = r.Members.waveOf(m, waves)
 	}
-	slices.SortFunc(r.Members, func(a, b *Member) int { return cmp.Or(cmp.Compare(a.Wave, b.Wave), cmp.Compare(a.Key, b.Key)) })
+	r.OrderWaves()
 }
 
 // reverseDestroyedOrder restores the order that the stacks' after settings ask for, wherever no dependency
@@ -147,16 +144,4 @@ func (members Members) waitsFor(m *Member, key string, seen map[string]bool) boo
 	}
 	seen[m.Key] = true
 	return m.Key == key || slices.ContainsFunc(m.predecessors(), func(next string) bool { return members.waitsFor(members.Find(next), key, seen) })
-}
-
-func (members Members) waveOf(m *Member, known map[string]int) int {
-	wave, ok := known[m.Key]
-	if ok {
-		return wave
-	}
-	for _, key := range m.predecessors() {
-		wave = max(wave, members.waveOf(members.Find(key), known)+1)
-	}
-	known[m.Key] = wave
-	return wave
 }

@@ -22,6 +22,10 @@ type PushRequest struct {
 	// operation, which may be empty.
 	Operation *api.Operation `json:"operation,omitempty"`
 
+	// Releases are the pull requests that an apply promotes, besides PullRequest. Environments limit the apply.
+	Releases     []int    `json:"releases,omitempty"`
+	Environments []string `json:"environments,omitempty"`
+
 	// The following fields are set for a comment on a merged pull request or on an issue.
 	PullRequest int         `json:"pull_request,omitempty"`
 	Issue       int         `json:"issue,omitempty"`

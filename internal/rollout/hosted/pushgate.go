@@ -27,10 +27,11 @@ type MergedReview struct {
 	Keys      []string
 }
 
-const catchUpHint = "open a pull request, comment `assize plan STACK` and apply that"
+// CatchUpHint is the way to apply a stack without a change of its files.
+const CatchUpHint = "open a pull request, comment `assize plan STACK` and apply that"
 
 // issueHint names both ways that need only the forge. A plan that was requested on the server has no issue.
-const issueHint = "comment on the branch's issue about unapplied changes, or " + catchUpHint
+const issueHint = "comment on the branch's issue about unapplied changes, or " + CatchUpHint
 
 // A reviewedPart is a branch's rollout with only the stacks that one review counts for.
 type reviewedPart struct {
@@ -74,6 +75,7 @@ func (r *Rollout) splitByReview(selected []string, merged []MergedReview) (parts
 // requested on the server or on a merged pull request. If requester is nil, it returns the refusals that apply to every requester.
 func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
 	var out refusals
+	isPromotion := requester != nil && requester.PullRequest != 0 && len(r.Releases) > 0
 	for _, part := range r.splitByReview(selected, merged) {
 		status := part.review.Status
 		found := slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, part.review), part.pushStatusRefusals(status))
@@ -84,6 +86,8 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 		for i, refusal := range found {
 			if needsForge && refusal.Action.Verb == problem.ApproveRollout {
 				found[i] = refusal.WithHint(issueHint)
+			} else if isPromotion && refusal.Action.Verb == problem.ApproveRollout {
+				found[i] = refusal.WithHint("have a reviewer comment `assize approve` on the branch's issue about unapplied changes, then promote the release there")
 			}
 		}
 		out.addNew(found)

@@ -34,11 +34,14 @@ func (m *Member) HasEditedInput() bool {
 
 // SpareReader marks a stack as unchanged, without a plan, if another pull request holds its lock and this pull
 // request changes nothing that it reads. A plan could only undo the lock holder's changes. SpareReader reports
-// whether the stack is spared; it stays spared after the lock is released.
+// whether the stack is spared, or left out because it is held; it stays spared after the lock is released.
 func (r *Rollout) SpareReader(m *Member) bool {
 	isOpen := r.Kind == v1.RolloutPullRequest && !r.isMerged()
 	isHeld := isOpen && m.LockedBy > 0
-	if isHeld && m.Is(v1.StackPending, api.StackUnchanged) && r.keepsInputsOf(m) {
+	if m.isHeld() && r.Kind == v1.RolloutPullRequest && m.Is(v1.StackPending) && r.keepsInputsOf(m) {
+		m.leaveOut("no output that it reads changes")
+	}
+	if isHeld && !m.LeftOut && m.Is(v1.StackPending, api.StackUnchanged) && r.keepsInputsOf(m) {
 		m.Spared = true
 		m.Status = api.StackUnchanged
 		m.SkipReason = "left to " + HolderName(m.LockedBy) + "; no output that it reads changes"
@@ -52,7 +55,7 @@ func (r *Rollout) SpareReader(m *Member) bool {
 
 // isSpared reports whether [Rollout.SpareReader] has spared a stack. It becomes false if a later plan of a
 // dependency changes an output after all.
-func (r *Rollout) isSpared(m *Member) bool { return m.Spared && r.keepsInputsOf(m) }
+func (r *Rollout) isSpared(m *Member) bool { return m.LeftOut || (m.Spared && r.keepsInputsOf(m)) }
 
 // keepsInputsOf reports whether a stack is affected only through states whose outputs stay the same.
 func (r *Rollout) keepsInputsOf(m *Member) bool {

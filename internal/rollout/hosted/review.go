@@ -211,7 +211,7 @@ func (r *Rollout) ownerRefusals(unmet shortfalls) (out refusals) {
 
 	correctLine := "correct it on the default branch"
 	if r.isMerged() { // a merged pull request keeps the requirements that it had at the merge
-		correctLine += ", then " + catchUpHint
+		correctLine += ", then " + CatchUpHint
 	}
 	for _, line := range rollout.Union(lines, nil) {
 		covered := r.Members.matchingKeys(func(m *Member) bool { return unmet[m].InvalidLine == line })

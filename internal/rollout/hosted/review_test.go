@@ -150,7 +150,7 @@ func TestReviewRefusals(t *testing.T) {
 		{name: "an owner must approve", requires: owned, want: "approve: dns [request a review from eve or the role owner]"},
 		{name: "no owner", requires: require.Set{CodeOwner: true}, want: "no code owner is defined for: dns ["},
 		{name: "an invalid line", requires: invalid, want: "unknown for: dns [correct it on the default branch]"},
-		{name: "an invalid line at the merge", requires: invalid, change: func(r *Rollout) { r.PullRequest.Merged = true }, want: catchUpHint},
+		{name: "an invalid line at the merge", requires: invalid, change: func(r *Rollout) { r.PullRequest.Merged = true }, want: CatchUpHint},
 	} {
 		r := plannedRollout()
 		r.Member("dns").Requires = tc.requires

@@ -12,7 +12,7 @@ import (
 
 // StartPlan assigns a new run to a stack, and clears the results of the stack's previous run.
 func (r *Rollout) StartPlan(m *Member, id, url string, started time.Time) {
-	next := CurrentRun{PlanStarted: started, PlannedAt: r.Applies, Replanned: r.IsReplan(m), WasDeferred: m.Is(api.StackDeferred)}
+	next := CurrentRun{PlanStarted: started, PlannedAt: r.Applies, Replanned: r.IsReplan(m), WasDeferred: m.Is(api.StackDeferred), Narrowed: m.Narrow}
 	if !next.WasDeferred {
 		next.Reviewed = m.Run
 	}
@@ -167,7 +167,7 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 func (r *Rollout) finishedStatus(m *Member, x *run.Remote) api.StackStatus {
 	needsApply := x.HasChanges || x.ChecksNeedOverride() || x.MovesObjects()
 	switch {
-	case r.Kind == v1.RolloutDrift && x.FoundDrift():
+	case r.Kind == v1.RolloutDrift && x.FoundDrift() && (!m.isHeld() || len(m.Changes) > 0):
 		return api.StackDrifted
 	case r.Kind == v1.RolloutDrift || !needsApply:
 		return api.StackUnchanged

@@ -78,20 +78,26 @@ func (members Members) SkipRefusals(keys []string, hint string) []problem.Notice
 	out.addForStacks(members.matchingKeys(func(m *Member) bool {
 		special := m.Operation != nil || m.MovedFrom != ""
 		unknown := m.Unreadable || m.Is(v1.StackUncertain)
-		return slices.Contains(keys, m.Key) && (special || unknown)
+		return slices.Contains(keys, m.Key) && (special || unknown || members.hasHalfMove(m))
 	}), LayerPlan, "an operation, a rename, invalid syntax or an interrupted apply rules out skipping", hint)
 	return out
 }
 
 // skipBlockers returns the refusals for skipped stacks that have since changed in a way that rules out skipping.
-func (members Members) skipBlockers() []problem.Notice {
-	return members.SkipRefusals(members.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
+func (r *Rollout) skipBlockers() []problem.Notice {
+	if r.Kind == v1.RolloutPush { // its stacks are held, which nothing rules out
+		return nil
+	}
+	return r.Members.SkipRefusals(r.Members.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
 }
 
 // ResumeAdvice says how to apply the skipped stacks, if there are any.
-func (members Members) ResumeAdvice() string {
-	if len(members.SkippedKeys()) == 0 {
+func (r *Rollout) ResumeAdvice() string {
+	switch {
+	case len(r.Members.SkippedKeys()) == 0:
 		return ""
+	case !r.isMerged():
+		return "To apply the skipped stacks, comment `assize reset`, review their plans, then comment `assize apply`."
 	}
-	return "To apply the skipped stacks, comment `assize reset`, review their plans, then comment `assize apply`."
+	return "To promote the change to the skipped stacks, comment `assize apply`."
 }

@@ -253,6 +253,8 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
 	case r.onlyOutdated():
 		return r.outdatedVerdict(apply)
+	case r.Kind == v1.RolloutPush && len(r.Releases) > 0:
+		return "Unapplied changes in " + todo, next + " That leaves out the held stacks; to promote a release, add `--release NUMBER`."
 	case r.Kind == v1.RolloutPush:
 		return "Unapplied changes in " + todo, next
 	case hold != "":
@@ -260,7 +262,7 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 	case len(r.Blockers) == 0 && r.IsPaused():
 		return "Changes in " + todo, next
 	case len(r.Blockers) == 0:
-		return "Ready to apply " + todo, next
+		return "Ready to apply " + todo, next + r.describeWaysOn()
 	case awaitsReview && r.awaitsOnlyChecks():
 		return "Changes in " + todo + ", waiting for checks", next
 	case awaitsReview:
@@ -284,9 +286,9 @@ func (r *Rollout) finishedVerdict() (verdict, next string) {
 	case r.Status == v1.RolloutApplied:
 		return "Applied " + countStacks(r.Keys(api.StackApplied)) + r.describeEarlierApplies(), r.mergeAdvice()
 	case r.Kind == v1.RolloutPush && len(r.Removed) > 0:
-		return "Nothing to apply; removed stacks keep their resources", ""
+		return "Nothing to apply; removed stacks keep their resources", r.mergeAdvice()
 	case r.Kind == v1.RolloutPush:
-		return "Nothing to apply", ""
+		return "Nothing to apply", r.mergeAdvice()
 	case r.Repair && r.mergeAdvice() != "":
 		return "Repairs the default branch", r.mergeAdvice()
 	case r.showsOnlyRemoval():
@@ -302,10 +304,14 @@ func (r *Rollout) finishedVerdict() (verdict, next string) {
 func (r *Rollout) mergeAdvice() string {
 	tooLate := r.isMerged() && !r.Rules.OnMerge
 	switch {
+	case len(r.Releases) > 0 && !r.Retired() && slices.ContainsFunc(r.Members, (*Member).hasFailed):
+		return "Push a fix for the held stacks, or run `assize rollout rerun " + r.ID + "`."
+	case len(r.Releases) > 0 && !r.Retired():
+		return "To promote a release, run `assize rollout apply " + r.ID + " --release NUMBER`."
 	case r.Kind != v1.RolloutPullRequest || r.Stale || tooLate:
 		return ""
 	case r.isMerged():
-		return r.Members.ResumeAdvice()
+		return r.ResumeAdvice()
 	case r.MergesUnchanged() && !r.KeepOpen && r.HasRuleForUnchanged():
 		return "Assize merges this pull request once nothing blocks it. To prevent that, comment `assize cancel`."
 	case r.MergesUnchanged() && !r.KeepOpen:

@@ -41,7 +41,8 @@ func (r *Rollout) explainSecrets() string {
 		return " Until the approval, sensitive variables and the states of other stacks are withheld."
 	}
 	return " Until then, secrets that these plans would get, or could read in a state, are withheld. " +
-		"If everyone who can push a branch may have them, run `" + strings.Join(listAllowCommands(secrets), "` and `") + "` in a terminal, then comment `assize plan`."
+		"If everyone who can push a branch may have them, run `" + strings.Join(listAllowCommands(secrets), "` and `") + "` in a terminal, then comment `assize plan`. " +
+		"Leave out any key that can write: store that with `--apply-only`."
 }
 
 const allowCommandsMax = 5

@@ -50,9 +50,10 @@ func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 	if text == "" || err != nil {
 		return err
 	}
+	var credentials []string
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimPrefix(strings.TrimSuffix(line, "\r"), "export ")
-		name, _, isPair := strings.Cut(line, "=")
+		name, value, isPair := strings.Cut(line, "=")
 		wellFormed := isPair && !strings.Contains(line, "\x00")
 		isReserved := !settings.CanSetVariable(name) || (controlsTool().MatchString(name) && !feedsTool().MatchString(name))
 		switch {
@@ -67,9 +68,12 @@ func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 				WithHint("set it under env in assize.yaml")
 		default:
 			s.env.SetFromHook(hook, line)
+			if secret.LooksLikeCredential(name, value) {
+				credentials = append(credentials, value)
+			}
 		}
 	}
-	s.secrets.Mask()
+	s.secrets.Mask(credentials...)
 	return invalid
 }
 

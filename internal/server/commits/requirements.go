@@ -156,6 +156,7 @@ func (r *selector) addEnvironment(m *draft, defaultBranch *settings.Root, truste
 	chosen := settings.ChooseEnvironment(trusted, own)
 	m.Environment = chosen.Environment
 	m.EnvironmentOrder = chosen.Stage.Position
+	m.Promoted = chosen.Stage.IsPromoted()
 	if entered, listed := defaultBranch.InEnvironment(own.Environment); listed && (own.Environment != trusted.Environment || trusted.Stage.Fault != "") {
 		m.Requires = m.Requires.Strictest(require.From(defaultBranch, entered))
 	}

@@ -2,10 +2,13 @@ package control
 
 import (
 	"context"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -13,12 +16,15 @@ import (
 const appliedKeysMax = 100
 
 // ApplyRollout queues an apply of the default branch's stacks, or of the named ones.
-func (c *Control) ApplyRollout(ctx context.Context, who identity.Principal, id string, keys []string) error {
-	if len(keys) > appliedKeysMax {
-		return problem.New(api.Invalid, "%d stacks are named; the limit is %d", len(keys), appliedKeysMax).WithHint("name none to apply all")
+func (c *Control) ApplyRollout(ctx context.Context, who identity.Principal, in v1.ApplyRollout) error {
+	if n := len(in.Stacks) + len(in.Releases) + len(in.Environments); n > appliedKeysMax {
+		return problem.New(api.Invalid, "%d stacks, releases and environments are named; the limit is %d", n, appliedKeysMax).WithHint("name none to apply all")
+	}
+	if err := run.ValidateText("environment", strings.Join(in.Environments, " ")); err != nil {
+		return err
 	}
 	return c.Update(ctx, func(u *postgres.Update) error {
-		return u.CommandPush(ctx, who, id, hosted.Command{Verb: "apply", Stacks: keys})
+		return u.CommandPush(ctx, who, in.Rollout, hosted.Command{Verb: "apply", Stacks: in.Stacks, Releases: in.Releases, Environments: in.Environments})
 	})
 }
 

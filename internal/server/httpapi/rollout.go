@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -16,6 +17,7 @@ func (s *server) rolloutEndpoints() []endpoint {
 	c := s.control
 	return []endpoint{
 		newEndpoint("List rollouts", identity.RunRead, s.listRollouts),
+		newEndpoint("List the releases that wait for a promotion", identity.RunRead, s.listReleases),
 		newEndpoint("Get a rollout", identity.RunRead, func(ctx context.Context, who identity.Principal, in v1.ShowRollout) (v1.Rollout, error) {
 			return c.Rollout(ctx, who, in.Rollout)
 		}),
@@ -26,7 +28,7 @@ func (s *server) rolloutEndpoints() []endpoint {
 			return nothing{}, c.UnlockRollout(ctx, who, in.Rollout, in.Stacks, in.Reason)
 		}),
 		newEndpoint("Apply the default branch", identity.RunApply, func(ctx context.Context, who identity.Principal, in v1.ApplyRollout) (nothing, error) {
-			return nothing{}, c.ApplyRollout(ctx, who, in.Rollout, in.Stacks)
+			return nothing{}, c.ApplyRollout(ctx, who, in)
 		}),
 		newEndpoint("Approve the default branch's plans", identity.RunApply, func(ctx context.Context, who identity.Principal, in v1.ApproveRollout) (nothing, error) {
 			return nothing{}, c.ApproveRollout(ctx, who, in.Rollout)
@@ -68,6 +70,14 @@ func (s *server) listRollouts(ctx context.Context, who identity.Principal, in v1
 	}
 	found, err := s.control.Rollouts(ctx, who, q)
 	return buildPage(c, found, func(r v1.Rollout) string { return strconv.FormatInt(r.Number, 10) }, func(r v1.Rollout) v1.Rollout { return r }), err
+}
+
+func (s *server) listReleases(ctx context.Context, who identity.Principal, in v1.ListReleases) (found v1.WaitingReleases, _ error) {
+	organisation, err := s.homeID(ctx, who, in.Organisation)
+	if err == nil {
+		found.Items, err = control.Read(ctx, s.control, who, (*postgres.View).Releases, organisation)
+	}
+	return found, err
 }
 
 func (s *server) listModules(ctx context.Context, who identity.Principal, in v1.ListModules) (none v1.Page[v1.Module], err error) {

@@ -312,7 +312,7 @@ func TestUpdatesScanNoTable(t *testing.T) {
 	w := newWorld(t, store)
 	undone := errors.New("it is enough to have seen it")
 	calls := w.guardedCalls(t.Context(), w.owner)
-	for _, name := range []string{"Overview", "Deployments", "AppliedCommits"} { // these run only in views, which take no predicate locks
+	for _, name := range []string{"Overview", "Deployments", "AppliedCommits", "Releases"} { // these run only in views, which take no predicate locks
 		delete(calls, name)
 	}
 	for name, do := range calls {

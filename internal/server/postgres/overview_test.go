@@ -15,6 +15,7 @@ func (w world) overviewCalls(ctx context.Context, who identity.Principal) map[st
 	list := postgres.ListQuery{Organisation: w.org.Organisation, Limit: 1}
 	return map[string]func(*postgres.Update) error{
 		"Deployments": func(u *postgres.Update) error { _, err := u.Deployments(ctx, who, w.org.Organisation); return err },
+		"Releases":    func(u *postgres.Update) error { _, err := u.Releases(ctx, who, w.org.Organisation); return err },
 		"AppliedCommits": func(u *postgres.Update) error {
 			_, err := u.AppliedCommits(ctx, who, w.org.Organisation, []string{w.stack.ID})
 			return err

@@ -42,11 +42,13 @@ const sqlInsertQuarantined = `
 		writer_kind, writer_id, writer_name, writer_organisation)
 	VALUES (@id, @stack, @artifact, @size, @serial, @lineage, @md5, @reason, @at, @kind, @writer, @name, @organisation)`
 
+// sqlDropQuarantined counts emergency states and backups apart, because one of them may be a state's only copy.
 const sqlDropQuarantined = `
 	DELETE FROM state_quarantine WHERE id IN (
 		SELECT id FROM (
 			SELECT id, row_number() OVER newest AS place, sum(size) OVER newest AS total
-			FROM state_quarantine WHERE stack = @stack WINDOW newest AS (ORDER BY created_at DESC, id DESC)
+			FROM state_quarantine WHERE stack = @stack
+			WINDOW newest AS (PARTITION BY CASE WHEN reason IN ('emergency', 'backup') THEN reason END ORDER BY created_at DESC, id DESC)
 		) AS q WHERE place > 1 AND (place > @items OR total > @bytes))
 	RETURNING id, artifact, size`
 

@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -31,9 +33,15 @@ func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id str
 		if command.Stacks, err = u.visibleKeys(ctx, who, repository, r); err != nil {
 			return err
 		}
+		if unheld := slices.DeleteFunc(slices.Clone(command.Stacks), func(key string) bool { return r.Member(key).IsSkipped() }); len(command.Releases) == 0 && len(unheld) > 0 {
+			command.Stacks = unheld
+		}
 	}
 	c := rolloutCall(who, "rollout:"+command.Verb, identity.RunApply, repository, id)
 	c.detail["commit"], c.detail["stacks"] = r.Commit, strings.Join(command.Stacks, " ")
+	if len(command.Releases)+len(command.Environments) > 0 {
+		c.detail["releases"], c.detail["environments"] = strings.Trim(fmt.Sprint(command.Releases), "[]"), strings.Join(command.Environments, " ")
+	}
 	return u.guardChange(ctx, c, func() error {
 		var subject string
 		err := u.tx.QueryRow(ctx, sqlSubjectOfRollout, pgx.NamedArgs{"rollout": id}).Scan(&subject)
@@ -56,7 +64,7 @@ func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id str
 		if err := u.permitMembers(ctx, c, repository, r, command.Stacks...); err != nil {
 			return err
 		}
-		command.Push = &hosted.PushRequest{Rollout: id, User: v1.Approver{ID: who.ID, Name: who.Name}}
+		command.Push = &hosted.PushRequest{Rollout: id, User: v1.Approver{ID: who.ID, Name: who.Name}, Releases: command.Releases, Environments: command.Environments}
 		if who.Kind != identity.Person {
 			command.Push.User.ID = ""
 		}

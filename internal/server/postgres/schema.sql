@@ -1055,12 +1055,15 @@ TABLE state_secrets
   stack text NOT NULL
   version text
   value bytea
+  input text
+  withheld boolean NOT NULL DEFAULT false
   CONSTRAINT state_secrets_pkey PRIMARY KEY (id)
   CONSTRAINT state_secrets_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CONSTRAINT state_secrets_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
   CONSTRAINT state_secrets_version_fkey FOREIGN KEY (version) REFERENCES state_versions(id) ON DELETE CASCADE
   CONSTRAINT state_secrets_version_key UNIQUE (version)
   CREATE INDEX state_secrets_by_stack ON public.state_secrets USING btree (stack, version)
+  CREATE INDEX state_secrets_withheld ON public.state_secrets USING btree (stack) WHERE withheld
 TABLE state_uploads
   digest text NOT NULL
   stack text NOT NULL
@@ -1373,7 +1376,7 @@ TABLE variables
   CREATE INDEX variables_by_repository ON public.variables USING btree (repository, pattern)
   CREATE INDEX variables_by_set ON public.variables USING btree (variable_set)
   CREATE INDEX variables_withheld ON public.variables USING btree (organisation) WHERE (sensitive AND (NOT pull_requests) AND (NOT apply_only))
-  CREATE TRIGGER explorer_enqueue AFTER INSERT OR UPDATE OF sensitive, value ON public.variables FOR EACH ROW WHEN (new.sensitive) EXECUTE FUNCTION explorer_enqueue_variable()
+  CREATE TRIGGER explorer_enqueue AFTER INSERT OR UPDATE OF sensitive, value, pull_requests ON public.variables FOR EACH ROW WHEN (new.sensitive) EXECUTE FUNCTION explorer_enqueue_variable()
 TABLE vcs_links
   target text NOT NULL
   organisation text NOT NULL
@@ -1453,7 +1456,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(64, 72, '[]') $function$
+AS $function$ SELECT int8range(64, 74, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

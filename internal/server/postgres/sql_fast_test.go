@@ -70,7 +70,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 	free := []string{"Authenticate", "AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "TokensCreatedBy", "CurrentRuns", "SurvivingStates", "Pauses"}
 	guards := []string{"guardChange", "guardOwn", "guardToken", "guardRecovery", "permitCall", "permitOwn", "changeTeam", "guardGrants", "refuseCall", "memberOrganisation", "Stack",
 		"changeMemberships", "changeAccess", "guardSite", "permitSite", "permitAudit", "permitExplorer", "changeTags", "StackByName", "permitRun", "ChangeRun", "createRun", "Repository", "guardRollout",
-		"Rollout", "RepositoryGraph", "Connections", "HomeOf", "refuseNonMember", "disconnectRepository", "guardTargets", "guardSharing", "guardSetTargets", "guardTakeover", "guardSurvivor", "StackLock", "DisableUser"}
+		"Rollout", "Repositories", "RepositoryGraph", "Connections", "HomeOf", "refuseNonMember", "disconnectRepository", "guardTargets", "guardSharing", "guardSetTargets", "guardTakeover", "guardSurvivor", "StackLock", "DisableUser"}
 	methods := 0
 	for _, f := range parseSources(t) {
 		for _, d := range f.Decls {

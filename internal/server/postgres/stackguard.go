@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -40,6 +41,10 @@ func (v *View) RepositoryGuards(ctx context.Context, who identity.Principal, rep
 	if err != nil {
 		return nil, err
 	}
+	releases, err := v.readReleases(ctx, []string{repository}, nil)
+	if err != nil {
+		return nil, err
+	}
 	rows, err := v.tx.Query(ctx, sqlStackGuards, pgx.NamedArgs{"organisation": connected.Organisation, "project": connected.Project, "stacks": ids})
 	if err != nil {
 		return nil, err
@@ -50,6 +55,7 @@ func (v *View) RepositoryGuards(ctx context.Context, who identity.Principal, rep
 	_, err = pgx.ForEachRow(rows, []any{&hasState, &pauses, &policySet, &needsApproval}, func() error {
 		s := stacks[len(guards)]
 		guard := v1.StackGuard{Key: s.Key, HasState: hasState, Lock: describeForeignLock(who, connected.Name, s, locks[s.Stack])}
+		guard.Hold = describeHold(releases, s.Key)
 		if !connected.PlanOnly { // during a trial, no pull request could apply the stack
 			guard.PolicySet, guard.NeedsApproval = policySet, needsApproval
 		}
@@ -61,6 +67,17 @@ func (v *View) RepositoryGuards(ctx context.Context, who identity.Principal, rep
 		return nil
 	})
 	return guards, err
+}
+
+// describeHold returns nil unless the stack is held for a release.
+func describeHold(releases []v1.WaitingRelease, key string) *api.Refusal {
+	for _, x := range releases {
+		if slices.Contains(x.Stacks, key) {
+			return &api.Refusal{What: "hold", Message: fmt.Sprintf("the stack is held for the release #%d, which this plan may ship", x.PullRequest.Number),
+				Hint: "promote the release with assize apply on its pull request, or open a pull request for your change"}
+		}
+	}
+	return nil
 }
 
 // describeForeignLock returns nil unless a pull request, a branch or somebody other than the caller holds the stack.

@@ -22,18 +22,54 @@ func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 		return err
 	}
 
-	subjects, err := p.Store.PullRequestSubjects(ctx, p.state.Repository.ID, append(branch.Push.Commits, p.state.PushedTip()))
+	commits := append(branch.Push.Commits, p.state.PushedTip())
+	if scanned := branch.Push.Scanned; scanned != "" && scanned != p.state.PushedTip() {
+		unread, err := p.source.CommitsSince(ctx, scanned, p.state.PushedTip(), flow.CommitsMax)
+		if err != nil {
+			return err
+		}
+		commits = append(commits, unread...)
+	}
+	subjects, err := p.Store.PullRequestSubjects(ctx, p.state.Repository.ID, commits)
 	if err != nil {
 		return err
 	}
-	others, err := p.subjects.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged && !forApply }))
+	needsOpen := forApply || branch.Push.Due || branch.Push.Scanned != p.state.PushedTip() // one of them may be merged by now
+	others, err := p.subjects.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged && !needsOpen }))
 	if err == nil && forApply {
 		err = p.findUnreadRename(ctx, others)
+	}
+	if err == nil {
+		err = p.readSkips(ctx, others)
 	}
 	if err == nil {
 		p.state.ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
 	}
 	return err
+}
+
+// readSkips loads the rollouts of the merged pull requests that make or end holds. It asks the forge about those that
+// are recorded as open, because the base branch may already have their changes.
+func (p *pass) readSkips(ctx context.Context, others []flow.Contributor) (err error) {
+	for i, c := range others {
+		if !c.ConcernsHolds() || c.PullRequest.Number == p.state.PullRequest.Number {
+			continue
+		}
+		if c.PullRequest.Open {
+			pr, err := p.client.PullRequest(ctx, c.PullRequest.Number)
+			if forgehttp.IgnoreNotFound(err) != nil {
+				return err
+			}
+			if !pr.Merged {
+				continue
+			}
+			c.AssumeRead(pr)
+		}
+		if others[i].Rollout, err = p.subjects.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) error {

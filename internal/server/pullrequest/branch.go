@@ -101,6 +101,14 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	if err != nil {
 		return err
 	}
+	if p.state.Kind == v1.RolloutDrift {
+		branch, err := p.subjects.readRecord(ctx, p.state.BranchSubject())
+		if err != nil {
+			return err
+		}
+		p.state.ObserveHolds(branch, nil)
+		p.state.AddHolds(next)
+	}
 	if p.state.Rollout != nil {
 		next.InheritDriftIssues(p.state.Rollout)
 	}

@@ -35,13 +35,19 @@ func startHTTPBackend(t *testing.T) *httptest.Server {
 	return backend
 }
 
+func (w *world) awaitIndex() {
+	w.t.Helper()
+	w.waitUntil("the index", func() (any, bool) {
+		status := mustCall[v1.IndexStatus](w, v1.ShowIndexStatus{Organisation: w.server.Organisation})
+		return status, status.Pending == 0
+	})
+}
+
 // awaitOutput waits until a command prints all parts, and returns its output.
 func (w *world) awaitOutput(token, args string, parts ...string) (out string) {
 	w.t.Helper()
 	w.waitUntil(fmt.Sprintf("%q from assize %s", parts, args), func() (any, bool) {
-		if mustCall[v1.IndexStatus](w, v1.ShowIndexStatus{Organisation: w.server.Organisation}).Pending > 0 {
-			return "a pending stack", false
-		}
+		w.awaitIndex()
 		cmd := exec.Command(os.Args[0], strings.Fields(args)...)
 		cmd.Env = []string{"ASSIZE_SERVER_URL=" + w.server.URL, "ASSIZE_API_KEY=" + token, "ASSIZE_CA=" + w.server.CA}
 		text, _ := cmd.CombinedOutput()

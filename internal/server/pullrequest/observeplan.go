@@ -126,7 +126,7 @@ func (p *planReader) readApproved(ctx context.Context) (_ *hosted.Rollout, err e
 
 // storeReview replaces the changes, findings and plan text of a stack of the rollout r with those of its run x.
 func (p *planReader) storeReview(ctx context.Context, r *hosted.Rollout, m *hosted.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
-	changes, omitted := rollout.Limit(p.changesOf(planned.Plan), changesMax)
+	changes, omitted := rollout.Limit(p.changesOf(m, planned.Plan), changesMax)
 	findings := renderFindings(verdicts, max(findingsMin, findingsMax/len(r.Members)))
 	hadReview := m.Review != nil
 	r.BeginReview(m, hosted.PlanDigest{Summary: &x.Warrant.Summary, Causes: planned.CountCauses(), Changes: changes, ChangesOmitted: omitted, Findings: findings}, verdicts)
@@ -175,13 +175,15 @@ func trimDiffs(r *hosted.Rollout) {
 	group.Diffs(r.Diffs).Trim(reviews)
 }
 
-func (p *planReader) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
+func (p *planReader) changesOf(m *hosted.Member, planned *plan.Plan) (changes []v1.PlannedChange) {
 	add := func(address, action string, cause *api.Cause) {
 		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action, Cause: group.StoredCause(cause)})
 	}
 	if p.state.Kind == v1.RolloutDrift {
 		for _, d := range planned.Drift() {
-			add(d.Address, d.Action+" ("+string(d.Cause)+")", nil)
+			if d.Cause == api.DriftOutside || !m.MayBeReleased(d.Address) {
+				add(d.Address, d.Action+" ("+string(d.Cause)+")", nil)
+			}
 		}
 		return changes
 	}

@@ -142,6 +142,7 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 
 func (p *pass) saveSubject(ctx context.Context) (err error) {
 	p.state.Settle()
+	branch, holdEnded := p.state.TakeEndedHolds()
 	if p.subject.Record, err = p.Store.EncodeRecord(p.storedRecord()); err != nil {
 		return err
 	}
@@ -155,6 +156,11 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	p.state.Audit = nil
 	if err := p.passTurnOn(ctx); err != nil {
 		return err
+	}
+	if holdEnded {
+		if err := p.wakePullRequests(ctx, branch); err != nil {
+			return err
+		}
 	}
 	if r == nil || r.Status == p.state.SavedStatus {
 		return nil

@@ -84,6 +84,12 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return p.close(ctx)
 	}
 
+	commands, promotions := p.state.SplitPromotions(commands)
+	if len(promotions) > 0 {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject(), promotions...); err != nil {
+			return err
+		}
+	}
 	applies, err := p.runCommands(ctx, commands)
 	if err != nil {
 		return err

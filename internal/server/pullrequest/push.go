@@ -108,7 +108,7 @@ func (p *pass) refreshPush(ctx context.Context) error {
 			return err
 		}
 	}
-	next, err := p.resolvePush(ctx, p.state.PushedTip(), keys)
+	next, err := p.resolvePush(ctx, p.state.Push.PlannedCommit(p.state.PushedTip()), keys)
 	if err != nil || !p.state.Push.AcceptsPush(p.state.Rollout, next) {
 		return err
 	}
@@ -136,6 +136,9 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 	next, err := p.resolveRollout(ctx, hosted.Selection{Commit: commit, Trusted: p.state.FetchedTip, Tracked: keys, EnvBranch: p.state.EnvBranch})
 	if err != nil {
 		return nil, err
+	}
+	if p.state.Push.Promotion != nil {
+		next.MarkBehind(nil, nil) // the later changes are held
 	}
 	p.state.Push.AddRequestedOperations(next)
 	return next, p.plans.checkDestroys(ctx, next)

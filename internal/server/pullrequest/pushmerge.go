@@ -24,6 +24,7 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 		return false, err
 	}
 
+	p.state.Push.AddHolds(p.state.Rollout, contributors)
 	for _, c := range contributors {
 		if merge := c.PullRequest.MergeCommit; p.state.Push.IsUnplannedMerge(c) {
 			found, err := p.compareCommits(ctx, merge+"^", merge)
@@ -31,6 +32,11 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 				return false, err
 			}
 			c.Merged = (&hosted.Rollout{Members: found.Members}).Keys()
+		}
+		if merge := c.PullRequest.MergeCommit; p.state.Push.MeetsHolds(c) {
+			if c.Commits, err = p.source.CommitsSince(ctx, merge+"^", merge, flow.CommitsMax); isTemporary(ctx, err) {
+				return false, err
+			}
 		}
 		if p.state.Push.LeavesChanges(c) {
 			if c.Objectors, err = p.readObjectors(ctx, c.PullRequest.Number); err != nil {

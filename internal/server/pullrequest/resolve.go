@@ -63,6 +63,9 @@ func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.
 	r.WidenFootprint(p.addHistory(ctx, r.Footprint, p.state.PushedTip(), r.Commit))
 	r.CompareWithApproved(approved)
 	p.state.InheritPending(r)
+	if r.Members.HasEnvironments() {
+		r.OrderWaves()
+	}
 	if !p.state.HasPendingRename(r) {
 		return r, nil
 	}

@@ -135,6 +135,9 @@ func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.P
 		}
 	}
 	applyOperation(&n, m)
+	if m.Narrow {
+		n.Targets = m.ListHoldTargets()
+	}
 	addCheckInputs(&n, r, m)
 	if m.Linked { // a stack with a VCS link is planned where its other runs execute
 		n.Rollout.Linked = true

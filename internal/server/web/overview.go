@@ -30,6 +30,7 @@ func (s *server) showOverview(r *request) (err error) {
 		Recent       []*postgres.Run
 		Stacks       []postgres.Stack
 		Estates      []estate
+		Releases     []v1.WaitingRelease
 		Commits      map[string]string // by stack ID
 		Open         []v1.Rollout
 		MoreOpen     bool
@@ -43,6 +44,9 @@ func (s *server) showOverview(r *request) (err error) {
 		return err
 	}
 	if d.Estates, d.Commits, err = s.readEstates(r); err != nil {
+		return err
+	}
+	if d.Releases, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Releases, r.org.ID); err != nil {
 		return err
 	}
 	open, err := s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, Kind: v1.RolloutPullRequest, Open: true, Limit: openPullRequestsMax + 1})

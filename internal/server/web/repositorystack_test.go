@@ -55,7 +55,7 @@ func TestMovedStackFollowsItsProject(t *testing.T) {
 		t.Errorf("got the stacks %v, %v", g.Stacks, err)
 	}
 	for action, err := range map[string]error{
-		"apply":   f.ApplyRollout(ctx, bob.who, id, []string{"infra/vpc"}),
+		"apply":   f.ApplyRollout(ctx, bob.who, v1.ApplyRollout{Rollout: id, Stacks: []string{"infra/vpc"}}),
 		"approve": f.ApproveRollout(ctx, bob.who, id),
 		"unlock":  f.UnlockRollout(ctx, bob.who, id, nil, "reason"),
 		"check":   f.SetNamedCheck(ctx, bob.who, id, v1.NamedCheck{Key: "infra/vpc", Name: "lint", Status: "pass"}),

@@ -2,6 +2,7 @@ package web
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -20,13 +21,13 @@ func (s *server) rolloutApplyRoutes() []route {
 // AwaitsApply reports whether the rollout is of a default branch and has plans to apply. A pull
 // request's rollout is applied on the forge.
 func (v rolloutView) AwaitsApply() bool {
-	return v.Kind == v1.RolloutPush && (v.Status == v1.RolloutPlanned || v.Status == v1.RolloutFailed) && len(v.PlannedKeys()) > 0
+	return v.Kind == v1.RolloutPush && (v.Status == v1.RolloutPlanned || v.Status == v1.RolloutFailed) && len(v.PlannedKeys())+len(v.Releases) > 0
 }
 
-// PlannedKeys returns the stacks with changes to apply.
+// PlannedKeys returns the stacks with changes to apply that are not held.
 func (v rolloutView) PlannedKeys() (keys []string) {
 	for _, k := range v.Stacks {
-		if k.Status == api.StackPlanned || k.Status == api.StackConditional {
+		if k.Skip == nil && (k.Status == api.StackPlanned || k.Status == api.StackConditional) {
 			keys = append(keys, k.Key)
 		}
 	}
@@ -54,10 +55,21 @@ func (s *server) applyRollout(r *request) error {
 	if err != nil {
 		return err
 	}
+	in := v1.ApplyRollout{Rollout: x.ID}
+	if release := r.formField("release"); release != "" {
+		number, err := strconv.Atoi(release)
+		if err != nil {
+			return problem.New(api.Invalid, "invalid release %.20q: must be the number of a pull request", release)
+		}
+		in.Releases = []int{number}
+	}
+	if environment := r.formField("environment"); environment != "" {
+		in.Environments = []string{environment}
+	}
 	if keys := (rolloutView{Rollout: x}).DestroyedKeys(); keys != "" && r.formField("destroyed") != keys {
 		return problem.New(api.Invalid, "this rollout destroys the resources of %s", keys).WithHint("type %s to confirm", keys)
 	}
-	return r.finishForm(s.control.ApplyRollout(r.ctx, r.who, x.ID, nil), "/rollouts/"+x.ID, "Apply requested.")
+	return r.finishForm(s.control.ApplyRollout(r.ctx, r.who, in), "/rollouts/"+x.ID, "Apply requested.")
 }
 
 func (s *server) approveRollout(r *request) error {

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
@@ -259,4 +260,24 @@ func TestResourceInstances(t *testing.T) {
 	f.owner.get(network+"/resources").expectHas(200, "2 resources", "aws_subnet.a[1]")
 	f.owner.get(network+"/resources?q=SUBNET-01").expectHas(200, "aws_subnet.a[0]", "example.com/hashicorp/aws").expectAbsent("aws_subnet.a[1]")
 	f.owner.get(network+"/resources?q="+canary[:8]).expectHas(200, "No matches")
+}
+
+func TestPromotionOfARelease(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	_, id := f.addRollout()
+	path := acme + "/rollouts/" + id
+	f.execSQL(`UPDATE rollouts SET record = record - 'pull_request' || '{"kind":"push","releases":[
+		{"pull_request":{"number":7,"author":"ann"},"environment":"prod","stacks":["infra/vpc"],"by":"ann","reason":"<b>soak</b>"}]}'`)
+	f.owner.get(path).expectHas(200, "Promote #7 to prod", "&lt;b&gt;soak")
+	f.newMember(f.org, "reader", identity.Reader).get(path).expectHas(200, "held by ann").expectAbsent("Promote #7")
+	f.owner.post(path+"/apply", "release", "seven").expectHas(422, "Invalid release")
+	f.owner.submitForm(path+"/apply", "release", "7", "environment", "prod")
+	got := f.claimSubject(v1.RolloutPullRequest).Commands
+	if len(got) != 1 || fmt.Sprint(got[0].Push.Releases, got[0].Push.Environments) != "[7] [prod]" {
+		t.Errorf("queued commands: %+v", got)
+	}
+
+	f.execSQL(`UPDATE rollout_subjects SET name = 'push'`)
+	f.owner.get(acme).expectHas(200, "Releases that wait for a promotion", path+"#releases")
 }

@@ -42,8 +42,15 @@ func (u *Unit) NamedTool() selection.Claim {
 
 // IdentifyProgram finds the program that TG_TF_PATH or terraform_binary names, and runs it with
 // -version to learn which tool it is. It does nothing if the name is just "tofu" or "terraform".
+// It refuses to guess a program, because the wrong tool would rewrite the state's provider addresses.
 func (u *Unit) IdentifyProgram(ctx context.Context) error {
 	claim := u.namedProgram()
+	isOverridden := u.work.Tool().Getenv("ASSIZE_TOFU_BIN")+u.work.Tool().Getenv("ASSIZE_TERRAFORM_BIN") != ""
+	isStated := claim.Value != "" || u.work.Settings.Tool != "" || isOverridden
+	if scanned, err := u.Scan(); err == nil && scanned.BinaryUnknown && !isStated {
+		return problem.New(api.Invalid, "cannot tell which tool the unit uses: terraform_binary cannot be evaluated without running a command").
+			WithHint("set tool in assize.yaml, or TG_TF_PATH to the program")
+	}
 	isToolName := claim.Value == selection.Tofu || claim.Value == selection.Terraform
 	if claim.Value == "" || isToolName || u.named.Path != "" {
 		return nil
@@ -53,7 +60,7 @@ func (u *Unit) IdentifyProgram(ctx context.Context) error {
 	}
 	program, err := tofu.Find(selection.Tofu, func(string) string { return claim.Value })
 	if err != nil {
-		if u.work.Tool().Getenv("ASSIZE_TOFU_BIN")+u.work.Tool().Getenv("ASSIZE_TERRAFORM_BIN") != "" {
+		if isOverridden {
 			return nil
 		}
 		return problem.New(api.NotFound, "%s names %s, which is not an executable file", claim.Source, claim.Value).

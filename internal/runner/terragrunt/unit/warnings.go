@@ -56,7 +56,7 @@ func (u *Unit) overrideWarnings() (warnings []Warning) {
 	running := "The unit runs with " + selection.Product(tool.Name) + " " + u.work.Session().KnownVersion()
 	const howToSelect = "set tool and tool_version in the unit's .assize.yaml."
 	switch {
-	case claim.Value == "" && u.scanned.BinaryUnknown:
+	case claim.Value == "" && u.scanned.BinaryUnknown && u.work.Settings.Tool == "":
 		warnings = append(warnings, Warning{running + ", whatever terraform_binary names", "Assize cannot evaluate terraform_binary without running a command; " + howToSelect})
 	case claim.Value == "", claim.Value == tool.Name, claim.Value == tool.Path, u.named.Path == tool.Path:
 	case u.remote.Reserved != nil:
