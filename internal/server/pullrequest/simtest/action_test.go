@@ -31,6 +31,7 @@ type request struct {
 	verb, user string
 	pull       *pull // nil on the server, and on an issue
 	issue      int
+	releases   []int // that an apply names
 	slot       int
 	at         moment
 	written    time.Time // of a comment
@@ -50,8 +51,8 @@ var comments = map[string]string{
 }
 
 // comment writes a command. key may be "".
-func (w *world) comment(p *pull, user, verb, key string) {
-	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment(), written: w.clock, shown: p.shown}
+func (w *world) comment(p *pull, user, verb, key string, releases ...int) {
+	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment(), written: w.clock, shown: p.shown, releases: releases}
 	if key != "" && strings.Contains(comments[verb], "STACK") {
 		r.slot = slotOf(key)
 	}
@@ -74,7 +75,7 @@ func (w *world) comment(p *pull, user, verb, key string) {
 		operand = "--environment " + environmentOf(r.slot)
 	}
 	r.byName = r.slot != noSlot && operand == key
-	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", operand, 1)})
+	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", operand, 1) + formatReleases(releases)})
 	w.touchPull(p)
 }
 
@@ -138,18 +139,18 @@ func (w *world) branchRollout(branch string) *hosted.Rollout {
 }
 
 // commandBranch is assize rollout approve, apply or rerun.
-func (w *world) commandBranch(branch, user, verb string) bool {
+func (w *world) commandBranch(branch, user, verb string, releases ...int) bool {
 	r := w.branchRollout(branch)
 	if r == nil || r.Retired() || r.Stale || r.Busy() || user == stranger {
 		return false
 	}
 
-	w.logf("%s asks the server to %s %s", user, verb, branch)
+	w.logf("%s asks the server to %s %s %v", user, verb, branch, releases)
 	c := hosted.Command{Verb: verb}
 	if verb != "plan" {
-		c.Push = &hosted.PushRequest{Rollout: r.ID, User: v1.Approver{ID: user, Name: user}}
+		c.Push = &hosted.PushRequest{Rollout: r.ID, User: v1.Approver{ID: user, Name: user}, Releases: releases}
 	}
-	w.requests = append(w.requests, &request{verb: verb, user: user, slot: noSlot, at: w.nextMoment()})
+	w.requests = append(w.requests, &request{verb: verb, user: user, slot: noSlot, at: w.nextMoment(), releases: releases})
 	must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), subjectOf(branch), c))
 	return true
 }
@@ -262,6 +263,8 @@ func (w *world) perform(a action) bool {
 		w.pushBranch(mainBranch, w.addCommit(w.edit(w.tip(mainBranch).tree, a), w.tip(mainBranch)))
 	case "approve-branch", "apply-branch", "plan-branch":
 		return w.commandBranch(branch, user, strings.TrimSuffix(a.Do, "-branch"))
+	case "promote-issue", "promote-branch", "promote-pull":
+		return w.promote(a)
 	case "hand-edit":
 		return w.editByHand(a.Stack, a.Variant%2 == 1)
 	case "early":

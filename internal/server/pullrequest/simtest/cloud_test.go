@@ -3,6 +3,7 @@ package simtest
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
@@ -136,7 +137,7 @@ func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic)
 	files, up := p.commit.stacks[p.slot], w.upstreamOf(p.slot)
 	p.after, p.replaces = objects{main: files.main, extra: files.extra}, len(q.Replace) > 0 && p.before.main != 0
 	p.moves = w.planMoves(p)
-	if p.targeted {
+	if p.targeted && !slices.Contains(q.Targets, "thing.extra") {
 		p.after.extra = p.before.extra
 	}
 	if p.before.extra == 0 && p.after.extra != 0 {
@@ -144,6 +145,10 @@ func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic)
 	}
 	if up != noSlot {
 		p.after.upstream = cmp.Or(w.previews[x.ID], w.resources[up].main)
+	}
+	needsMain := p.before.extra == 0 && p.after.extra != 0 // for its policy
+	if p.targeted && !slices.Contains(q.Targets, "thing.main") && !needsMain {
+		p.after = objects{main: p.before.main, extra: p.after.extra, upstream: p.before.upstream, limit: p.before.limit}
 	}
 	switch {
 	case files.main.is(invalid):

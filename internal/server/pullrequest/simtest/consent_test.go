@@ -375,7 +375,7 @@ func (w *world) hasFiles(p *pull, a apply) bool {
 			return true
 		}
 	}
-	return false
+	return w.exempt(passedByMerges, w.isPassedByMerges(p, a))
 }
 
 // findUnmet returns the first reason why an apply was not allowed at a moment, or "".
@@ -394,6 +394,8 @@ func (w *world) findUnmet(a apply, t moment) string {
 	if p != nil && !isMerged {
 		current, _ = w.mergeCommits(tip, a.commit)
 	} else if isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot] && w.isMergeInTurn(a) {
+		current = a.commit.tree
+	} else if p == nil && w.exempt(promotedInTurn, current.stacks[a.slot] != a.commit.stacks[a.slot] && w.isPromotionInTurn(a)) {
 		current = a.commit.tree
 	}
 

@@ -52,7 +52,7 @@ func (p *savedPlan) document() *plan.Plan {
 		}
 	}
 	b, a := p.before, p.after
-	add("main", objects{main: b.main, upstream: b.upstream, limit: b.limit}, objects{main: a.main, upstream: a.upstream}, p.replaces)
+	add("main", objects{main: b.main, upstream: b.upstream, limit: b.limit}, objects{main: a.main, upstream: a.upstream, limit: a.limit}, p.replaces)
 	add("extra", objects{main: b.extra}, objects{main: a.extra}, false)
 
 	output := object{"actions": []string{"update"}, "before": fmt.Sprint(b.main), "after": fmt.Sprint(a.main)}

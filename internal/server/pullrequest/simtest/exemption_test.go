@@ -27,6 +27,9 @@ const (
 	baseJustChanged
 	upstreamMoves
 	readerIsDestroyed
+	leftToRelease
+	promotedInTurn
+	passedByMerges
 
 	// These excuse a refusal.
 	underFault
@@ -59,6 +62,9 @@ var exemptions = []string{
 	baseJustChanged:           "a cause is unknown while the server may not have read the base",
 	upstreamMoves:             "a cause is unknown while an object moves into or out of the upstream",
 	readerIsDestroyed:         "the pull request destroys the reader of a removed output",
+	leftToRelease:             "a pull request leaves out a resource that it does not change, in a stack that may be held",
+	promotedInTurn:            "a promotion has the release's own commit",
+	passedByMerges:            "a release's reviews count although other pull requests have changed the stack since",
 
 	underFault:       "may refuse: a fault, a pause or a manual lock may interfere",
 	hasOperation:     "may refuse: the pull request has an operation, a skip or a move",

@@ -21,7 +21,7 @@ func (w *world) expectRestApplied(p *pull, stacks []int, isLeft func(slot int) b
 		failed := w.applies[before].slot
 		held := []int{failed}
 		for slot := range ext {
-			if slices.Contains(held, w.upstreamOf(slot)) || slices.Contains(held, w.leaderOf(slot)) {
+			if slices.Contains(held, w.upstreamOf(slot)) || slices.Contains(held, w.leaderOf(slot)) || (w.Environments && slot > failed) {
 				held = append(held, slot)
 			}
 		}

@@ -221,6 +221,7 @@ func (w *world) mergePull(p *pull, user string, squash bool) bool {
 	w.changePull(p, func(s *pullState) { s.open = false })
 	p.merge, p.mergedBy, p.merged, p.mergedAt = w.addCommit(t, parents...), user, w.moment, w.clock
 	w.pushBranch(s.base, p.merge)
+	w.noteReleases(p)
 	if w.OnMerge {
 		w.requests = append(w.requests, &request{verb: "apply", user: user, pull: p, slot: noSlot, at: w.moment, shown: p.shown})
 	}

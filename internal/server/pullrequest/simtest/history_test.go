@@ -77,7 +77,9 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 	} else {
 		w = newWorld(s, open, o)
 	}
-	choices := slices.Concat(ruleChoices, causeChoices, issueChoices, outputChoices, addTiming(seed))
+	releaseChoices, firstSteps := addReleases(seed)
+	w.takeSteps(firstSteps, net)
+	choices := slices.Concat(ruleChoices, causeChoices, issueChoices, outputChoices, releaseChoices, addTiming(seed))
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
@@ -231,5 +233,5 @@ func parseAction(words []string) (a action, valid bool) {
 			return a, false
 		}
 	}
-	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do]+timingWeights[a.Do]+outputWeights[a.Do] > 0
+	return a, weights[a.Do]+ruleWeights[a.Do]+causeWeights[a.Do]+issueWeights[a.Do]+timingWeights[a.Do]+outputWeights[a.Do]+releaseWeights[a.Do] > 0
 }

@@ -159,6 +159,9 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "finished[m.Key] = m.Is(",
 		new:  "finished[m.Key] = FAULT && m.IsSkipped() || m.Is(",
 	},
+	{name: "a bare apply ships a hold", file: "flow/promotion.go", old: "(holds), isForRelease(releases...))", new: "(holds), func(h hold) bool { return FAULT || isForRelease(releases...)(h) })"},
+	{name: "a pull request ships a hold", file: "hosted/hold.go", old: "return len(m.Holds) > 0 &&", new: "return !FAULT && len(m.Holds) > 0 &&"},
+	{name: "environments give no order", file: "hosted/environments.go", old: "if !m.Promoted {\n\t\treturn keys", new: "if FAULT || !m.Promoted {\n\t\treturn keys"},
 	{name: "a dependent does not wait", file: "queue.go", old: "ok && q.entries[j].wave", new: "ok && !FAULT && q.entries[j].wave"},
 	{name: "a destroy ignores its dependents", file: "hosted/check.go", old: "if !m.DestroysAll() {", new: "if FAULT || !m.DestroysAll() {"},
 	{name: "a merge breaks a skipped reader", file: "hosted/check.go", old: "if blamesUpstream ||", new: "if blamesUpstream && !(FAULT && r.isMerged()) ||"},
@@ -201,8 +204,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{
 		name: "requirements are lowered unreviewed",
 		file: "hosted/next.go",
-		old:  "return !r.isMerged() &&",
-		new:  "return !(FAULT && len(r.Lowered) > 0) && !r.isMerged() &&",
+		old:  "&& !r.isMerged() && len(",
+		new:  "&& !(FAULT && len(r.Lowered) > 0) && !r.isMerged() && len(",
 	},
 	{name: "locks go by key", file: "hosted/identity.go", old: `s.Type == "local"`, new: "FAULT"},
 	{

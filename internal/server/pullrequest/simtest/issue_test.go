@@ -163,11 +163,11 @@ func (w *world) listLinkedRuns(number int) (ids []string) {
 	return ids
 }
 
-func (w *world) commentOnIssue(number int, user, verb string) {
+func (w *world) commentOnIssue(number int, user, verb string, releases ...int) {
 	at := w.nextMoment()
 	w.issueRequests = append(w.issueRequests, issueRequest{verb: verb, user: user, issue: number, at: at, shown: w.readIssue(number), runs: w.listLinkedRuns(number)})
 	if verb == "apply" || verb == "override" {
-		w.requests = append(w.requests, &request{verb: verb, user: user, issue: number, slot: noSlot, at: at, written: w.clock, shown: []string{w.readIssue(number)}})
+		w.requests = append(w.requests, &request{verb: verb, user: user, issue: number, releases: releases, slot: noSlot, at: at, written: w.clock, shown: []string{w.readIssue(number)}})
 	}
 	answers := len(w.issueComments[number]) + 1
 	if w.idle && !w.onTrial && user != stranger && w.fault == "" && !w.issues[number-1].Closed {
@@ -178,7 +178,7 @@ func (w *world) commentOnIssue(number int, user, verb string) {
 	if verb == "override" {
 		command = comments[verb]
 	}
-	w.addIssueComment(number, forge.Comment{Author: user, Body: "assize " + command})
+	w.addIssueComment(number, forge.Comment{Author: user, Body: "assize " + command + formatReleases(releases)})
 	w.sendWebhook(forge.Hint{Issue: number})
 }
 
@@ -248,6 +248,8 @@ func (w *world) followIssue(branch string) bool {
 		w.commentOnIssue(number, "dan", "approve")
 	case strings.Contains(text, "comment `assize apply`"):
 		w.commentOnIssue(number, "gus", "apply")
+	case strings.Contains(text, "promote a release with its command below"):
+		w.commentOnIssue(number, "gus", "apply", readReleases(text)...)
 	default:
 		return false
 	}
@@ -325,13 +327,17 @@ func (w *world) listIssueApprovers(number int, a apply, t moment) (names []strin
 	return names
 }
 
+func (w *world) waitsForMerge(branch string) bool {
+	return strings.HasPrefix(w.checks[checkName{w.tip(branch).id, "assize/apply: " + branch}].Title, "Waiting")
+}
+
 // checkIssues runs whenever the server has caught up. A direct push or a closed pull request that leaves a stack
 // different from its branch needs an open issue.
 func (w *world) checkIssues() {
 	for slot := range ext {
 		branch := w.branchOf(slot)
 		r := w.branchRollout(branch)
-		if !w.isBehindBranch(slot) || !r.IsLive() || r.Busy() || strings.HasPrefix(w.checks[checkName{w.tip(branch).id, "assize/apply: " + branch}].Title, "Waiting") {
+		if !w.isBehindBranch(slot) || !r.IsLive() || r.Busy() || w.waitsForMerge(branch) {
 			continue
 		}
 		files := w.tip(branch).stacks[slot]

@@ -40,7 +40,7 @@ var outcomes = []string{
 	"apply canceled", "plans cancelled", "apply cancelled in time",
 	"inherited from outside", "inherited from base", "inherited from pull_request", "inherited from an unknown source",
 	"approved by a rule", "applied by a rule", "reviewed by a rule", "merged by a rule",
-	"applied from an issue", "apply before its comment", "apply held by a pause", "reader broken by name", "deleted stack skipped",
+	"applied from an issue", "apply before its comment", "apply held by a pause", "reader broken by name", "deleted stack skipped", "release passed", "release promoted",
 }
 
 // onlyReason is the kind of event in which one condition refuses an apply.

@@ -121,11 +121,20 @@ func (w *world) withoutRenames(t tree, base string) tree {
 }
 
 func (w *world) followCommand(p *pull, text string) bool {
+	ownLock := operandOf(strings.ReplaceAll(text, "close it, or comment `assize unlock", ""), "assize unlock")
 	switch {
-	case strings.Contains(text, "no longer contains it") && p.number%2 == 0 && !w.wasRequested("destroy", p, slotOf(operandOf(text, "assize unlock")), 0):
-		w.comment(p, p.author, "destroy", operandOf(text, "assize unlock"))
-	case operandOf(text, "assize unlock") != "":
-		w.comment(p, p.author, "unlock", operandOf(text, "assize unlock"))
+	case strings.Contains(text, "no longer contains it") && p.number%2 == 0 && !w.wasRequested("destroy", p, slotOf(ownLock), 0):
+		w.comment(p, p.author, "destroy", ownLock)
+	case ownLock != "":
+		w.comment(p, p.author, "unlock", ownLock)
+	case strings.Contains(text, "to hold this change too"):
+		w.comment(p, "gus", "skip", operandOf(text, "assize skip"))
+	case strings.Contains(text, "to promote the release with this pull request"):
+		_, command, _ := strings.Cut(text, "with this pull request, comment `assize plan ")
+		keys, _, _ := strings.Cut(command, " --release")
+		for key := range strings.FieldsSeq(keys) {
+			w.comment(p, p.author, "plan", key, readReleases(text)...)
+		}
 	case containsAny(text, "to plan the other side", "to preview them"):
 		w.comment(p, p.author, "plan", operandOf(text, "assize plan"))
 	case strings.Contains(text, "to withdraw the skip"), strings.Contains(text, "without a skip") && strings.Contains(text, " skipped by "):
@@ -199,7 +208,7 @@ func (w *world) followReview(p *pull, text string) bool {
 	case strings.Contains(text, "comment `assize approve` here"):
 		w.comment(p, "fay", "approve-comment", "")
 		w.comment(p, "dan", "approve-comment", "")
-	case strings.Contains(text, " --reason TEXT`"):
+	case strings.Contains(text, "`assize override"):
 		w.comment(p, "gus", "override", "")
 	case strings.Contains(text, "comment `assize apply`") && !strings.Contains(p.sticky(), "the blockers below"):
 		w.comment(p, "gus", "apply", "")
@@ -225,7 +234,7 @@ func (w *world) followBranch(branch string) bool {
 	}
 
 	text := comment.PullRequest(r.Document()) + report.GateRefusals(r.Document().Refusals)
-	if containsAny(text, "Push a fix", "assize run override", "leaves only the move") {
+	if containsAny(text, "Push a fix", "assize run override", "or keep the outputs", "leaves only the move") {
 		if corrected, faulty := w.correct(tip.tree); faulty {
 			w.nextMoment()
 			w.pushBranch(branch, w.addCommit(corrected, tip))
@@ -248,10 +257,12 @@ func (w *world) followBranch(branch string) bool {
 	case strings.Contains(text, "open a pull request"):
 		p := w.openPull("ann", branch, w.addCommit(tip.tree, tip))
 		for _, m := range r.Members {
-			w.comment(p, p.author, "plan", m.Key)
+			w.comment(p, p.author, "plan", m.Key, w.listReleases(branch)...)
 		}
 	case strings.Contains(text, "assize rollout approve"):
 		return w.commandBranch(branch, "fay", "approve") && w.commandBranch(branch, "dan", "approve")
+	case strings.Contains(text, "--release ") && (len(r.Unapplied()) == 0 || len(r.Blockers) > 0):
+		return w.commandBranch(branch, "gus", "apply", w.listReleases(branch)...)
 	case strings.Contains(text, "assize rollout apply"):
 		return w.commandBranch(branch, "gus", "apply")
 	default:
@@ -291,7 +302,7 @@ func (w *world) followAny() bool {
 }
 
 func unlockAdvice(holder *pull) string {
-	return fmt.Sprintf("#%d releases them: merge or close it, or comment `assize unlock` there", holder.number)
+	return fmt.Sprintf("#%d releases them: merge or close it, or comment `assize unlock ", holder.number)
 }
 
 // unlockTwin follows the reply to the latest command if the lock's holder has the same commit.

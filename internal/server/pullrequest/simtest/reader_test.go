@@ -76,7 +76,7 @@ func (seen *impression) readStacks(text string) {
 			current = nil
 		}
 		afterStatus = status != nil
-		if status != nil && !slices.Contains([]string{"applied", "destroyed", "unchanged", "skipped"}, status[2]) {
+		if status != nil && !slices.Contains([]string{"applied", "destroyed", "unchanged", "skipped", "held"}, status[2]) {
 			current = append(current, status[1])
 			seen.stacks = append(seen.stacks, status[1])
 		}
@@ -157,6 +157,8 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 		hadPlans := strings.Contains(strings.Join(q.shown, "\n"), linkedRollout.FindString(r.last.text)+")") // so the last mail was other news
 		return q.at >= r.lastAt || q.meetsWork || hadPlans
 	})
+	promisesPlans := func(m mail) bool { return m.at >= r.lastAt && strings.Contains(m.body, "review those plans") }
+	asked = asked || slices.ContainsFunc(r.mails, promisesPlans)
 	wantsApply := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.verb == "apply" })
 	switch {
 	case seen.working && !strings.Contains(body, "Assize: Applying") && !wantsApply:

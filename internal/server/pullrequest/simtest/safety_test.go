@@ -84,6 +84,8 @@ func (w *world) checkApply(a apply) {
 	w.checkOrder(a)
 	w.checkReaders(a)
 	w.checkPromotion(a)
+	w.checkEnvironments(a)
+	w.checkReleases(a)
 }
 
 func (w *world) checkLinkedApply(a apply) {
@@ -182,7 +184,19 @@ func (w *world) checkPromotion(a apply) {
 		w.violate("consent: skip", "%s is applied although it is skipped", a.key)
 	}
 
-	leader := w.leaderOf(a.slot)
+	w.checkLeader(a, w.leaderOf(a.slot))
+}
+
+// checkEnvironments checks that a pull request's change reaches a stack after all those of earlier environments.
+func (w *world) checkEnvironments(a apply) {
+	for earlier := range a.slot {
+		if w.Environments && a.pull != nil {
+			w.checkLeader(a, earlier)
+		}
+	}
+}
+
+func (w *world) checkLeader(a apply, leader int) {
 	hasLeader := a.commit.has(leader) && w.branchOf(leader) == w.branchOf(a.slot)
 	if !hasLeader || w.OnMerge || a.destroys {
 		return
@@ -250,6 +264,7 @@ func (w *world) checkTruth() {
 	}
 	w.checkIssues()
 	w.checkPause()
+	w.checkReleaseList()
 	for _, p := range w.pulls {
 		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
 			w.checkPassedPull(p)
@@ -319,6 +334,9 @@ func (w *world) checkPassedPull(p *pull) {
 			continue
 		}
 		if w.exempt(addedByBase, files == fork.stacks[slot] && s.head.tree.stacks[slot].key == "") {
+			continue
+		}
+		if w.exempt(leftToRelease, w.mayBeHeld(slot) && w.hasOwnChanges(slot, files, fork.stacks[slot])) {
 			continue
 		}
 		skipped := w.maySkip(p, slot) && strings.Contains(p.sticky(), " skipped by ")

@@ -62,7 +62,7 @@ func readDestroys(texts ...string) (destroys []string) {
 	for _, text := range texts {
 		var seen impression
 		plans, preview, _ := strings.Cut(text, "### Preview of")
-		seen.readStacks(strings.ReplaceAll(plans, "[skipped]", "[planned]")) // a skipped stack's plan is shown too
+		seen.readStacks(strings.NewReplacer("[skipped]", "[planned]", "[held]", "[planned]").Replace(plans)) // a skipped stack's plan is shown too
 		for _, line := range seen.destroys {
 			words := strings.Fields(strings.ReplaceAll(line, ",", " "))
 			destroys = append(destroys, describeDestroy(slotOf(words[0]), words[2], words[len(words)-1]))

@@ -357,7 +357,7 @@ func (s source) addMember(found *commits.Result, head *commit, members [slots]*h
 	if s.Environments {
 		m.Environment = environmentOf(slot)
 		m.EnvironmentOrder = slot + 1
-		m.PromotedFrom = m.Follows
+		m.Promoted = true
 	}
 	for reader := range ext {
 		if s.upstreamOf(reader) == slot && head.has(reader) {

@@ -46,7 +46,7 @@ type setup struct {
 
 	MergeWhenReady bool `json:",omitzero"` // counts only with AutoMerge
 
-	// Each stack is in an environment of its own, by which comments name it. After then stands for promotion.
+	// Each stack is in an environment of its own, by which comments name it. They are listed in the order of the slots.
 	Environments bool `json:",omitzero"`
 
 	Routine  routine `json:",omitzero"`
@@ -94,6 +94,7 @@ type world struct {
 	requests  []*request
 	overrides []override
 	closings  []closing
+	releases  []release
 	expected  []func() // checks that run once the server has handled the current action
 
 	fault       string
