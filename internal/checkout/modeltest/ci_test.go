@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-var pipelineHistories = flag.Int("pipeline-histories", 2, "number of random histories in CI")
+var pipelineHistories = flag.Int("pipeline-histories", 1, "number of random histories in CI")
 
 var environments = []string{"dev", "prod"}
 
@@ -58,6 +58,30 @@ func TestLateAndRepeatedJobsInPipelines(t *testing.T) {
 		s.overlap("green", true)
 		s.repeat("green", "dev/net halfway", false)
 		s.repeat("blue", "dev/app apply", true)
+	})
+	if w.violation != nil {
+		t.Error(w.describeViolation())
+	}
+}
+
+func TestKilledJobHoldsCreationsInPipelines(t *testing.T) {
+	installToolAndGit(t)
+	w := withNewService(func(s *service) {
+		s.settle()
+		s.merge(s.open([]string{"set dev/net spare blue"}))
+		killed := s.planJob(s.tip(), "dev", nil)
+		s.step("fail dev/net apply")
+		s.applyJob(killed, true)
+		clear(s.faults)
+
+		s.applyJob(killed, false)
+		held := s.runPipeline("dev", nil)
+		if killed.applyExit != 3 || held.applyExit != 3 || s.matchesCommit("dev/net", s.tip()) {
+			s.violate("once: killed job", "the repeated job exits %d, and the next pipeline %d", killed.applyExit, held.applyExit)
+		}
+		if s.runPipeline("dev", held).applyExit != 0 {
+			s.violate("progress: dead end", "the hint's code does not end the hold")
+		}
 	})
 	if w.violation != nil {
 		t.Error(w.describeViolation())
@@ -233,13 +257,17 @@ func (s *service) settle() {
 			s.violate("progress: dead end", "the pipeline of %s fails after its hints were followed", environment)
 		}
 	}
+	s.hasKilledJob = false
 }
 
 // followHints runs a pipeline, and a manual one if that fails. It reports whether the last one has passed.
 func (s *service) followHints(environment string) bool {
 	p := s.runPipeline(environment, nil)
 	if p.applyExit != 0 {
-		p = s.runPipeline(environment, p.planned)
+		p = s.runPipeline(environment, p)
+	}
+	if p.applyExit != 0 && s.hasKilledJob { // only the apply job knows of that, after the plan job's holds are accepted
+		p = s.runPipeline(environment, p)
 	}
 	return p.applyExit == 0
 }

@@ -25,6 +25,7 @@ type pipeline struct {
 	hasStarted  bool // its apply job
 	hasApplied  bool // a plan, in any attempt
 	applyExit   int
+	applyOutput string
 }
 
 // A loss is the destroy or replacement of an object.
@@ -54,16 +55,16 @@ func lossesShownBy(c *command) (losses []loss) {
 	return losses
 }
 
-var acceptHint = regexp.MustCompile(`ASSIZE_ACCEPT=(\w+)`)
+var acceptHint = regexp.MustCompile(`ASSIZE_ACCEPT=([\w,]+)`)
 
-// planJob starts a pipeline. If held is set, it is a manual run that follows that job's hints.
-func (s *service) planJob(n int, environment string, held *command) *pipeline {
+// planJob starts a pipeline. If held is set, it is a manual run that follows that pipeline's hints.
+func (s *service) planJob(n int, environment string, held *pipeline) *pipeline {
 	p := &pipeline{commit: n, environment: environment, out: filepath.Join(s.root, fmt.Sprint("pipeline", len(s.pipelines)))}
 	s.pipelines = append(s.pipelines, p)
 	var codes string
 	if held != nil {
-		p.accepted = lossesShownBy(held)
-		for _, hint := range acceptHint.FindAllStringSubmatch(held.output, -1) {
+		p.accepted = lossesShownBy(held.planned)
+		for _, hint := range acceptHint.FindAllStringSubmatch(held.planned.output+held.applyOutput, -1) {
 			codes += " " + hint[1]
 		}
 	}
@@ -95,6 +96,7 @@ func (s *service) applyJob(p *pipeline, killed bool) {
 	c := s.runJob(s.commits[p.commit], p.environment, "apply", "--out", p.out)
 	if killed && s.git("origin", "for-each-ref", ref) != record {
 		s.git("origin", "update-ref", ref, ref+"^")
+		s.hasKilledJob = true
 	}
 	s.noteReached()
 	for _, applied := range s.listAppliedPlans() {
@@ -111,7 +113,7 @@ func (s *service) applyJob(p *pipeline, killed bool) {
 	if left := s.findUnmatched(p); c.exit == 0 && !overtaken && len(left) > 0 {
 		s.violate("truth: work is left", "the job has passed, but %v do not match commit %d", left, p.commit)
 	}
-	p.applyExit = c.exit
+	p.applyExit, p.applyOutput = c.exit, c.output
 }
 
 func (s *service) listAppliedPlans() []*plan {
@@ -173,6 +175,11 @@ func (s *service) isPlainlyReviewed(made *plan) bool {
 	return !slices.ContainsFunc(lossesOf(made), func(l loss) bool { return !slices.Contains(s.lastReviewed, l) })
 }
 
+// mayDuplicate reports whether a plan creates objects that a killed job may have created.
+func (s *service) mayDuplicate(made *plan) bool {
+	return s.hasKilledJob && slices.ContainsFunc(made.changes, func(ch change) bool { return ch.action == "create" || ch.action == "replace" })
+}
+
 func (s *service) predecessors(key string) []string {
 	if component, isPromoted := strings.CutPrefix(key, "prod/"); isPromoted {
 		return append([]string{"dev/" + component}, s.stacks[key].reads()...)
@@ -182,14 +189,14 @@ func (s *service) predecessors(key string) []string {
 
 // runPipeline runs both jobs for the newest commit. They must apply dev's stacks unless something
 // holds them; [service.settle] requires the same of production.
-func (s *service) runPipeline(environment string, held *command) *pipeline {
+func (s *service) runPipeline(environment string, held *pipeline) *pipeline {
 	p := s.planJob(s.tip(), environment, held)
 	mistaken := s.findCorrection() != nil
 	s.applyJob(p, false)
 
 	hasCause := func(key string) bool {
 		made := p.planned.plans[key]
-		return s.faults[key] != "" || made != nil && (!s.isPlainlyReviewed(made) || s.awaitsReader(p, key))
+		return s.faults[key] != "" || made != nil && (!s.isPlainlyReviewed(made) || s.awaitsReader(p, key) || s.mayDuplicate(made))
 	}
 	for _, key := range s.findUnmatched(p) {
 		previewFails := slices.ContainsFunc(s.readers(key), func(reader string) bool { return s.faults[reader] == "plan" })
@@ -228,7 +235,7 @@ func (s *service) repeat(value, fault string, killed bool) {
 	s.step("fail " + fault)
 	s.applyJob(p, killed)
 	clear(s.faults)
-	if s.applyJob(p, false); p.applyExit != 0 {
+	if s.applyJob(p, false); p.applyExit != 0 && !slices.ContainsFunc(slices.Collect(maps.Values(p.planned.plans)), s.mayDuplicate) {
 		s.violate("no needless work: repeated job", "the second attempt exits %d", p.applyExit)
 	}
 }

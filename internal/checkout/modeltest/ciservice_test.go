@@ -24,7 +24,8 @@ type service struct {
 	comments  []document // of all pull requests, by ID less one
 	written   []string   // the texts that the last job has posted or edited
 
-	extra extraStack
+	extra        extraStack
+	hasKilledJob bool // since the branch was last settled
 
 	reviewed     []loss         // by any merged pull request
 	lastReviewed []loss         // by the last one, if no commit has followed it
