@@ -5,6 +5,8 @@ type WithheldSecret struct {
 	Name string      `json:"name"`
 	Env  bool        `json:"env,omitempty"`
 	Of   SecretOwner `json:"of"`
+
+	Former bool `json:"former,omitempty"` // only an earlier value is withheld, which the stack's state holds
 }
 
 // A SecretOwner is the object on which a secret is stored. An SSH key is its own owner.

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
@@ -42,7 +44,21 @@ func (r *Rollout) explainSecrets() string {
 	}
 	return " Until then, secrets that these plans would get, or could read in a state, are withheld. " +
 		"If everyone who can push a branch may have them, run `" + strings.Join(listAllowCommands(secrets), "` and `") + "` in a terminal, then comment `assize plan`. " +
-		"Leave out any key that can write: store that with `--apply-only`."
+		"Leave out any key that can write: store that with `--apply-only`." + describeFormer(secrets)
+}
+
+// describeFormer returns a sentence that names the variables whose earlier values make plans wait, or "".
+func describeFormer(secrets []run.WithheldSecret) string {
+	var names []string
+	for _, s := range secrets {
+		if s.Former {
+			names = rollout.Union(names, []string{"`" + wordOr(s.Name, "NAME") + "`"})
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " A state may still hold an earlier value of " + stack.Abbreviate(names, rollout.NamesMax) + ", which allowing the name for its stack gives away."
 }
 
 const allowCommandsMax = 5

@@ -88,7 +88,7 @@ func digestSources(from postgres.IndexSources) string {
 		fmt.Fprintln(h)
 	}
 	for _, x := range from.Secrets {
-		fmt.Fprintf(h, "%s %x %t\n", x.ID, x.Value, x.PullRequests)
+		fmt.Fprintf(h, "%s %x %t\n", x.NameValue(), x.Value, x.PullRequests)
 	}
 	return fmt.Sprintf("%x", h.Sum(nil))
 }

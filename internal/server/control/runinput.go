@@ -85,6 +85,9 @@ func (c *Control) collectInputs(ctx context.Context, who identity.Principal, sta
 				v = replacement
 			}
 		}
+		if x.PullRequests && x.Input() != "" {
+			inputs.ForPullRequests = append(inputs.ForPullRequests, x.Input())
+		}
 		v.Sensitive = x.Sensitive
 		inputs.Variables = append(inputs.Variables, v)
 	}

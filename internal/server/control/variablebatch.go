@@ -38,7 +38,8 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 	for _, name := range slices.Concat(in.Allow, in.Disallow) {
 		x := findVariable(existing, pattern, name)
 		allowed := slices.Contains(in.Allow, name)
-		if !x.Sensitive && allowed && owner.Stack != "" && !name.Env {
+		// An earlier value may have been worth more than the current one, so it takes a command of its own.
+		if allowed && owner.Stack != "" && !name.Env && (!x.Sensitive || x.PullRequests) {
 			batch.AllowFormer = append(batch.AllowFormer, x)
 			continue
 		}
@@ -87,7 +88,8 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 	if err := c.Update(ctx, func(u *postgres.Update) error { return u.SaveVariables(ctx, who, owner, batch) }); err != nil {
 		return nil, err
 	}
-	return c.decryptVariables(ctx, slices.Concat(batch.Set, batch.Choose)...)
+	named := slices.Concat(batch.Set, batch.Choose, batch.AllowFormer)
+	return c.decryptVariables(ctx, slices.DeleteFunc(named, func(x postgres.Variable) bool { return x.ID == "" })...)
 }
 
 // checkPhaseIsClear refuses a value that may be meant to replace the secret for applies, but would go to more runs than that.

@@ -1057,6 +1057,7 @@ TABLE state_secrets
   value bytea
   input text
   withheld boolean NOT NULL DEFAULT false
+  source text NOT NULL DEFAULT ''::text
   CONSTRAINT state_secrets_pkey PRIMARY KEY (id)
   CONSTRAINT state_secrets_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CONSTRAINT state_secrets_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))

@@ -17,17 +17,22 @@ type StateSecrets struct {
 	ID      string
 	Version string // the only state version to which the list applies, or "" for all of the stack's
 	Value   []byte // nil for an empty list
+	HeldInput
+}
 
-	Input    string // if set, the list has the values of this input variable that the stack's current state holds
-	Withheld bool   // pull requests did not get that variable
+// HeldInput describes a list of the values of an input variable that a stack's current state holds. It is zero for other lists.
+type HeldInput struct {
+	Input    string // the variable's name
+	Withheld bool   // unapproved pull requests did not get these values
+	Source   string // the [Variable.NameValue] that they last belonged to, if that is known
 }
 
 // NewStateSecretsID returns the ID for a new [StateSecrets].
 func NewStateSecretsID() string { return newID("sts_") }
 
 const sqlStateSecrets = `
-	SELECT id, '', value, coalesce(input, ''), withheld FROM state_secrets WHERE stack = @stack AND version IS NULL
-	UNION ALL SELECT id, version, value, '', false FROM state_secrets WHERE version = @version`
+	SELECT id, '', value, coalesce(input, ''), withheld, source FROM state_secrets WHERE stack = @stack AND version IS NULL
+	UNION ALL SELECT id, version, value, '', false, '' FROM state_secrets WHERE version = @version`
 
 // StateSecrets returns the lists that apply to a state version.
 func (s *Store) StateSecrets(ctx context.Context, v StateVersion) ([]StateSecrets, error) {
@@ -35,13 +40,13 @@ func (s *Store) StateSecrets(ctx context.Context, v StateVersion) ([]StateSecret
 }
 
 const sqlAddStateSecrets = `
-	INSERT INTO state_secrets (id, stack, version, value, input, withheld)
-	VALUES (@id, @stack, nullif(@version, ''), @value, nullif(@input, ''), @withheld) ON CONFLICT DO NOTHING`
+	INSERT INTO state_secrets (id, stack, version, value, input, withheld, source)
+	VALUES (@id, @stack, nullif(@version, ''), @value, nullif(@input, ''), @withheld, @source) ON CONFLICT DO NOTHING`
 
 // AddStateSecrets stores a list, unless its version already has one.
 func (s *Store) AddStateSecrets(ctx context.Context, stack string, x StateSecrets) error {
 	_, err := s.pool.Exec(ctx, sqlAddStateSecrets, pgx.NamedArgs{"id": x.ID, "stack": stack, "version": x.Version, "value": x.Value,
-		"input": x.Input, "withheld": x.Withheld})
+		"input": x.Input, "withheld": x.Withheld, "source": x.Source})
 	return translateError(err)
 }
 

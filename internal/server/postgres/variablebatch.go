@@ -88,7 +88,7 @@ type VariableBatch struct {
 	Choose []Variable // only PullRequests is stored
 	Remove []Variable
 
-	AllowFormer []Variable // by key: inputs that the stack no longer gets, but whose values its state holds
+	AllowFormer []Variable // by key: inputs whose earlier values the stack's state holds
 }
 
 // MissingVariable is the error for a variable that its owner does not have.

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -30,6 +31,9 @@ func InputName(key string, isEnv bool) string {
 	return ""
 }
 
+// NameValue returns a name for the value that x has now.
+func (x Variable) NameValue() string { return fmt.Sprint(x.ID, "/", x.Version) }
+
 func (x Variable) describeWithheld() run.WithheldSecret {
 	owner := run.SecretOwner{Kind: run.OfProject, ID: x.Project}
 	switch {
@@ -43,6 +47,15 @@ func (x Variable) describeWithheld() run.WithheldSecret {
 	return run.WithheldSecret{Name: x.Key, Env: x.Category == "env", Of: owner}
 }
 
+func describeAllWithheld(variables []Variable) (withheld []run.WithheldSecret) {
+	for _, x := range variables {
+		if x.isWithheld() {
+			withheld = append(withheld, x.describeWithheld())
+		}
+	}
+	return withheld
+}
+
 // listWithheld returns the secrets that keep a stack's plan from running unreviewed code: those among its inputs,
 // and those in the states that it can read.
 func (v *View) listWithheld(ctx context.Context, stack string, in RunInputs, reads []string) ([]run.WithheldSecret, error) {
@@ -50,12 +63,12 @@ func (v *View) listWithheld(ctx context.Context, stack string, in RunInputs, rea
 	if k := in.SSHKey; k.ID != "" && !k.PullRequests {
 		withheld = append(withheld, run.WithheldSecret{Name: k.Name, Of: run.SecretOwner{Kind: run.OfSSHKey, ID: k.ID, Name: k.Name}})
 	}
-	stored, err := v.listInputsOfStates(ctx, stack, reads)
+	inStates, err := v.listWithheldInStates(ctx, stack, reads)
 	if err != nil {
 		return nil, err
 	}
-	for _, x := range slices.Concat(in.Variables, stored) {
-		if s := x.describeWithheld(); x.isWithheld() && len(withheld) < withheldMax && !slices.Contains(withheld, s) {
+	for _, s := range slices.Concat(describeAllWithheld(in.Variables), inStates) {
+		if len(withheld) < withheldMax && !slices.Contains(withheld, s) {
 			withheld = append(withheld, s)
 		}
 	}
@@ -80,17 +93,17 @@ const sqlReadableStates = `
 				ORDER BY position DESC LIMIT 1) applied
 		) source (id)
 	)
-	SELECT id, array(SELECT DISTINCT input FROM state_secrets WHERE stack = readable.id AND withheld ORDER BY input)
+	SELECT id, (SELECT jsonb_agg(jsonb_build_object('Input', input, 'Source', source) ORDER BY input) FROM state_secrets WHERE stack = readable.id AND withheld)
 	FROM readable ORDER BY id`
 
 type readableState struct {
 	Stack string
-	Holds []string // the withheld input variables whose values it holds
+	Holds []HeldInput // the withheld ones
 }
 
-// listInputsOfStates returns the input variables of the stacks whose values a stack's plan can find in a state.
-// A variable that such a stack no longer gets counts as the stack's own, until its value has left the state.
-func (v *View) listInputsOfStates(ctx context.Context, stack string, reads []string) ([]Variable, error) {
+// listWithheldInStates returns the withheld input variables whose values a stack's plan can find in a state.
+// A value that the state's stack no longer gets counts as that stack's own, until it has left the state.
+func (v *View) listWithheldInStates(ctx context.Context, stack string, reads []string) ([]run.WithheldSecret, error) {
 	rows, err := v.tx.Query(ctx, sqlReadableStates, pgx.NamedArgs{"stack": stack, "reads": reads})
 	if err != nil {
 		return nil, err
@@ -99,27 +112,27 @@ func (v *View) listInputsOfStates(ctx context.Context, stack string, reads []str
 	if err != nil {
 		return nil, err
 	}
-	var inputs []Variable
+	var withheld []run.WithheldSecret
 	for _, state := range readable {
 		current, err := v.effectiveVariables(ctx, state.Stack, "")
 		if err != nil {
 			return nil, err
 		}
 		current = slices.DeleteFunc(current, func(x Variable) bool { return x.Input() == "" })
-		inputs = append(inputs, current...)
-		for _, name := range state.Holds {
-			if !slices.ContainsFunc(current, func(x Variable) bool { return x.Input() == name && x.Sensitive && !x.ApplyOnly }) {
-				inputs = append(inputs, Variable{Stack: state.Stack, Category: "terraform", Key: name, Sensitive: true})
+		withheld = append(withheld, describeAllWithheld(current)...)
+		for _, held := range state.Holds {
+			if !slices.ContainsFunc(current, func(x Variable) bool { return x.NameValue() == held.Source }) {
+				withheld = append(withheld, run.WithheldSecret{Name: held.Input, Former: true, Of: run.SecretOwner{Kind: run.OfStack, ID: state.Stack}})
 			}
 		}
 	}
-	return inputs, nil
+	return withheld, nil
 }
 
 const sqlAllowFormerInput = `
 	UPDATE state_secrets SET withheld = false WHERE stack = @stack AND input = @key`
 
-// allowFormerInput lets unapproved plans read a state that holds the value of a variable which its stack no longer gets.
+// allowFormerInput lets unapproved plans read a state that holds a value which its stack no longer gets.
 func (u *Update) allowFormerInput(ctx context.Context, who identity.Principal, x Variable) error {
 	return u.guardChange(ctx, variableCall(who, "variable:change", identity.VariableWrite, x), func() error {
 		changed, err := u.tx.Exec(ctx, sqlAllowFormerInput, pgx.NamedArgs{"stack": x.Stack, "key": x.Key})

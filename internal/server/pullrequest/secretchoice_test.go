@@ -90,7 +90,7 @@ func TestStatesWithWithheldSecretsWaitForApproval(t *testing.T) {
 	w.openPull("moves", files{"net": "", "app": "", "tmp/main.tf": stackFile("n2", "")}).awaitComment("--stacks 'net' word`")
 }
 
-func TestDeletedSecretsStayWithheldWhileStatesHoldThem(t *testing.T) {
+func TestFormerSecretsStayWithheldWhileStatesHoldThem(t *testing.T) {
 	w := newWorld(t, nil, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 	keeping := func(name, value string) string {
 		return stackFile(value, "") + "variable \"" + name + "\" { default = \"\" }\n" +
@@ -104,7 +104,8 @@ func TestDeletedSecretsStayWithheldWhileStatesHoldThem(t *testing.T) {
 	p.awaitComment("Ready to apply")
 	p.applyAndMerge("Applied 4")
 	w.awaitIndex()
-	w.runAssize("variable delete --repository acme/infra first second shared")
+	w.runAssize("variable delete --repository acme/infra first shared")
+	w.runAssize("variable set --repository acme/infra --sensitive --pull-requests second=harmless-canary-55e1b")
 
 	// The value outlasts an apply without the variable, and then leaves with its resource.
 	for _, main := range []string{keeping("first", "n3"), stackFile("n3", "")} {
@@ -120,10 +121,42 @@ func TestDeletedSecretsStayWithheldWhileStatesHoldThem(t *testing.T) {
 	}
 
 	p = w.openPull("last", files{"net/main.tf": stackFile("n4", ""), "dns/main.tf": keeping("second", "d3"), "web/main.tf": keeping("shared", "w2")})
-	comment := p.awaitComment("Waiting to plan 1 stack", " second`")
+	comment := p.awaitComment("Waiting to plan 1 stack", "an earlier value of `second`")
 	w.runAssize("variable allow dns first", "error", "no terraform variable")
 	p.followAdvice(comment)
 	p.awaitComment("Ready to apply 4 stacks")
+}
+
+func TestSecretsStayWithheldForOtherBackends(t *testing.T) {
+	w, state := newWorld(t, nil), filepath.Join(t.TempDir(), "web.tfstate")
+	keeping := func(value string) files {
+		return files{"web/main.tf": fmt.Sprintf(`terraform {
+  backend "local" { path = %q }
+}
+variable "pw" { default = "" }
+resource "terraform_data" "db" {
+  input = var.pw
+  lifecycle { ignore_changes = [input] }
+}
+resource "terraform_data" "main" { input = %q }
+`, state, value)}
+	}
+	w.runAssize("variable set --repository acme/infra --stacks web --sensitive pw=first-canary-7f3a9")
+	for i, value := range []string{"w1", "w2"} {
+		p := w.openPull(value, keeping(value))
+		p.awaitComment("Waiting to plan", " pw`")
+		p.Review(p.number, "bob", "APPROVED")
+		p.awaitComment("Ready to apply")
+		p.applyAndMerge("Applied")
+		w.awaitIndex()
+		if i == 0 {
+			w.runAssize("variable delete --repository acme/infra --stacks web pw")
+		}
+	}
+
+	p := w.openPull("last", keeping("w3"))
+	p.followAdvice(p.awaitComment("Waiting to plan", "an earlier value of `pw`"))
+	p.awaitComment("Ready to apply")
 }
 
 func TestVaultRoleWaitsForApproval(t *testing.T) {

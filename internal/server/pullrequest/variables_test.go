@@ -112,6 +112,7 @@ func TestFormerSecretStaysMasked(t *testing.T) {
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied")
 	w.runAssize("variable delete --repository acme/infra --stacks dns pw")
+	w.awaitIndex()
 	p.pushChanges(setDNS("plain"))
 	if body := p.awaitComment("Ready"); strings.Contains(body, "canary_value") {
 		t.Errorf("the comment has the secret:\n%s", body)

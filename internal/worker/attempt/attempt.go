@@ -182,6 +182,8 @@ type Inputs struct {
 	SSHKey    string     `json:"ssh_key"`
 	// ApplyVariables are the apply-only variables. They are never in a manifest; the runner gets them with the [Grant].
 	ApplyVariables []Variable `json:"apply_variables,omitempty"`
+	// ForPullRequests names the sensitive input variables that unapproved pull requests got too. It is never in a manifest.
+	ForPullRequests []string `json:"for_pull_requests,omitempty"`
 	// Upstream holds the planned, unapplied outputs of upstream stacks, as the JSON of a preview.Pending. Only a plan-only
 	// run of a repository stack has them.
 	Upstream json.RawMessage `json:"upstream,omitempty"`

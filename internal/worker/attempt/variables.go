@@ -13,6 +13,7 @@ const GitCredentialsVariable = "ASSIZE_GIT_CREDENTIALS"
 // ForManifest returns the inputs that a plan gets, and an apply before its grant.
 func (i Inputs) ForManifest() Inputs {
 	i.ApplyVariables = nil
+	i.ForPullRequests = nil
 	i.Ignores = check.Ignores{}
 	return i
 }

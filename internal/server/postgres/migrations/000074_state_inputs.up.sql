@@ -1,5 +1,6 @@
 -- A list with an input has the values of that variable which the stack's current state holds.
-ALTER TABLE state_secrets ADD COLUMN input text, ADD COLUMN withheld boolean NOT NULL DEFAULT false;
+ALTER TABLE state_secrets ADD COLUMN input text, ADD COLUMN withheld boolean NOT NULL DEFAULT false,
+	ADD COLUMN source text NOT NULL DEFAULT '';
 CREATE INDEX state_secrets_withheld ON state_secrets (stack) WHERE withheld;
 
 DROP TRIGGER explorer_enqueue ON variables;
