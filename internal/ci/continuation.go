@@ -59,13 +59,13 @@ func (j *Job) ReadContinuation(ctx context.Context, h History, m Manifest) (roll
 	return f, err
 }
 
-// findUnended refuses the plans that create objects in a stack whose last apply job has not ended. A killed runner
+// findUnended refuses the plans that may create objects in a stack whose last apply job has not ended. A killed runner
 // takes the unwritten part of a state with it, and on many backends leaves no lock that would show this.
 func findUnended(m Manifest, record rollout.PipelineRecord) map[string]error {
 	refusals := map[string]error{}
 	for _, s := range m.Rollout.Stacks {
 		progress := record.Of(s.Key)
-		creates := s.Summary != nil && s.Summary.Create+s.Summary.Replace > 0
+		creates := s.Status == api.StackDeferred || s.Summary != nil && s.Summary.Create+s.Summary.Replace > 0
 		code := rollout.ShortDigest("unended", progress.Rollout)[:12]
 		if !progress.Unended || len(progress.Unsaved) > 0 || !creates || slices.Contains(m.Accepted, code) {
 			continue
