@@ -23,6 +23,7 @@ type hostedForge struct{ *jobtest.Fake }
 //	hosted azure|bitbucket  starts it, sets $API and $ASSIZE_FORGE_TOKEN, and writes each named step of its guide to $WORK/NAME.sh
 //	hosted open             opens a pull request for the commit in the last command's output
 //	hosted merge NUMBER     merges one as that commit
+//	hosted public           makes the project public
 //	hosted comments NUMBER  prints its comments
 func cmdHosted(ts *testscript.TestScript, _ bool, args []string) {
 	f := ts.Value(hostedKey{}).(*hostedForge)
@@ -32,6 +33,8 @@ func cmdHosted(ts *testscript.TestScript, _ bool, args []string) {
 		f.Open(strings.TrimSpace(ts.ReadFile("stdout")))
 	case "merge":
 		f.Merge(number, strings.TrimSpace(ts.ReadFile("stdout")))
+	case "public":
+		f.Public.Store(true)
 	case "comments":
 		texts, _ := f.Conversation(number)
 		_, err := ts.Stdout().Write([]byte(strings.Join(texts, "\n")))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
@@ -64,6 +65,7 @@ type Job struct {
 	disposable    bool   // the runner is known to end with the job
 	inCI          bool
 	visibility    git.Visibility // of the repository that the job comments on, if the service says
+	hasPublicLog  bool
 	defaultBranch string
 	pushed        string // the pushed branch, which the job applies only if the branches setting lists it
 	branches      []settings.Branch
@@ -119,8 +121,12 @@ func (j *Job) MayBePublic(ctx context.Context) (bool, error) {
 		private, err = j.Forge.client.IsPrivate(ctx)
 		return err
 	})
+	j.hasPublicLog = err == nil && !private && j.Forge.Kind == forge.Azure
 	return !private, err
 }
+
+// HasPublicLog reports whether [Job.MayBePublic] has found a public project of Azure DevOps, whose variables do not say so.
+func (j *Job) HasPublicLog() bool { return j.hasPublicLog }
 
 // chooseWork decides whether the job applies a branch or plans a change to one.
 func (j *Job) chooseWork() error {

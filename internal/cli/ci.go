@@ -205,6 +205,7 @@ func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *r
 		r.overview.withheld = c.withheld
 		r.secrets = c.variables.StoredSecrets(c.withheld)
 		r.Driver.InPipeline, r.Driver.MayBePublic = true, c.mayBePublic
+		r.Driver.OpenLog = r.Driver.OpenLog || c.job.HasPublicLog()
 		r.stateKey = c.plans.Key
 		r.overview.inPipeline = true
 		return do(ctx, r)

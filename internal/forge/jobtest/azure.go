@@ -24,7 +24,12 @@ func StartAzure() *Fake {
 	f.handle("GET /acme/_apis/connectionData", func(call) (int, any) {
 		return http.StatusOK, object{"authenticatedUser": object{"id": formatUUID(jobUser)}}
 	})
-	handle("GET ", func(call) any { return object{"project": object{"visibility": "private"}} })
+	handle("GET ", func(call) any {
+		if f.Public.Load() {
+			return object{"project": object{"visibility": "public"}}
+		}
+		return object{"project": object{"visibility": "private"}}
+	})
 	handle("GET /pullrequests/{pull}", func(c call) any { return describeAzurePull(c.pull) })
 	handle("POST /pullrequestquery", f.queryAzurePulls)
 	handle("GET /pullRequests/{pull}/threads", func(c call) any {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -30,6 +31,7 @@ const jobUser = "pipeline"
 // A Fake is a forge with one repository, of which it knows only the pull requests.
 type Fake struct {
 	forge.JobAccess
+	Public atomic.Bool // only for Azure Repos
 
 	server  *httptest.Server
 	mux     *http.ServeMux
