@@ -32,7 +32,8 @@ const (
 	droppedNotice = "[The output of provisioners exceeds 64 MiB; the rest is not shown.]\n"
 )
 
-// An applySorter passes an apply's progress, and holds its errors. If the apply creates secrets, it holds all the rest too.
+// An applySorter passes an apply's progress, and holds its errors. If the apply creates secrets, it holds all the rest too,
+// and drops new IDs from the progress, because an ID is often a copy of an attribute.
 type applySorter struct {
 	createsSecrets   bool
 	lines            diagnostic.ApplyLines
@@ -43,7 +44,12 @@ func (a *applySorter) sortLine(line string) (_ fate, notice string) {
 	switch part := a.lines.Classify(line); {
 	case part == diagnostic.PartErrors:
 		return lineHeld, ""
-	case part == diagnostic.PartProgress || !a.createsSecrets:
+	case !a.createsSecrets:
+		return linePasses, ""
+	case part == diagnostic.PartProgress:
+		if short, hasID := diagnostic.WithoutNewID(line); hasID {
+			return lineDropped, short
+		}
 		return linePasses, ""
 	case part == diagnostic.PartClosing:
 		return lineHeld, ""

@@ -20,6 +20,7 @@ const (
 
 var (
 	provisionerLine = lazy.Regexp(linePrefix + ` \([\w-]+\):`)
+	completionLine  = lazy.Regexp(linePrefix + `: (?:Creation|Modifications|Read) complete after \w+`)
 	closingLine     = lazy.Regexp(`^(╷|Warning: |Outputs:)`)
 	summaryLine     = lazy.Regexp(`^(Apply|Destroy) complete!`)
 )
@@ -45,4 +46,11 @@ func (a *ApplyLines) Classify(line string) Part {
 		a.open = PartClosing
 	}
 	return a.open
+}
+
+// WithoutNewID returns a line that reports a finished operation without the object's ID, if it has one.
+func WithoutNewID(line string) (_ string, hasID bool) {
+	line = ansi.Strip(line)
+	start := completionLine().FindString(line)
+	return start + "\n", start != "" && strings.HasPrefix(line[len(start):], " [")
 }
