@@ -1527,7 +1527,7 @@ paths:
                   maxLength: 255
                   type: string
                 trust_emails:
-                  description: 'GitHub Enterprise Server and Gitea: sign-in accepts unverified email addresses'
+                  description: 'GitHub Enterprise Server, self-managed GitLab and Gitea: sign-in accepts unverified email addresses'
                   type: boolean
                 url:
                   description: of the web interface; by default https://github.com or https://gitlab.com

@@ -166,19 +166,26 @@ func (j *gitLabJourney) removeOwnJobs() {
 
 func (j *gitLabJourney) signIn() {
 	j.run(*assize, "forge", "add", "gitlab", "--url", j.fake.URL, "--client-id", "id", "--client-secret-file", j.writeFile("secret", "secret"))
-	for _, email := range []string{"author@example.test", "unconfirmed@example.test"} {
+	for _, email := range []string{"author@noreply." + strings.Split(j.fake.Host, ":")[0], "reader@example.test", "unconfirmed@example.test"} {
 		j.check(j.api.Ask(j.t.Context(), v1.InviteMember{Organisation: "default", Email: email}, nil))
 	}
-	for login, want := range map[string]string{"author": "Sign out", "reader": "not been invited"} {
-		browser := *j.client
-		browser.Jar, _ = cookiejar.New(nil) // never fails
-		browser.Jar.SetCookies(&url.URL{Scheme: "http", Host: j.fake.Host}, []*http.Cookie{{Name: "user", Value: login}})
-		res, err := browser.Get("https://" + j.host + "/auth/gitlab")
-		j.check(err)
-		page, err := io.ReadAll(res.Body)
-		res.Body.Close()
-		if !strings.Contains(string(page), want) {
-			j.t.Errorf("%s: want %q in:\n%s\n%v", login, want, page, err)
-		}
+	j.expectSignIn("author", "Sign out")
+	j.expectSignIn("reader", "assize member invite reader@noreply.")
+
+	j.run(*assize, "forge", "add", "gitlab", "--url", j.fake.URL, "--trust-emails")
+	j.expectSignIn("reader", "Sign out")
+	j.expectSignIn("stranger", "not been invited")
+}
+
+func (j *gitLabJourney) expectSignIn(login, want string) {
+	browser := *j.client
+	browser.Jar, _ = cookiejar.New(nil) // never fails
+	browser.Jar.SetCookies(&url.URL{Scheme: "http", Host: j.fake.Host}, []*http.Cookie{{Name: "user", Value: login}})
+	res, err := browser.Get("https://" + j.host + "/auth/gitlab")
+	j.check(err)
+	page, err := io.ReadAll(res.Body)
+	res.Body.Close()
+	if !strings.Contains(string(page), want) {
+		j.t.Errorf("%s: want %q in:\n%s\n%v", login, want, page, err)
 	}
 }

@@ -25,7 +25,7 @@ type SaveForge struct {
 	ClientID      string `json:"client_id,omitempty" doc:"of the OAuth client; enables sign-in; only for site administrators"`
 	ClientSecret  string `json:"client_secret,omitempty" doc:"required with client_id"`
 	DisableSignIn bool   `json:"disable_sign_in,omitempty" doc:"turns sign-in off"`
-	TrustEmails   bool   `json:"trust_emails,omitempty" doc:"GitHub Enterprise Server and Gitea: sign-in accepts unverified email addresses"`
+	TrustEmails   bool   `json:"trust_emails,omitempty" doc:"GitHub Enterprise Server, self-managed GitLab and Gitea: sign-in accepts unverified email addresses"`
 }
 
 // Route returns the method and path.

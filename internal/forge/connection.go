@@ -62,6 +62,9 @@ type Event struct {
 // GitHubURL is the default [Connection.URL] of a GitHub App.
 const GitHubURL = "https://github.com"
 
+// GitLabURL is the address of the GitLab that its makers host.
+const GitLabURL = "https://gitlab.com"
+
 // IsEnterpriseServer reports whether c is a GitHub that its owner hosts.
 func (c Connection) IsEnterpriseServer() bool {
 	hosted := c.URL == GitHubURL || strings.HasPrefix(c.URL, "https://") && strings.HasSuffix(c.URL, ".ghe.com")

@@ -1,6 +1,10 @@
 package forge
 
-import "context"
+import (
+	"context"
+	"net/url"
+	"strings"
+)
 
 // A SignInFlow is one browser's OAuth flow with a forge.
 type SignInFlow struct {
@@ -24,6 +28,21 @@ type User struct {
 
 	// Alias is an address that the login alone proves, on a forge whose addresses prove nothing. It receives no mail.
 	Alias string
+}
+
+// MayNotConfirmEmails reports whether the forge calls every address verified by default. Its API does not tell users
+// whether it asks for a confirmation, so an address counts only if the connection trusts them.
+func (c Connection) MayNotConfirmEmails() bool {
+	return c.Kind == Gitea || c.Kind == GitLab && c.URL != GitLabURL
+}
+
+// AliasOf returns the [User.Alias] of a login, or "".
+func (c Connection) AliasOf(login string) string {
+	web, err := url.Parse(c.URL)
+	if err != nil || !c.MayNotConfirmEmails() {
+		return ""
+	}
+	return strings.ToLower(login + "@noreply." + web.Hostname())
 }
 
 // An Email is an address of a [User].

@@ -52,7 +52,7 @@ App instead, open /setup on the server. See docs/guides/forges.md.`,
 	flags.StringVar(&in.ClientID, "client-id", "", "OAuth client `ID`, to turn sign-in on")
 	flags.BoolVar(&in.DisableSignIn, "disable-sign-in", false, "turn sign-in off")
 	flags.StringVar(&in.ClientSecret, "client-secret-file", "", "`FILE` with the OAuth client secret")
-	flags.BoolVar(&in.TrustEmails, "trust-emails", false, "let sign-in accept the unverified email addresses of GitHub Enterprise Server or Gitea")
+	flags.BoolVar(&in.TrustEmails, "trust-emails", false, "let sign-in accept the unverified email addresses of a self-hosted forge")
 	return cmd
 }
 

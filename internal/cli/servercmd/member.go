@@ -54,8 +54,8 @@ func newMemberInviteCmd(g *globals) *cobra.Command {
 		args: command.RequireOneArg("address", "assize member invite bob@example.com --team developers"),
 		long: `The user becomes a member on signing in through the identity provider with this
 verified address. Assize sends no email, so tell them yourself. Without single
-sign-on, use "assize member create". For sign-in with Gitea, invite the account
-as LOGIN@noreply.HOST, where HOST is Gitea's host name.`,
+sign-on, use "assize member create". For sign-in with Gitea or self-managed
+GitLab, invite the account as LOGIN@noreply.HOST, with the forge's host name.`,
 		example: `  assize member invite bob@example.com --team developers`,
 		do: func(ctx context.Context, r *connection, args []string) error {
 			if !strings.Contains(args[0], "@") {

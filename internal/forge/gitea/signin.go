@@ -2,8 +2,6 @@ package gitea
 
 import (
 	"context"
-	"net/url"
-	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -32,16 +30,10 @@ func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code str
 	if err := visitor.callAPI(ctx, "GET", "/user/emails", nil, &emails); err != nil { // not paginated
 		return forge.User{}, err
 	}
-	web, err := url.Parse(h.connection.URL)
-	if err != nil {
-		return forge.User{}, err
-	}
-	u := forge.User{ID: account.ID, Login: account.Login, Alias: strings.ToLower(account.Login + "@noreply." + web.Hostname())}
-	// By default Gitea calls every address verified, and its API does not say whether it asks for confirmation. So an
-	// address counts only if the connection trusts them.
+	u := forge.User{ID: account.ID, Login: account.Login, Alias: h.connection.AliasOf(account.Login)}
 	for _, e := range emails {
 		if e.Verified {
-			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Primary: e.Primary})
+			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Primary: e.Primary, Verified: !h.connection.MayNotConfirmEmails()})
 		}
 	}
 	return u, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,15 +18,12 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-const (
-	product   = "GitLab"
-	hostedURL = "https://gitlab.com"
-)
+const product = "GitLab"
 
 // Kind returns the package's registration.
 func Kind() forge.Kind {
 	return forge.Kind{
-		Name: forge.GitLab, Product: product, DefaultURL: hostedURL, NewAuthor: newAuthor, Provider: describeProvider,
+		Name: forge.GitLab, Product: product, DefaultURL: forge.GitLabURL, NewAuthor: newAuthor, Provider: describeProvider,
 		NewHost: func(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) (forge.Host, error) {
 			return newHost(c, secrets, transport)
 		},
@@ -34,7 +32,7 @@ func Kind() forge.Kind {
 
 func describeProvider(web string) forge.Provider {
 	p := forge.Provider{ID: "gitlab_community_edition", Name: "GitLab Community Edition", API: web + "/api/v4"}
-	if web == hostedURL {
+	if web == forge.GitLabURL {
 		p.ID, p.Name = "gitlab_hosted", product
 	}
 	return p
@@ -138,10 +136,11 @@ func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code str
 	emails, err := listAll(visitor, func(page gl.ListOptions) ([]*gl.Email, *gl.Response, error) {
 		return visitor.api.Users.ListEmails(gl.WithContext(ctx), gl.WithOffsetPaginationParameters(page.Page))
 	})
-	u := forge.User{ID: me.ID, Login: me.Username, Emails: []forge.Email{{Address: me.Email, Primary: true, Verified: me.ConfirmedAt != nil}}}
-	for _, e := range emails {
-		if e.Email != me.Email {
-			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Verified: e.ConfirmedAt != nil})
+	u := forge.User{ID: me.ID, Login: me.Username, Alias: h.connection.AliasOf(me.Username)}
+	emails = slices.DeleteFunc(emails, func(e *gl.Email) bool { return e.Email == me.Email })
+	for _, e := range append(emails, &gl.Email{Email: me.Email, ConfirmedAt: me.ConfirmedAt}) {
+		if e.ConfirmedAt != nil {
+			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Primary: e.Email == me.Email, Verified: !h.connection.MayNotConfirmEmails()})
 		}
 	}
 	return u, err

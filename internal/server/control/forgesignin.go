@@ -72,8 +72,8 @@ func (c *Control) signInForgeUser(ctx context.Context, f OpenForge, user forge.U
 
 // CheckTrustEmails refuses to trust unverified email addresses, except for sign-in with a forge that cannot vouch for any.
 func CheckTrustEmails(c forge.Connection, trust bool) error {
-	if trust && (!c.SignIn || !c.IsEnterpriseServer() && c.Kind != forge.Gitea) {
-		return problem.New(api.Invalid, "unverified email addresses can be trusted only for sign-in with GitHub Enterprise Server or Gitea").
+	if trust && (!c.SignIn || !c.IsEnterpriseServer() && !c.MayNotConfirmEmails()) {
+		return problem.New(api.Invalid, "unverified email addresses can be trusted only for sign-in with GitHub Enterprise Server, self-managed GitLab or Gitea").
 			WithHint("see docs/reference/forges.md#sign-in")
 	}
 	return nil
