@@ -161,8 +161,9 @@ func (w *world) deliverMail(p *pull, body string, overtaken bool) {
 	asked = asked || slices.ContainsFunc(r.mails, promisesPlans)
 	wantsApply := slices.ContainsFunc(w.requests, func(q *request) bool { return q.pull == p && q.verb == "apply" })
 	switch {
-	case seen.working && !strings.Contains(body, "Assize: Applying") && !wantsApply:
+	case seen.working && !containsAny(body, "Assize: Applying", "Assize: Stopping after the running applies") && !wantsApply:
 		w.violate("notice: progress", "#%d gets a mail without a result:\n%s", p.number, body)
+	case strings.Contains(body, "assize:sticky") && strings.Contains(r.last.text, "No stacks to plan"): // it has its first stack
 	case asked || seen.isClosing() || r.last.text == "" || r.last.working || !r.knows(seen):
 	case w.exempt(commentLags, overtaken || w.disturbed), w.exempt(lostInRestore, w.resumed() >= r.lastAt):
 	default:
