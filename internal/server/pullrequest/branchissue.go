@@ -110,7 +110,7 @@ func (p *pass) summariseCommits(ctx context.Context) error {
 // readBranchChecks adds the checks of the rollout's commit to the facts, if the gate of an issue may need them.
 func (p *pass) readBranchChecks(ctx context.Context, facts *flow.PushFacts) error {
 	r := p.state.Rollout
-	mayApply := r.Selected != nil || len(r.Unapplied()) > 0
+	mayApply := r.Selected != nil || len(r.Unapplied())+len(r.Members.SkippedKeys()) > 0
 	if !r.NeedsMergeStatus() || !mayApply {
 		return nil
 	}
