@@ -2,12 +2,14 @@ package flow
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -36,37 +38,51 @@ func isForRelease(numbers ...int) func(hold) bool {
 // ConcernsHolds reports whether a pull request's merge may make or end holds, so that the caller must load its rollout.
 func (c Contributor) ConcernsHolds() bool { return len(c.Skips)+len(c.Promotes) > 0 }
 
+// listHeld returns what the merge of a pull request holds, by stack key. r is its latest rollout.
+func (rq *Requests) listHeld(pr forge.PullRequest, r *hosted.Rollout) map[string]hosted.Hold {
+	found := map[string]hosted.Hold{}
+	if r.Head != pr.Head || r.Error != "" {
+		for key := range rq.Skips {
+			found[key] = hosted.Hold{PullRequest: pr.Number}
+		}
+	} else if len(rq.Skips) > 0 {
+		found = r.FindHolds()
+		maps.Copy(found, rq.GoneHolds)
+	}
+	return found
+}
+
 // findHolds returns the holds that a merged pull request makes, by stack key.
 func (c Contributor) findHolds() map[string]hold {
 	pr := c.PullRequest
-	if !pr.Merged || len(c.Skips) == 0 || c.Rollout == nil {
+	if !pr.Merged || c.Rollout == nil {
 		return nil
 	}
-	found := map[string]hosted.Hold{}
 	isPlanned := c.Rollout.Head == pr.Head && c.Rollout.Error == ""
-	if isPlanned {
-		found = c.Rollout.FindHolds()
-	}
-	for key := range c.Skips {
-		if !isPlanned {
-			found[key] = hosted.Hold{PullRequest: pr.Number}
-		}
-	}
-
 	holds := map[string]hold{}
-	for key, h := range found {
-		skip, source := c.Skips[key], (*mergedSource)(nil)
-		if isPlanned {
-			skip = *c.Rollout.Member(key).Skip
+	for key, h := range c.listHeld(pr, c.Rollout) {
+		skip, source, m := c.Skips[key], (*mergedSource)(nil), c.Rollout.Member(key)
+		if isPlanned && m != nil && m.IsSkipped() {
+			skip = *m.Skip
 		}
-		if isPlanned && c.Rollout.Commit == pr.Head {
-			source = c.describeSource(c.Rollout.Member(key))
+		if isPlanned && m != nil && c.Rollout.Commit == pr.Head {
+			source = c.describeSource(m)
 		}
 		holds[key] = hold{Hold: h, Commit: pr.MergeCommit, Source: source, Release: v1.Release{
 			PullRequest: v1.PullRequest{Number: pr.Number, Title: pr.Title, URL: pr.URL, Author: pr.Author, Merged: true},
 			By:          skip.By, Reason: skip.Reason, Merged: pr.MergedAt.UTC()}}
 	}
 	return holds
+}
+
+// keepGoneHolds notes the holds of a merged pull request that its next rollout would forget. last may be nil.
+func (rq *Requests) keepGoneHolds(pr forge.PullRequest, last, next *hosted.Rollout) {
+	if !pr.Merged || last == nil {
+		return
+	}
+	holds := rq.listHeld(pr, last)
+	maps.DeleteFunc(holds, func(key string, _ hosted.Hold) bool { return next.Member(key) != nil })
+	rq.GoneHolds = holds
 }
 
 // AddHolds turns the skips of newly merged pull requests into holds. Call it before [Branch.AddMerge].
@@ -82,10 +98,21 @@ func (b *Branch) AddHolds(r *hosted.Rollout, contributors []Contributor) {
 			}
 			if b.isNewMerge(c) || b.Pending[key] != nil {
 				b.addHold(r, key, h)
+				b.followRenames(r, key, h)
 			}
 		}
 	}
 	b.KnowsHolds = true
+}
+
+// followRenames gives a new hold to the key that its stack has had since a later commit, which the branch has scanned already.
+func (b *Branch) followRenames(r *hosted.Rollout, former string, h hold) {
+	h.Commit = ""
+	for _, key := range sortedKeys(b.Pending) {
+		if cmp.Or(b.Pending[key].RenamedFrom, formerKey(&hosted.Member{RolloutStack: v1.RolloutStack{Key: key}}, b.Removed)) == former {
+			b.addHold(r, key, h)
+		}
+	}
 }
 
 func (b *Branch) addHold(r *hosted.Rollout, key string, h hold) {

@@ -22,6 +22,7 @@ func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 		m.Begin(m.Starters, st.Stacks, 0)
 	}
 
+	st.Requests.keepGoneHolds(st.PullRequest, st.Rollout, r)
 	st.Rollout = r
 	st.SavedStatus = ""
 	st.Propagated = 0

@@ -28,6 +28,8 @@ type Requests struct {
 	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // by stack key, the digest of the [unappliedEdits] that a user has asked to plan without
 
 	Promotes map[string][]int `json:"promotes,omitempty"` // by name of a requested stack, the releases that its plan includes
+	// GoneHolds are the holds of a merged pull request for the stacks that its later rollouts lack, as after a rename. By stack key.
+	GoneHolds map[string]hosted.Hold `json:"gone_holds,omitempty"`
 
 	commanded bool // a user has asked for new plans in this pass
 }
@@ -107,6 +109,7 @@ func (rq *Requests) dropSkips(keys []string) {
 	for _, key := range keys {
 		delete(rq.Skips, key)
 		delete(rq.Abandons, key)
+		delete(rq.GoneHolds, key)
 	}
 }
 
