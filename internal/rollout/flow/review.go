@@ -58,7 +58,8 @@ func (st *State) NeedsMergeStatus(applies []Command) bool {
 }
 
 func (st *State) dependsOnMergeStatus() bool {
-	return st.Kind == v1.RolloutPullRequest && (st.Rollout.NeedsMergeStatus() || st.Rollout.ChecksBypass(nil))
+	r := st.Rollout
+	return st.Kind == v1.RolloutPullRequest && (r.NeedsMergeStatus() || r.ChecksBypass(nil) || slices.ContainsFunc(r.Members, (*hosted.Member).LeavesDestroyToForge))
 }
 
 // lacksMergeStatus reports whether plans wait for an apply, and this pass has not asked the forge for a status that they need.

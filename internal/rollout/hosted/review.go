@@ -106,13 +106,17 @@ func (r *Rollout) ObserveObjections(people require.People, reviews []forge.Revie
 	r.ChangesRequestedBy = Objectors(people, reviews)
 }
 
+// LeavesDestroyToForge reports whether only branch protection can require an approval of the stack's destroys and replacements.
+func (m *Member) LeavesDestroyToForge() bool {
+	return m.Requires.Mergeable && m.Requires.Approvals == 0 && m.HasPlan() && m.PlansDestroy()
+}
+
 // UnseenDestroyRefusals keeps an approval that meets branch protection from covering a destroy or a replacement that
 // its reviewer was not shown. The forge counts an approval whenever it was given.
 func (r *Rollout) UnseenDestroyRefusals(approvers Approvers, selected []string) []problem.Notice {
 	var out refusals
 	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool {
-		reliesOnForge := m.Requires.Mergeable && m.Requires.Approvals == 0 && approvers.Rule == nil
-		return reliesOnForge && m.selectedBy(selected) && m.HasPlan() && m.PlansDestroy() && len(approvers.Of(m.Key)) == 0
+		return m.LeavesDestroyToForge() && approvers.Rule == nil && m.selectedBy(selected) && len(approvers.Of(m.Key)) == 0
 	}), LayerReview, "no approval was given after the comment showed the destroys and replacements of", r.ReviewHint())
 	for i := range out {
 		out[i].Code = ApprovalsMissing
