@@ -105,8 +105,11 @@ func findGist(r *hosted.Rollout) gist {
 
 // describeNeed returns the kind of a blocker. Those of the check layer have no code, and differ by the step that resolves them.
 func describeNeed(n problem.Notice) string {
-	if n.What == hosted.LayerCheck {
+	switch n.What {
+	case hosted.LayerCheck:
 		return n.What + " " + string(n.Code) + string(n.Action.Verb)
+	case hosted.LayerPlan:
+		return n.What + " " + string(n.Code) + n.Subject
 	}
 	return n.What + " " + string(n.Code)
 }

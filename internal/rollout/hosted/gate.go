@@ -35,6 +35,13 @@ func (all *refusals) addForStacks(keys []string, layer, message, hint string) {
 	}
 }
 
+// addFault is addForStacks for the plan layer. kind tells the refusal from the layer's others, whatever their wording.
+func (all *refusals) addFault(keys []string, kind, message, hint string) {
+	if len(keys) > 0 {
+		*all = append(*all, listStacks(problem.Notice{What: LayerPlan, Subject: kind, Summary: message, Hint: hint}, keys))
+	}
+}
+
 // addCoded is addForStacks for a refusal of the plan layer that other code must recognise.
 func (all *refusals) addCoded(keys []string, code problem.NoticeCode, message, hint string) {
 	if len(keys) > 0 {
@@ -107,9 +114,9 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	if r.Stale {
 		out.add(LayerPlan, "wait for the new plans", "the plans are out of date, because %s", cmp.Or(r.StaleCause, "their inputs have changed"))
 	}
-	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Unreadable }), LayerPlan, "the configuration has errors in",
+	out.addFault(keysOf(needed, func(m *Member) bool { return m.Unreadable }), "unreadable", "the configuration has errors in",
 		"correct them, or list a directory that is no stack under `stacks.exclude` in `assize.yaml`")
-	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Takeover != "" }), LayerPlan, "the repository may not take over the existing stack of",
+	out.addFault(keysOf(needed, func(m *Member) bool { return m.Takeover != "" }), "takeover", "the repository may not take over the existing stack of",
 		"ask a maintainer of that stack to run `assize repo takeover allow`, or list the directory under `stacks.exclude` in `assize.yaml`")
 	failedPlans := keysOf(needed, func(m *Member) bool {
 		hasOwnRefusal := m.Unreadable || m.Takeover != "" || m.FailedInApply() || m.IsCancelled()
@@ -120,15 +127,15 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	out.addCoded(keysOf(needed, (*Member).IsCancelled), RunFailed, "the last run was cancelled", "plan again")
 	isBehind := func(m *Member) bool { return m.Behind && !r.Members.IsUnchangedReader(m) }
 	if r.HeadOnly {
-		out.addForStacks(keysOf(needed, isBehind), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
+		out.addFault(keysOf(needed, isBehind), "behind", "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	} else { // skip locked stacks, which get a refusal of their own and are planned again when the lock is released
 		out.addCoded(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), BaseChanged, "the base branch has changed", "wait for the new plans")
 	}
 	if len(r.Unapplied()) > 0 { // requirements and locks belong to a stack's key, so a state under two keys blocks every stack
 		const taken = "another stack of the default branch has the state of"
-		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), LayerPlan, taken,
+		out.addFault(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), "destroys_shared", taken,
 			"to withdraw the destroy, comment `assize reset`")
-		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && !m.Destroys() && !m.Renames }), LayerPlan, taken,
+		out.addFault(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && !m.Destroys() && !m.Renames }), "shared", taken,
 			"give it its own state; for a rename, remove the former stack, name it under `moved` in the new one's `.assize.yaml`, "+
 				"and give both keys the same policies and branch; to replace it, add the new stack before you remove the old one")
 	}
@@ -241,7 +248,7 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 			hint += "; for a hotfix, first comment `assize skip --environment NAME --reason TEXT`"
 		}
 	}
-	out.addForStacks(first, LayerPlan, message, hint)
+	out.addFault(first, "order", message, hint)
 	return out
 }
 

@@ -45,13 +45,13 @@ func (r *Rollout) operationBlockers() []problem.Notice {
 		return nil
 	}
 	out := r.deletionBlockers()
-	out.addForStacks(r.Members.matchingKeys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
+	out.addFault(r.Members.matchingKeys((*Member).Targeted), "targeted", "-target may hide further changes in", "comment `assize plan` to plan without it")
 	if r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged {
-		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() && !m.Narrowed }), LayerPlan,
+		out.addFault(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() && !m.Narrowed }), "incomplete",
 			"this pull request's own settings leave changes out of the plan of",
 			"remove -target, -exclude, -refresh-only and -destroy from them; to keep an option, merge it first in a pull request that changes nothing else")
 	}
-	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Destroys() && !m.Targeted() && m.Operation.BaseCommit == "" }), LayerPlan,
+	out.addFault(r.Members.matchingKeys(func(m *Member) bool { return m.Destroys() && !m.Targeted() && m.Operation.BaseCommit == "" }), "destroyed",
 		"the next apply would undo the destroy of", "delete the stack in this pull request, or comment `assize plan` to keep it")
 	return out
 }

@@ -75,11 +75,11 @@ func (r *Rollout) SkipperRefusals(people require.People, login string, planned, 
 // until after the merge.
 func (members Members) SkipRefusals(keys []string, hint string) []problem.Notice {
 	var out refusals
-	out.addForStacks(members.matchingKeys(func(m *Member) bool {
+	out.addFault(members.matchingKeys(func(m *Member) bool {
 		special := m.Operation != nil || m.MovedFrom != ""
 		unknown := m.Unreadable || m.Is(v1.StackUncertain)
 		return slices.Contains(keys, m.Key) && (special || unknown || members.hasHalfMove(m))
-	}), LayerPlan, "an operation, a rename, invalid syntax or an interrupted apply rules out skipping", hint)
+	}), "skip", "an operation, a rename, invalid syntax or an interrupted apply rules out skipping", hint)
 	return out
 }
 
