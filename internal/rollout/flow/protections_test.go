@@ -152,6 +152,16 @@ var protections = []protection{
 		answers: answers{"NIA": "the plans were for the commit of #3"}},
 	{name: "a release that dev lacks", given: func(c *gateCase) { dbOf(c.State).Lacking = []string{"dev"} },
 		answers: answers{everyEntry: "is held for a release that earlier environments must get first"}},
+	{name: "a move to a held stack", given: func(c *gateCase) {
+		source, destination := newMember("net"), newMember("app")
+		source.Status, source.Moves = api.StackApplied, []api.StateMove{{Source: "net", Destination: "app"}}
+		destination.Skip = &v1.StackSkip{Release: 3}
+		c.Rollout.Members = hosted.Members{source, destination, dbOf(c.State)}
+		if c.Push.Pending != nil {
+			c.Push.Pending["app"] = &pendingStack{Holds: []hold{{Hold: hosted.Hold{PullRequest: 3}}}}
+		}
+		dbOf(c.State).After = []string{"net"}
+	}, answers: answers{everyEntry: "net moves objects to app, which is held for #3"}},
 
 	// Branch protection and checks. Code that is on the branch counts as mergeable.
 	{name: "a rule of branch protection", given: func(c *gateCase) { c.forge.Status.Unmet = []string{forge.ApprovalsRule} },

@@ -9,6 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -211,6 +212,7 @@ func (r *Rollout) holdRefusals(needed []*Member) (out refusals) {
 			out = append(out, problem.Notice{Code: ReleaseHeld, What: LayerPlan, Stacks: []string{m.Key}, Hint: m.adviseOnPromotion(),
 				Message: m.Key + " is held for a release that earlier environments must get first: " + stack.Abbreviate(lacking, rollout.NamesMax)})
 		}
+		out = append(out, r.heldMoveRefusals(m)...)
 		if r.Kind != v1.RolloutPullRequest || !m.isHeld() || !m.HasPlan() {
 			continue
 		}
@@ -233,6 +235,18 @@ func (r *Rollout) holdRefusals(needed []*Member) (out refusals) {
 			hint = "to hold this change too, comment `assize skip " + hintKey(m.Key) + " --reason TEXT`; " + hint
 		}
 		out = append(out, problem.Notice{Code: ReleaseHeld, What: LayerPlan, Stacks: []string{m.Key}, Message: m.Key + " is held for " + m.nameReleases() + cause, Hint: hint})
+	}
+	return out
+}
+
+// heldMoveRefusals asks for the promotion of the stacks that have yet to take objects from an applied one.
+func (r *Rollout) heldMoveRefusals(source *Member) (out refusals) {
+	for _, key := range statemove.Awaited(source.Moves, source.Key) {
+		if m := r.Member(key); source.awaitsRelease() && m != nil && m.IsSkipped() && m.Skip.Release != 0 {
+			out = append(out, problem.Notice{Code: ReleaseHeld, What: LayerPlan, Stacks: []string{source.Key, key},
+				Message: source.Key + " moves objects to " + key + ", which is held for " + HolderName(m.Skip.Release),
+				Hint:    fmt.Sprintf("to finish the move, add `--release %d`", m.Skip.Release)})
+		}
 	}
 	return out
 }

@@ -46,7 +46,8 @@ func (r *Rollout) SpareReader(m *Member) bool {
 		m.Status = api.StackUnchanged
 		m.SkipReason = "left to " + HolderName(m.LockedBy) + "; no output that it reads changes"
 	}
-	if !r.isSpared(m) {
+	// Another pull request may promote the release, and an edit that undoes it then has changes after all.
+	if !r.isSpared(m) || (m.LeftOut && m.HasEditedInput()) {
 		return false
 	}
 	m.LockedBy = 0
