@@ -70,9 +70,9 @@ func renderStack(f stackFiles) []byte {
 	return code
 }
 
-// findBase returns the commit that an open pull request's plan is compared with, or nil.
+// findBase returns the commit that an unmerged pull request's plan is compared with, or nil.
 func (w *world) findBase(x *postgres.Run, p *savedPlan) *commit {
-	if p.pull == nil || p.pull.merge != nil || p.destroys || p.slot == ext || !p.pull.state().open {
+	if p.pull == nil || p.pull.merge != nil || p.destroys || p.slot == ext {
 		return nil
 	}
 	if x.Rollout.MergedWith != "" {
