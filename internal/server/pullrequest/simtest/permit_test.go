@@ -297,7 +297,8 @@ func (w *world) expectKeptPlans(touched []int, merged *pull) {
 	if !w.idle || w.isPending(mainBranch) || w.isPending(envBranch) {
 		return
 	}
-	before := len(w.plans)
+	before, since := len(w.plans), w.moment
+	mergesEarly := func(other *pull) bool { return other != merged && other.merge != nil && other.merged > since }
 	for _, p := range w.pulls {
 		related := slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return slices.Contains(touched, slot) || w.isHeldAgainst(p, slot) })
 		hasNoPlans := strings.Contains(p.sticky(), "Waiting to plan again")
@@ -310,6 +311,9 @@ func (w *world) expectKeptPlans(touched []int, merged *pull) {
 			continue
 		}
 		w.expected = append(w.expected, func() {
+			if slices.ContainsFunc(w.pulls, mergesEarly) { // that merge may be related
+				return
+			}
 			w.count("outcome", "unrelated change")
 			destroys := func(r *request) bool { return r.pull == p && r.verb == "destroy" }
 			if slices.ContainsFunc(w.plans[before:], func(plan *savedPlan) bool { return plan.pull == p }) && !w.exempt(hasOperation, slices.ContainsFunc(w.requests, destroys)) {
