@@ -300,8 +300,20 @@ func (st *State) ObserveHolds(branch *Record, others []Contributor) {
 func (st *State) AddHolds(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		holds, promoted := st.findHoldsOf(r, m)
-		m.ObserveHolds(holds, promoted, st.base.listLacking(m.Key, promoted))
+		m.ObserveHolds(holds, promoted, followRemovals(r, st.base.listLacking(m.Key, promoted)))
 	}
+}
+
+// followRemovals returns the keys that stacks of the base branch have in a pull request, without those that it deletes.
+func followRemovals(r *hosted.Rollout, keys []string) (kept []string) {
+	for _, key := range keys {
+		if i := slices.IndexFunc(r.Members, func(m *hosted.Member) bool { return formerKey(m, r.Removed) == key }); i >= 0 {
+			kept = append(kept, r.Members[i].Key)
+		} else if r.Member(key) != nil || !slices.ContainsFunc(r.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, key) }) {
+			kept = append(kept, key)
+		}
+	}
+	return kept
 }
 
 // findHoldsOf returns the holds of other pull requests whose changes the plan of a stack may have, by number.

@@ -86,6 +86,9 @@ func (b *Branch) listLacking(key string, releases []int) []string {
 // others. It returns the refusals for the stacks that the requester must have meant.
 func (b *Branch) selectPromoted(r *hosted.Rollout, a *Apply) []problem.Notice {
 	releases := listNamedReleases(a.request)
+	if b.lacksInPromotion(releases) && !r.Busy() {
+		return []problem.Notice{b.returnToTip(r)}
+	}
 	var promoted, mixed []string
 	var unnamed []int
 	for _, key := range a.Selected {
@@ -115,9 +118,7 @@ func (b *Branch) selectPromoted(r *hosted.Rollout, a *Apply) []problem.Notice {
 	hasWork := overlaps(a.Selected, r.Unapplied())
 	switch {
 	case b.Promotion != nil && !hasWork && !r.Busy():
-		message := "the plans were for the commit of " + hosted.HolderName(b.Promotion.PullRequest) + ", and Assize now plans the branch's tip"
-		b.leavePromotion(r)
-		return []problem.Notice{{Code: hosted.PlansPending, What: hosted.LayerPlan, Message: message, Hint: "review the new plans, then ask again"}}
+		return []problem.Notice{b.returnToTip(r)}
 	case len(held) > 0 && (isSpelledOut || !hasWork):
 		number := r.Member(held[0]).Skip.Release
 		return []problem.Notice{{Code: hosted.ReleaseHeld, What: hosted.LayerPlan, Stacks: held,
@@ -125,6 +126,19 @@ func (b *Branch) selectPromoted(r *hosted.Rollout, a *Apply) []problem.Notice {
 			Hint:    fmt.Sprintf("to promote that release, add `--release %d`; to apply other changes without it, %s", number, hosted.CatchUpHint)}}
 	}
 	return nil
+}
+
+// lacksInPromotion reports whether one of the releases is later than the commit that the branch plans.
+func (b *Branch) lacksInPromotion(releases []int) bool {
+	isLater := func(h hold) bool { return isForRelease(releases...)(h) && h.Release.Merged.After(b.Promotion.Merged) }
+	return b.Promotion != nil && slices.ContainsFunc(sortedKeys(b.Pending), func(key string) bool { return slices.ContainsFunc(b.Pending[key].Holds, isLater) })
+}
+
+// returnToTip answers an apply that needs more than the commit of a promotion has.
+func (b *Branch) returnToTip(r *hosted.Rollout) problem.Notice {
+	message := "the plans were for the commit of " + hosted.HolderName(b.Promotion.PullRequest) + ", and Assize now plans the branch's tip"
+	b.leavePromotion(r)
+	return problem.Notice{Code: hosted.PlansPending, What: hosted.LayerPlan, Message: message, Hint: "review the new plans, then ask again"}
 }
 
 // refuseMixed answers an apply that would also ship releases which it does not name. If those are later ones, the
