@@ -135,7 +135,12 @@ func (w *world) checkReleaseList() {
 
 // mayBeHeld reports whether a merged pull request may have skipped a stack.
 func (w *world) mayBeHeld(slot int) bool {
-	return slices.ContainsFunc(w.pulls, func(p *pull) bool { return p.merge != nil && w.maySkip(p, slot) })
+	return slices.ContainsFunc(w.pulls, func(p *pull) bool {
+		follows := func(r *request) bool { // a destroy reverses the order
+			return r.pull == p && r.verb == "destroy" && r.slot != noSlot && w.upstreamOf(r.slot) == slot && w.maySkip(p, r.slot)
+		}
+		return p.merge != nil && (w.maySkip(p, slot) || slices.ContainsFunc(w.requests, follows))
+	})
 }
 
 // hasOwnChanges reports whether a stack has the resources in which two versions of its files differ.
