@@ -215,7 +215,7 @@ func (r *Rollout) refuseUnplannedReaders(m *Member, readers []string) problem.No
 	if r.Kind == v1.RolloutPush {
 		hint = "start a run of " + hintKey(readers[0]) + "; to remove it regardless, apply only " + hintKey(m.Key) + ", by name"
 	}
-	return problem.Notice{Code: rollout.BrokenReader, What: LayerPlan, Stacks: append([]string{m.Key}, readers...), Hint: hint,
+	return problem.Notice{Code: rollout.BrokenReader, What: LayerPlan, Subject: "unplanned", Stacks: append([]string{m.Key}, readers...), Hint: hint,
 		Message: m.Key + " removes an output, and these stacks that may read it have no plan: " + stack.Abbreviate(readers, rollout.NamesMax)}
 }
 
