@@ -98,21 +98,14 @@ func (b *Branch) AddHolds(r *hosted.Rollout, contributors []Contributor) {
 			}
 			if b.isNewMerge(c) || b.Pending[key] != nil {
 				b.addHold(r, key, h)
-				b.followRenames(r, key, h)
+				h.Commit = "" // that commit has the stack under its former key
+				for _, renamed := range b.listRenamed(key) {
+					b.addHold(r, renamed, h)
+				}
 			}
 		}
 	}
 	b.KnowsHolds = true
-}
-
-// followRenames gives a new hold to the key that its stack has had since a later commit, which the branch has scanned already.
-func (b *Branch) followRenames(r *hosted.Rollout, former string, h hold) {
-	h.Commit = ""
-	for _, key := range sortedKeys(b.Pending) {
-		if cmp.Or(b.Pending[key].RenamedFrom, formerKey(&hosted.Member{RolloutStack: v1.RolloutStack{Key: key}}, b.Removed)) == former {
-			b.addHold(r, key, h)
-		}
-	}
 }
 
 func (b *Branch) addHold(r *hosted.Rollout, key string, h hold) {

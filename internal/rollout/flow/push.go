@@ -285,6 +285,9 @@ func (st *State) InheritPending(r *hosted.Rollout) {
 	if st.PullRequest.Merged && st.Rollout != nil {
 		r.InheritFromMerged(st.Rollout)
 	}
+	for _, m := range r.Members {
+		m.ObserveObjectors(rollout.Union(st.pendingOf(m.Key).Objectors, st.pendingOf(formerKey(m, r.Removed)).Objectors))
+	}
 	if len(st.Push.Pending)+len(st.base.Pending) == 0 {
 		return
 	}
@@ -292,7 +295,6 @@ func (st *State) InheritPending(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		own := st.pendingOf(m.Key)
 		former := st.pendingOf(formerKey(m, r.Removed))
-		m.ObserveObjectors(rollout.Union(own.Objectors, former.Objectors))
 		m.InheritPending(hosted.PendingChange{
 			Requires:      combinePending(st.pendingOf, aliases, r, m),
 			RenamedFrom:   cmp.Or(own.RenamedFrom, former.RenamedFrom),

@@ -1,12 +1,14 @@
 package flow
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
@@ -150,16 +152,30 @@ func (b *Branch) isNewMerge(c Contributor) bool {
 	return c.PullRequest.Merged && !slices.Contains(b.Merges, c.PullRequest.Number)
 }
 
-// IsUnplannedMerge reports whether a newly merged pull request has no valid rollout of its last head. The caller must
-// then find the affected stacks from the merge commit.
+// IsUnplannedMerge reports whether a newly merged pull request has no valid rollout of its last head and base. The
+// caller must then find the affected stacks from the merge commit.
 func (b *Branch) IsUnplannedMerge(c Contributor) bool {
-	return b.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
+	r, pr := c.Rollout, c.PullRequest
+	return b.isNewMerge(c) && (r.Head != pr.Head || r.Error != "" || r.BaseBranch(c.DefaultBranch) != pr.Base)
 }
 
 // LeavesChanges reports whether a newly merged pull request may have changes that it has not applied.
 func (b *Branch) LeavesChanges(c Contributor) bool {
-	isLeft := func(key string) bool { return !c.hasApplied(key) }
-	return b.IsUnplannedMerge(c) || (b.isNewMerge(c) && slices.ContainsFunc(c.Rollout.Members.OwnKeys(), isLeft))
+	return b.IsUnplannedMerge(c) || (b.isNewMerge(c) && slices.ContainsFunc(c.Rollout.Members.OwnKeys(), c.mayLeaveChange))
+}
+
+// mayLeaveChange reports whether a change of the pull request may wait on the branch. In a held stack that it has left out,
+// an edit can pass for the release's.
+func (c Contributor) mayLeaveChange(key string) bool {
+	m := c.Rollout.Member(key)
+	return !c.hasApplied(key) || (m.LeftOut && m.HasEditedInput())
+}
+
+// listRenamed returns the keys that a stack has had since a commit which the branch has scanned already.
+func (b *Branch) listRenamed(former string) []string {
+	return slices.DeleteFunc(sortedKeys(b.Pending), func(key string) bool {
+		return cmp.Or(b.Pending[key].RenamedFrom, formerKey(&hosted.Member{RolloutStack: v1.RolloutStack{Key: key}}, b.Removed)) != former
+	})
 }
 
 // hasApplied reports whether the pull request has applied all of its own last change to a stack.
@@ -291,9 +307,12 @@ func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 		})
 		if c.hasApplied(key) { // the branch's plan may have changes that are gone, as after an apply of an upstream stack on another branch
 			outdateStack(r, key, baseChanged)
-		} else {
-			pending.Authors = rollout.Union(pending.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
-			pending.Objectors = rollout.Union(pending.Objectors, c.Objectors)
+		}
+		for _, now := range append(b.listRenamed(key), key) {
+			if p := b.Pending[now]; c.mayLeaveChange(key) {
+				p.Authors = rollout.Union(p.Authors, slices.Concat([]string{pr.Author}, c.Pushers, c.listRequesters()))
+				p.Objectors = rollout.Union(p.Objectors, c.Objectors)
+			}
 		}
 		b.observeMerge(c, key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)

@@ -84,6 +84,9 @@ func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) 
 			}
 			pending.FormerDependencies = rollout.Union(pending.FormerDependencies, former.FormerDependencies)
 			pending.Objectors = rollout.Union(pending.Objectors, former.Objectors)
+			pending.Authors = rollout.Union(pending.Authors, former.Authors)
+			older := slices.DeleteFunc(slices.Clone(former.Commits), func(commit string) bool { return slices.Contains(pending.Commits, commit) })
+			pending.Commits, _ = rollout.Limit(append(pending.Commits, older...), stackCommitsMax)
 			pending.Set = former.Strictest(pending.Set)
 			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}
