@@ -105,7 +105,7 @@ func (members Members) HasEnvironments() bool {
 	return slices.ContainsFunc(members, func(m *Member) bool { return m.Promoted })
 }
 
-// describeWaysOn returns the two ways to go on once an open pull request has applied its first environments, or "".
+// describeWaysOn returns the ways to go on once an open pull request has applied its first environments, or "".
 func (r *Rollout) describeWaysOn() string {
 	if r.Kind != v1.RolloutPullRequest || r.isMerged() {
 		return ""
@@ -127,8 +127,13 @@ func (r *Rollout) describeWaysOn() string {
 	if !isBegun || len(left) == 0 {
 		return ""
 	}
-	if len(r.Members.SkipRefusals(unapplied, "")) > 0 {
-		return " For one environment, add `" + left[0] + "`."
+	text := " For one environment, add `" + left[0] + "`."
+	if len(left) == 1 {
+		text = " That applies the last environment."
 	}
-	return " For one environment, add `" + left[0] + "`. To merge now and promote later, comment `assize skip " + strings.Join(left, " ") + " --reason TEXT`."
+	text += " To wait, leave this pull request open."
+	if len(r.Members.SkipRefusals(unapplied, "")) > 0 {
+		return text
+	}
+	return text + " To merge now and promote later, comment `assize skip " + strings.Join(left, " ") + " --reason TEXT`."
 }

@@ -244,7 +244,7 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 	}
 	if slices.ContainsFunc(needed, func(m *Member) bool { return slices.ContainsFunc(needed, m.precedes) }) {
 		message = "dependencies and earlier environments must be applied first"
-		if r.Kind == v1.RolloutPullRequest {
+		if r.Kind == v1.RolloutPullRequest && !slices.ContainsFunc(needed, (*Member).Destroys) { // a skip would abandon a deleted stack
 			hint += "; for a hotfix, first comment `assize skip --environment NAME --reason TEXT`"
 		}
 	}

@@ -230,7 +230,7 @@ func (r *Rollout) holdRefusals(needed []*Member) (out refusals) {
 		default:
 			continue
 		}
-		hint := m.adviseOnPromotion() + "; or first promote or revert the release"
+		hint := m.adviseOnPromotion() + "; to ship this change alone, first revert the release"
 		if r.canSkip(m) {
 			hint = "to hold this change too, comment `assize skip " + hintKey(m.Key) + " --reason TEXT`; " + hint
 		}
