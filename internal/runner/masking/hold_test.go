@@ -50,6 +50,7 @@ func TestApplyHold(t *testing.T) {
 		interrupt   = "Interrupt received.\n"
 		done        = "a.b: Creation complete after 0s [id=1]\n"
 		doneNoID    = "a.b: Creation complete after 0s\n"
+		read        = "\x1b[1ma.b[\" [id=\"]: Read complete after 1m2s [id=new-secret]\x1b[0m\n"
 		closing     = "Apply complete!\n\nOutputs:\n\nurl = \"new-secret\"\n"
 		action      = "Action action.a.b (triggered by a.b):\n\nnew-secret\n"
 		state       = "{\n  \"version\": 4\n}\n"
@@ -62,9 +63,9 @@ func TestApplyHold(t *testing.T) {
 	}{
 		{"no new secrets", false, started + provisioner + done + closing, started + provisioner + done + closing, ""},
 		{"an error without new secrets", false, started + provisioner + errs, started + provisioner, errs},
-		{"new secrets", true, started + provisioner + interrupt + provisioner + done + closing, started + heldNotice + interrupt + doneNoID, provisioner + provisioner + closing},
-		{"an action", true, started + action + done, started + heldNotice + doneNoID, action},
-		{"an ID in colour", true, "\x1b[1ma.b[\" [id=\"]: Read complete after 1m2s [id=new-secret]\x1b[0m\n", "a.b[\" [id=\"]: Read complete after 1m2s\n", ""},
+		{"new secrets", true, started + provisioner + interrupt + provisioner + done + closing, started + heldNotice + interrupt + doneNoID, provisioner + provisioner + done + closing},
+		{"an action", true, started + action + done, started + heldNotice + doneNoID, action + done},
+		{"an ID in colour", true, read, "a.b[\" [id=\"]: Read complete after 1m2s\n", read},
 		{"an old ID", true, "a.b: Destroying... [id=1]\n", "a.b: Destroying... [id=1]\n", ""},
 		{"a warning", true, "Warning: new-secret\n\nmore\n" + started, started, "Warning: new-secret\n\nmore\n"},
 		{"a printed state", true, started + provisioner + state + errs, started + heldNotice + state, provisioner + errs},

@@ -33,7 +33,7 @@ const (
 )
 
 // An applySorter passes an apply's progress, and holds its errors. If the apply creates secrets, it holds all the rest too,
-// and drops new IDs from the progress, because an ID is often a copy of an attribute.
+// and the progress has new IDs only when it is repeated at the end, because an ID is often a copy of an attribute.
 type applySorter struct {
 	createsSecrets   bool
 	lines            diagnostic.ApplyLines
@@ -48,7 +48,7 @@ func (a *applySorter) sortLine(line string) (_ fate, notice string) {
 		return linePasses, ""
 	case part == diagnostic.PartProgress:
 		if short, hasID := diagnostic.WithoutNewID(line); hasID {
-			return lineDropped, short
+			return lineHeld, short
 		}
 		return linePasses, ""
 	case part == diagnostic.PartClosing:

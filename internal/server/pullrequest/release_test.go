@@ -16,7 +16,7 @@ func TestReleaseWaitsForItsPromotion(t *testing.T) {
 	release := w.openPull("release", combine(setNet("n2"), setDNS("d2")))
 	release.awaitComment("Ready to apply 3")
 	release.postComment("ann", "assize apply --environment dev")
-	release.awaitComment("add `--environment prod`", "assize skip --environment prod --reason TEXT")
+	release.awaitComment("leave this pull request open", "assize skip --environment prod --reason TEXT")
 	release.postComment("ann", "assize skip --environment prod --reason 'soak it'", "held until you promote them")
 	release.awaitChecks(forge.Success, forge.Success)
 	r := w.awaitPushRollout(release.mergeAndGetCommit(), forge.Pending, "Nothing to apply; 1 stack held")
