@@ -47,7 +47,7 @@ var stackTime = regexp.MustCompile(`^( *\d+  \S+  [a-z]+)  …(  |$)`)
 var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|previewed|unchanged|applied|destroyed|drifted|denied|refused|blocked)(  |$)`)
 
 // noise matches lines that come from the tests' own Git host and provider mirror, or from a slow server.
-var noise = regexp.MustCompile(`^remote:|^assize: note: waiting up to |Incomplete lock file information`)
+var noise = regexp.MustCompile(`^remote:|^assize: note: waiting up to |^(Acquiring|Releasing) state lock\. This may take|Incomplete lock file information`)
 
 // cleanLines removes colours, empty lines, progress, noise, padding and varying text.
 func cleanLines(lines []string) []string {
